@@ -24,31 +24,31 @@ struct ArchiveTree {
         var unresolved = Array(Self.components(link).reversed())
         var (link, depth) = (link, 0)
         while true {
-            guard link.first != Self.slash else { return .skipped(.leadsOutside) }
-            guard !link.isEmpty, link.count <= Self.maxLinkLength else { return .skipped(.leadsNowhere(ENAMETOOLONG)) }
+            guard link.first != Self.slash else { return .skipped(.symlinkOutsideSite) }
+            guard !link.isEmpty, link.count <= Self.maxLinkLength else { return .skipped(.brokenSymlink(ENAMETOOLONG)) }
             var nextLink: [UInt8]?
             while nextLink == nil, let part = unresolved.popLast() {
                 if part.elementsEqual(".".utf8) { continue }
                 if part.elementsEqual("..".utf8) {
-                    guard resolved.popLast() != nil else { return .skipped(.leadsOutside) }
+                    guard resolved.popLast() != nil else { return .skipped(.symlinkOutsideSite) }
                     continue
                 }
                 if part.first == UInt8(ascii: "."), !part.elementsEqual(".well-known".utf8) {
-                    return .skipped(.leadsToHidden)
+                    return .skipped(.symlinkToHidden)
                 }
                 resolved.append(part)
                 if case .symlink(let target) = self[Self.joined(resolved)] { nextLink = target }
             }
             guard let nextLink else { break }
             depth += 1
-            guard depth < Self.maxLinkDepth else { return .skipped(.leadsNowhere(ELOOP)) }
+            guard depth < Self.maxLinkDepth else { return .skipped(.brokenSymlink(ELOOP)) }
             resolved.removeLast()
             unresolved += Self.components(nextLink).reversed()
             link = nextLink
         }
         let targetPath = Self.joined(resolved)
         if case .file(let file) = self[targetPath] { return .file(file) }
-        return range(below: targetPath).isEmpty ? .skipped(.leadsNowhere(ENOENT)) : .directory(targetPath)
+        return range(below: targetPath).isEmpty ? .skipped(.brokenSymlink(ENOENT)) : .directory(targetPath)
     }
 
     subscript(path: [UInt8]) -> ArchiveCatalog.Item? {

@@ -56,12 +56,12 @@ struct ArchiveTreeWalker {
             case .file(let file): try body(file, String(decoding: sitePath, as: UTF8.self))
             case .symlink(let link):
                 guard followsLinks else {
-                    skip(sitePath, .leadsToTooMany)
+                    skip(sitePath, .symlinkExceedsLimits)
                     continue
                 }
                 // The archive also has entries below the link's path, and those take precedence.
                 guard tree.range(below: path).isEmpty else {
-                    skip(sitePath, .leadsNowhere(EEXIST))
+                    skip(sitePath, .brokenSymlink(EEXIST))
                     continue
                 }
                 let slash = path.lastIndex(of: UInt8(ascii: "/")) ?? path.startIndex
@@ -70,7 +70,7 @@ struct ArchiveTreeWalker {
                 case .file(let file): try body(file, String(decoding: sitePath, as: UTF8.self))
                 case .skipped(let reason): skip(sitePath, reason)
                 case .directory(let target) where ancestors.contains { $0.contains(target) }:
-                    skip(sitePath, .leadsInCircles)
+                    skip(sitePath, .symlinkCycle)
                 case .directory(let target):
                     directoryLinkCount += 1
                     guard directoryLinkCount <= Self.maxDirectoryLinks else {

@@ -18,13 +18,13 @@ enum EntryPath: Equatable {
             .skipped(SkippedFile(path: String(decoding: Array(path), as: UTF8.self), reason: reason))
         }
         guard path.first != slash else {
-            self = skip(path, .outside)
+            self = skip(path, .pathOutsideSite)
             return
         }
         var normalized: [UInt8] = []
         for part in path.split(separator: slash) where !part.elementsEqual(".".utf8) {
             if part.elementsEqual("..".utf8) {
-                self = skip(path, .outside)
+                self = skip(path, .pathOutsideSite)
                 return
             }
             let isHidden = part.first == UInt8(ascii: ".") && !part.elementsEqual(".well-known".utf8)

@@ -51,7 +51,7 @@ extension Node {
     /// Announces the held addresses again after a member joins, because a network partition may have just healed.
     private mutating func reannounceAddresses(at now: Instant, into actions: inout [Action]) {
         for index in routers.indices {
-            perform(routers[index].vrrp.announceAgain(at: now), of: index, at: now, into: &actions)
+            perform(routers[index].vrrp.restartAnnouncements(at: now), of: index, at: now, into: &actions)
         }
     }
 

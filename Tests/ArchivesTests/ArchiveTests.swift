@@ -127,7 +127,7 @@ struct ArchiveTests {
         let site = try shop.site("odd.tar")
         #expect(site.paths == [".well-known/x", "c:\\d", "d", "new\nline", "ok/b/c"])
         #expect(site.skippedFiles.problems.count == 6)
-        #expect(site.skippedFiles.ignored.files.map(\.reason).contains(.leadsOutside))
+        #expect(site.skippedFiles.ignored.files.map(\.reason).contains(.symlinkOutsideSite))
         #expect(site.skippedFiles.count == 12)
     }
 
@@ -150,7 +150,7 @@ struct ArchiveTests {
             """)
         let large = try shop.site("odd.tar")
         #expect(large.paths == ["0/page"])
-        #expect(large.skippedFiles.ignored.files.allSatisfy { $0.reason == .leadsToTooMany })
+        #expect(large.skippedFiles.ignored.files.allSatisfy { $0.reason == .symlinkExceedsLimits })
     }
 
     @Test("may have so many files and no more")

@@ -68,7 +68,7 @@ struct ControlMessageTests {
     @Test("the report's JSON keeps its field names, sorted")
     func stableNames() throws {
         let path = "\(#filePath)".droppingLastComponent + "/Snapshots/spread.json"
-        let text = try JSONCoding.string(SampleReports.spread, isPretty: true) + "\n"
+        let text = try JSONCoding.string(SampleReports.withTwoHolders, isPretty: true) + "\n"
         if TestFiles.isRecording { try TestFiles.write(text, to: path) }
         #expect(try text == TestFiles.read(path))
     }

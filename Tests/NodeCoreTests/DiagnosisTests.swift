@@ -41,7 +41,7 @@ struct DiagnosisTests {
         // Silence says no more than that nobody was asked.
         #expect(bench.snapshot.problems.map(\.problem) == [.dead(id(bench), answer == .silent ? nil : answer)])
         #expect(bench.snapshot.problems.first?.text == "member peer1 doesn't answer" + words)
-        #expect(bench.signal == .leaderOfFewer)
+        #expect(bench.signal == .degradedLeader)
         bench.run(for: .seconds(31))
         #expect(bench.take().knocks == [.member(peer)], "again and again")
         bench.peers[0].isSilent = false
@@ -70,8 +70,9 @@ struct DiagnosisTests {
     @Test(
         "a dead member that listens on TCP is there: UDP is blocked, or it hangs if it would answer and does not",
         arguments: [
-            (false, .accepted, .blocked, "or bramble hangs there"), (true, .answered, .blocked, "answers over TCP"),
-            (true, .accepted, .leaderOfFewer, "hangs: its machine answers"),
+            (false, .accepted, .udpBlocked, "or bramble hangs there"),
+            (true, .answered, .udpBlocked, "answers over TCP"),
+            (true, .accepted, .degradedLeader, "hangs: its machine answers"),
         ] as [(Bool, TCPProbeResult, Signal, String)])
     func blocked(answersKnocks: Bool, _ answer: TCPProbeResult, _ signal: Signal, _ words: String) throws {
         var bench = Bench(peers: [1])
@@ -83,7 +84,7 @@ struct DiagnosisTests {
         let peer = LifelinePeer(node: id(bench), address: bench.peers[0].address)
         bench.call { node, now in node.tcpProbeCompleted(.member(peer), answer, at: now) }
         bench.run(for: .seconds(1))
-        let isHung = signal != .blocked
+        let isHung = signal != .udpBlocked
         #expect(
             bench.snapshot.problems.map(\.problem)
                 == [isHung ? .hung(id(bench)) : .udpBlocked(id(bench), hasAnswered: answer == .answered)])
@@ -142,7 +143,7 @@ struct DiagnosisTests {
         #expect(bench.take().knocks.contains(.gateway))
         bench.call { node, now in node.tcpProbeCompleted(.gateway, answer, at: now) }
         bench.run(for: .seconds(1))
-        #expect(bench.signal == (isIsolated ? .isolated : .leaderOfFewer))
+        #expect(bench.signal == (isIsolated ? .isolated : .degradedLeader))
         #expect(bench.snapshot.problems.contains { $0.problem == .isolated } == isIsolated)
     }
 
@@ -193,7 +194,7 @@ struct DiagnosisTests {
             signals.append(bench.signal)
         }
         #expect(!signals.contains(.isolated))
-        #expect(bench.signal == .leaderOfFewer)
+        #expect(bench.signal == .degradedLeader)
     }
 
     @Test("what was heard of a machine before does not hide that this node is cut off now")

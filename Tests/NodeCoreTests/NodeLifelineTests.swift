@@ -42,7 +42,7 @@ struct NodeLifelineTests {
         bench.call { node, now in node.lifelineRefused(id, at: now) }
         #expect(bench.state == .backup)
         bench.run(for: .milliseconds(2))
-        #expect(bench.state == .active && bench.history.last?.reason == .activeEnded)
+        #expect(bench.state == .active && bench.history.last?.reason == .activeExited)
         #expect(bench.take().claims == 1)
     }
 

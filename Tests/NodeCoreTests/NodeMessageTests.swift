@@ -47,7 +47,7 @@ struct NodeMessageTests {
     func dropped() {
         var bench = bench()
         bench.deliver([1, 2, 3], from: bench.peers[0].address)
-        #expect(bench.snapshot.drops.total == 1 + bench.snapshot.drops[.unproven])
+        #expect(bench.snapshot.drops.total == 1 + bench.snapshot.drops[.unverified])
         #expect(bench.take().isEmpty)
     }
 }

@@ -49,11 +49,11 @@ enum SampleReports {
     static var withSkippedFiles: StatusReport {
         var skipped = SkipSummary()
         for number in 1...7 { skipped.add(SkippedFile(path: "private/\(number).html", reason: .unreadable(13))) }
-        skipped.add(SkippedFile(path: "shared", reason: .leadsOutside))
+        skipped.add(SkippedFile(path: "shared", reason: .symlinkOutsideSite))
         for name in [".env", ".git", "docs/.DS_Store"] { skipped.add(SkippedFile(path: name, reason: .hidden)) }
         var report = healthy
         let status = SkippedFilesStatus(skipped)
-        report.site.leftOut = status
+        report.site.skippedFiles = status
         report.warnings = [status.warning ?? ""]
         return report
     }
@@ -62,7 +62,7 @@ enum SampleReports {
     static var duringQuietHours: StatusReport {
         var report = healthy
         (report.lights.quiet, report.lights.clock) = ("22:00-07:00", "23:14 CET")
-        report.lights.darkUntil = "07:00"
+        report.lights.quietUntil = "07:00"
         return report
     }
 

@@ -246,7 +246,7 @@ final class AppHealthMonitor: Service {
         guard let problem = report.problem else {
             return logger.notice("the app \(app.name) answers on this node")
         }
-        logger.warning("the app \(app.name) gets no requests on this node: \(problem.appText(at: app.port))")
+        logger.warning("the app \(app.name) gets no requests on this node: \(problem.appMessage(port: app.port))")
     }
 
     /// Sends the latest health reports to the node thread and updates the daemon state.

@@ -26,23 +26,23 @@ enum AppStatusBuilder {
             let route = app.route
             let upstreams = app.visibleUpstreams(in: node).map { upstream in
                 let upstreamState = upstream.state
-                var status = AppStatus.Instance(
+                var status = AppStatus.Upstream(
                     node: "\(upstreamState.node)", name: names[upstreamState.node] ?? upstreamState.node.short,
                     state: upstreamState.problem != nil ? .down : upstreamState.isDraining ? .draining : .up,
                     sinceSeconds: upstreamState.since.elapsedSeconds(to: now),
-                    problem: upstreamState.problem?.appText(at: route.port))
+                    problem: upstreamState.problem?.appMessage(port: route.port))
                 (status.requests, status.failures) = (upstream.metrics[.requests], upstream.metrics[.failures])
-                if upstreamState.problem == .nodeUnreachable { status.absent = true }
+                if upstreamState.problem == .nodeUnreachable { status.isNodeUnreachable = true }
                 let program = apps.programs[upstreamState.node]?.first { $0.app == route.name }
                 status.release = shortID(program?.release)
-                status.refusedRelease = shortID(program?.failedRelease)
+                status.failedRelease = shortID(program?.failedRelease)
                 status.setTraffic(apps.totals[UpstreamKey(app: route.name, node: upstreamState.node)])
                 return status
             }
             let backups = app.backups.enumerated().map { index, backup in
-                var status = AppStatus.Instance(
+                var status = AppStatus.Upstream(
                     node: "", name: "\(backup.origin)", state: backup.problem == nil ? .backup : .down, sinceSeconds: 0,
-                    problem: backup.problem?.text(at: backup.origin.port))
+                    problem: backup.problem?.message(port: backup.origin.port))
                 (status.requests, status.failures) = (backup.metrics[.requests], backup.metrics[.failures])
                 status.setTraffic(apps.totals[.backup(index, of: route.name)])
                 return status
@@ -50,12 +50,12 @@ enum AppStatusBuilder {
             let queue = apps.totals[.queue(of: route.name)]
             var status = AppStatus(
                 name: route.name,
-                places: [route.path].compactMap { $0 } + route.hosts.sorted() + route.routes.map(\.description),
+                routes: [route.path].compactMap { $0 } + route.hosts.sorted() + route.routes.map(\.description),
                 port: route.port,
-                copies: upstreams.sorted { NameOrder.isBefore($0.name, $1.name) } + backups,
-                waiting: queue?.inFlight ?? 0)
-            (status.now, status.hour) = AppTrafficStats.periods(of: apps.totals[.appTotal(route.name)])
-            status.hour?.mostWaiting = queue?.peakInFlight
+                upstreams: upstreams.sorted { NameOrder.isBefore($0.name, $1.name) } + backups,
+                queueLength: queue?.inFlight ?? 0)
+            (status.recent, status.lastHour) = AppTrafficStats.periods(of: apps.totals[.appTotal(route.name)])
+            status.lastHour?.peakQueueLength = queue?.peakInFlight
             status.limit = route.maxInFlight < .max ? route.maxInFlight : nil
             let host = AppSite.host(of: route.name)
             status.release = node.site.hosts.first { $0.site == host }?.current.flatMap {
@@ -66,7 +66,7 @@ enum AppStatusBuilder {
             // Right after startup, the other nodes have not sent their reports yet.
             let isPastStartup = node.startedAt.elapsedSeconds(to: now) > 10
             let missing = node.members.filter { $0.state == .alive && !reportingNodes.contains($0.id) }.map(\.info.name)
-            status.missing = missing.isEmpty || !isPastStartup ? nil : missing.sorted(by: NameOrder.isBefore)
+            status.unconfiguredNodes = missing.isEmpty || !isPastStartup ? nil : missing.sorted(by: NameOrder.isBefore)
             return status
         }
     }
@@ -80,7 +80,7 @@ enum AppStatusBuilder {
 
     /// A warning about nodes whose settings lack the app, and which would serve the site in its place.
     private static func missingAppWarning(_ app: AppStatus) -> String? {
-        guard let missing = app.missing else { return nil }
+        guard let missing = app.unconfiguredNodes else { return nil }
         return
             "The settings of \(HumanFormat.list(missing.map { TerminalText.escape($0) })) have no app called \(app.name). Visitors who get to "
             + "such a node can't open the app. Add the same [[app]] there."
@@ -88,7 +88,7 @@ enum AppStatusBuilder {
 
     /// A warning about nodes that have rejected the app's current release.
     private static func rejectedReleaseWarning(_ app: AppStatus) -> String? {
-        let nodes = app.copies.filter { $0.refusedRelease != nil && $0.refusedRelease == app.release }.map(\.name)
+        let nodes = app.upstreams.filter { $0.failedRelease != nil && $0.failedRelease == app.release }.map(\.name)
         guard !nodes.isEmpty, let release = app.release else { return nil }
         return
             "Release \(release) of the app \(app.name) doesn't answer on \(HumanFormat.list(nodes)), so it doesn't run there. "
@@ -99,20 +99,20 @@ enum AppStatusBuilder {
     static func warnings(_ apps: [AppStatus]) -> [String] {
         apps.compactMap(rejectedReleaseWarning) + apps.compactMap(missingAppWarning)
             + apps.compactMap { app in
-                let upstreams = app.copies.filter { $0.state != .backup }
+                let upstreams = app.upstreams.filter { $0.state != .backup }
                 guard !upstreams.isEmpty, upstreams.allSatisfy({ $0.state == .down }) else { return nil }
-                let reason = app.copies.first { $0.absent == nil }?.problem ?? ""
-                let backup = app.copies.first { $0.state == .backup }?.name
+                let reason = app.upstreams.first { $0.isNodeUnreachable == nil }?.problem ?? ""
+                let backup = app.upstreams.first { $0.state == .backup }?.name
                 let backupHint = backup.map { " Until one can, visitors get the answers of \($0)." } ?? ""
                 return "No node can answer for the app \(app.name): \(reason).\(backupHint)"
             }
     }
 }
 
-extension AppStatus.Instance {
+extension AppStatus.Upstream {
     fileprivate mutating func setTraffic(_ total: AppStatistics.Total?) {
-        underWay = total?.inFlight ?? 0
-        (now, hour) = AppTrafficStats.periods(of: total)
+        requestsInFlight = total?.inFlight ?? 0
+        (recent, lastHour) = AppTrafficStats.periods(of: total)
     }
 }
 
@@ -121,7 +121,7 @@ extension AppTrafficStats {
     fileprivate static func periods(of total: AppStatistics.Total?) -> (now: AppTrafficStats?, hour: AppTrafficStats?) {
         let total = total ?? AppStatistics.Total()
         var (now, hour) = (AppTrafficStats(total.recent), AppTrafficStats(total.lastHour))
-        (now.perSecond, hour.mostPerSecond, hour.mostUnderWay) = (total.rate, total.peakRate, total.peakInFlight)
+        (now.perSecond, hour.peakPerSecond, hour.peakInFlight) = (total.rate, total.peakRate, total.peakInFlight)
         return (now, hour)
     }
 
@@ -135,20 +135,20 @@ extension AppTrafficStats {
         self.init()
         requests = metrics[.requests]
         failures = metrics[.failures]
-        repeated = metrics[.retries]
+        retries = metrics[.retries]
         abandoned = metrics[.abandoned]
         upgrades = metrics[.upgrades]
         successes = metrics[.successes]
         redirects = metrics[.redirects]
         clientErrors = metrics[.clientErrors]
-        errors = metrics[.serverErrors]
+        serverErrors = metrics[.serverErrors]
         receivedBytes = metrics[.bytesReceived]
         sentBytes = metrics[.bytesSent]
         connections = metrics[.connections]
         failedConnections = metrics[.failedConnections]
         queued = metrics[.queued]
-        turnedAway = metrics[.rejected]
-        denied = metrics[.unauthorized]
+        rejected = metrics[.rejected]
+        unauthorized = metrics[.unauthorized]
         checks = metrics[.checks]
         failedChecks = metrics[.failedChecks]
         outages = metrics[.outages]

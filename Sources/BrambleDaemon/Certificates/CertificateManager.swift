@@ -164,7 +164,7 @@ final class CertificateManager: Service {
         var usedNames: [String] = []
         var schedule = ClusterCASchedule()
         // Until the cluster has a CA, HTTPS uses this one, which no browser trusts yet.
-        let candidateCA = try? CertificateAuthority(from: WallClock.buildDate)
+        let candidateCA = try? CertificateAuthority(from: WallClock.earliestValidDate)
         var timer: Task<Void, Never>?
         checkContinuation.yield()
         for await _ in checkRequests {
@@ -208,7 +208,8 @@ final class CertificateManager: Service {
         let logger = logger
         // Backdate by a day for clients with slow clocks. A node whose clock is not set uses the widest possible
         // validity.
-        let start = isClockSet ? max(WallClock.buildDate, Int64(time(nil)) - 86400) : WallClock.buildDate
+        let start =
+            isClockSet ? max(WallClock.earliestValidDate, Int64(time(nil)) - 86400) : WallClock.earliestValidDate
         let end = isClockSet ? start + Self.validitySeconds : .max
         let report = CertificateReport(.cluster, names: names, issuer: nil, expires: isClockSet ? end : nil)
         daemonState.update { $0.certificate = report }

@@ -23,7 +23,8 @@ struct HostCommands {
             return .failure(
                 "release \(target.edition) of \(AppSite.displayName(host)) is live already; nothing was changed")
         }
-        guard site.nodes.contains(where: { $0.node == driver.node.session.node && $0.holds(target.edition.release) })
+        guard
+            site.nodes.contains(where: { $0.node == driver.node.session.node && $0.hasOnDisk(target.edition.release) })
         else {
             return .failure(
                 "this node doesn't have the files of release \(target.edition), so \(AppSite.displayName(host)) stays as it is. Run the "

@@ -22,7 +22,7 @@ struct ReleaseCommands {
         guard target.edition.release != site.current?.release || site.isChanging else {
             return .failure("release \(target.edition) is live already; nothing was changed")
         }
-        guard site.nodes.contains(where: { $0.holds(target.edition.release) }) else {
+        guard site.nodes.contains(where: { $0.hasOnDisk(target.edition.release) }) else {
             return .failure(
                 "no node that can be reached has the files of release \(target.edition), so the site stays as it is. If a node "
                     + "is off, turn it on and try again")

@@ -156,7 +156,7 @@ final class DrainSwitch: Sendable {
         set {
             state.withLock {
                 $0.server = newValue
-                if $0.mode != .off { newValue?.beginDrain(isBounded: $0.mode == .bounded) }
+                if $0.mode != .off { newValue?.beginDrain(hasTimeout: $0.mode == .bounded) }
             }
         }
     }
@@ -172,7 +172,7 @@ final class DrainSwitch: Sendable {
             if mode == .off {
                 $0.server?.endDrain()
             } else {
-                $0.server?.beginDrain(isBounded: mode == .bounded)
+                $0.server?.beginDrain(hasTimeout: mode == .bounded)
             }
         }
     }

@@ -37,7 +37,7 @@ extension ClusterPublisher {
                 return .finished(nil, .rejected(reason))
             }
             let (now, nodeCount) = (MonotonicClock.now(), node.site.nodes.count)
-            let replicaCount = node.site.nodes.count { $0.holds(id) }
+            let replicaCount = node.site.nodes.count { $0.hasOnDisk(id) }
             if replicaCount != nodes { (nodes, lastProgressAt) = (replicaCount, now) }
             let progress = PublishProgress.staged(nodes: nodes, of: nodeCount)
             guard nodes == nodeCount && nodes > 0 || lastProgressAt.advanced(by: timeout) <= now else {

@@ -105,5 +105,5 @@ extension ClusterPublisher {
 
 extension SiteReport {
     /// The number of nodes that have all files of a release.
-    fileprivate func replicaCount(of release: ReleaseID) -> Int { nodes.count { $0.holds(release) } }
+    fileprivate func replicaCount(of release: ReleaseID) -> Int { nodes.count { $0.hasOnDisk(release) } }
 }

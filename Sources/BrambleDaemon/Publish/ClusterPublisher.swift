@@ -28,7 +28,7 @@ struct ClusterPublisher: Sendable {
     /// Offers the contents of this node's site folder, which are served until something is published.
     func offerLocalSite(_ manifest: Manifest) {
         let site = LocalSite(
-            Self.makeRelease(manifest, origin: ""), isPackaged: PackagedSite.isEntireContent(of: manifest))
+            Self.makeRelease(manifest, origin: ""), isPackaged: PlaceholderSite.isEntireContent(of: manifest))
         mailbox.post(.updateSite { $0.setLocalSite(site, at: $1) })
     }
 
@@ -67,7 +67,7 @@ struct ClusterPublisher: Sendable {
         releaseManager.pin(manifest.id)
         do throws(StoreError) {
             try releaseManager.store.save(manifest)
-            if !options.isForced, let reason = rejectionReason(for: manifest, isFolder: options.isFolder) {
+            if !options.isForced, let reason = rejectionReason(for: manifest, isFolder: options.isSiteFolder) {
                 return reject(manifest.id, reason.prefix(1).uppercased() + reason.dropFirst())
             }
             if options.isDraft != true { try releaseManager.stage(manifest) }

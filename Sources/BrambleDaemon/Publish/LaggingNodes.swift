@@ -19,7 +19,7 @@ enum LaggingNodes {
     static func list(lacking release: ReleaseID, in node: NodeSnapshot) -> [String] {
         node.members.compactMap { member in
             let state = node.site.nodes.first { $0.node == member.id }
-            guard member.state != .left, state?.holds(release) != true else { return nil }
+            guard member.state != .left, state?.hasOnDisk(release) != true else { return nil }
             let isFull = state?.lacksSpace(for: release) == true
             let reason = reason(member) ?? (isFull ? SiteProblem.noSpace.text : stillFetchingMessage)
             return "\(member.info.name) (\(reason))"

@@ -9,7 +9,7 @@ enum LegacyReleases {
     static func list(_ history: [ReleaseID], in store: ObjectStore) -> [PublishedRelease] {
         let releases = history.lazy.compactMap { id -> PublishedRelease? in
             // A release whose manifest is damaged or missing cannot be served again.
-            guard let manifest = try? store.manifest(id), !PackagedSite.isEntireContent(of: manifest) else {
+            guard let manifest = try? store.manifest(id), !PlaceholderSite.isEntireContent(of: manifest) else {
                 return nil
             }
             return PublishedRelease(

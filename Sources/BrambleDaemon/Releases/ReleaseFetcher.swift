@@ -41,7 +41,7 @@ final class ReleaseFetcher: Service {
         logger: Logger
     ) {
         exchange = Exchange(
-            port: ReleasePort.after(port),
+            port: ReleasePort.forGossipPort(port),
             localNode: { daemonState.snapshot.node?.session.node ?? NodeID(high: 0, low: 0) },
             keys: { daemonState.snapshot.node.map { $0.keyRing.sealingKeys() } ?? keys },
             store: activator.releaseManager.store,
@@ -78,7 +78,7 @@ final class ReleaseFetcher: Service {
     }
 
     private static func peer(_ peer: SitePeer) -> Peer {
-        Peer(node: peer.node, address: ReleasePort.address(peer.address))
+        Peer(node: peer.node, address: ReleasePort.address(forGossip: peer.address))
     }
 
     func run() async throws {
@@ -128,7 +128,7 @@ final class ReleaseFetcher: Service {
             let manifest = try await exchange.fetch(
                 id, from: request.sources, with: request.receivers, known: known,
                 // Do not start a fetch that cannot fit: every attempt wears out the SD card.
-                atMost: request.isForActivation
+                maxBytes: request.isForActivation
                     ? Directory.freeBytes(in: releaseManager.store.path) ?? .max
                     : releaseManager.fetchBudget(for: release)
             ) { [mailbox] progress in

@@ -21,7 +21,7 @@ extension ReleaseManager {
                     hostSite.activate(try hostSite.prepare(manifest, from: store))
                 } catch .objectMissing, .objectCorrupt {
                     isIntact = false
-                    try hostSite.activateRemainder(of: manifest, in: store)
+                    try hostSite.activateAllowingMissingObjects(of: manifest, in: store)
                 }
             } catch {
                 isIntact = false

@@ -68,7 +68,7 @@ final class ReleaseManager: Sendable {
                 do throws(StoreError) {
                     site.activate(try load(manifest).site)
                 } catch .objectMissing, .objectCorrupt {
-                    try site.activateRemainder(of: manifest, in: store)
+                    try site.activateAllowingMissingObjects(of: manifest, in: store)
                 }
                 recordActive(manifest, skippedFiles: SkipSummary())
                 return nil
@@ -108,11 +108,11 @@ final class ReleaseManager: Sendable {
 
     /// The reason not to replace the release `current` with `new`; nil if there is none.
     func rejectionReason(for new: Manifest, replacing current: ReleaseID?) -> String? {
-        guard let current = current.flatMap({ try? store.manifest($0) }), !PackagedSite.isEntireContent(of: current)
+        guard let current = current.flatMap({ try? store.manifest($0) }), !PlaceholderSite.isEntireContent(of: current)
         else {
             return nil
         }
-        guard !PackagedSite.isEntireContent(of: new) else {
+        guard !PlaceholderSite.isEntireContent(of: new) else {
             return
                 "this is the page that comes with Bramble, so it wasn't published in place of your site. If it's what you "
                 + "want, use --force."
@@ -129,7 +129,7 @@ final class ReleaseManager: Sendable {
     /// The same check against the release `current` instead of the served site.
     func firstSiteRejectionReason(for new: Manifest, replacing current: ReleaseID?) -> String? {
         let current = current.flatMap { try? store.manifest($0) }
-        guard current.map(PackagedSite.isEntireContent) ?? true else { return nil }
+        guard current.map(PlaceholderSite.isEntireContent) ?? true else { return nil }
         return IncompleteSiteReason.detect(inFirst: new).map { "\($0)" }
     }
 

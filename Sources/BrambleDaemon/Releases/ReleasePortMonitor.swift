@@ -60,7 +60,7 @@ extension NodeSnapshot {
             guard member.id != session.node, member.state == .alive, member.info.replicatesSite,
                 let address = member.address
             else { return nil }
-            return (member.info.name, ReleasePort.address(address))
+            return (member.info.name, ReleasePort.address(forGossip: address))
         }
     }
 }

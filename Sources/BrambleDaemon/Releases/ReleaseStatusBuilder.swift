@@ -39,7 +39,7 @@ enum ReleaseStatusBuilder {
             let file =
                 "A file of release \(edition.map { "\($0)" } ?? release.short) is damaged on this node's disk: \(path)."
             let others = site.nodes.filter { $0.node != node.session.node }
-            if others.contains(where: { $0.holds(release) }) {
+            if others.contains(where: { $0.hasOnDisk(release) }) {
                 return file + " The node is getting it from another one."
             }
             let remedy =
@@ -120,7 +120,7 @@ extension ReleaseStatusBuilder {
         let current = host == nil ? node.site.served : node.site.hosts.first { $0.site == host }?.current?.edition
         return node.site.releases(of: host).map { release in
             let replicas = node.site.nodes.filter {
-                $0.served?.release == release.edition.release || $0.holds(release.edition.release)
+                $0.served?.release == release.edition.release || $0.hasOnDisk(release.edition.release)
             }
             let nodesWithoutSpace = node.site.nodes.filter { $0.lacksSpace(for: release.edition.release) }
             func list(_ nodes: [SiteReport.Node]) -> [String] {
@@ -132,7 +132,7 @@ extension ReleaseStatusBuilder {
                 isCurrent: release.edition == current,
                 time: release.isTimeKnown ? release.time : nil, origin: release.origin, files: release.files,
                 bytes: release.bytes,
-                nodes: list(replicas), full: nodesWithoutSpace.isEmpty ? nil : list(nodesWithoutSpace))
+                nodes: list(replicas), nodesWithoutSpace: nodesWithoutSpace.isEmpty ? nil : list(nodesWithoutSpace))
         }
     }
 }

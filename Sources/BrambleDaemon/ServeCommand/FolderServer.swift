@@ -158,7 +158,7 @@ public struct FolderServer: Sendable {
     }
 
     private static func makeCertificates() throws(Failure) -> ServerCertificateStore {
-        let start = WallClock.buildDate
+        let start = WallClock.earliestValidDate
         do throws(CertificateAuthority.Failure) {
             let authority = try CertificateAuthority(from: start)
             return ServerCertificateStore { address in

@@ -9,7 +9,7 @@ extension KeyStatus {
 
     /// Compares the configuration file's keys with `ring`: `current`, `behind` or `dropped`.
     public static func fileStatus(of file: SealingKeys, in ring: KeyRing) -> String {
-        let status = ring.applying(file: file).standing
+        let status = ring.applying(file: file).status
         guard status == .behind else { return "current" }
         return file.keys.contains { key in ring.entries.contains { $0.key == key } } ? "behind" : "dropped"
     }

@@ -181,7 +181,7 @@ extension ChunkTransfer {
             let offset = chunk.offset + UInt64(written)
             written += bytes.readableBytes
             // Another peer was faster.
-            if plan.withLock({ $0.has(index) }) { continue }
+            if plan.withLock({ $0.hasReceived(index) }) { continue }
             try await ExchangeThreads.runBlocking { [transfer] in
                 try bytes.withUnsafeReadableBytes { try transfer.write($0, of: chunk.object, at: offset) }
             }

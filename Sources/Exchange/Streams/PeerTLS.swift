@@ -20,7 +20,7 @@ enum PeerTLS {
                 throw StreamError.keyRefused
             }
             authenticatedKey.set(key)
-            return PSKServerIdentityResponse(key: NIOSSLSecureBytes(key.streamSecret))
+            return PSKServerIdentityResponse(key: NIOSSLSecureBytes(key.tlsPreSharedKey))
         }
         return NIOSSLServerHandler(context: try NIOSSLContext(configuration: configuration))
     }
@@ -30,7 +30,7 @@ enum PeerTLS {
         var configuration = configuration
         if isTunnel { configuration.applicationProtocols = [tunnelProtocol] }
         configuration.pskClientProvider = { _ in
-            PSKClientIdentityResponse(key: NIOSSLSecureBytes(key.streamSecret), identity: key.fingerprint)
+            PSKClientIdentityResponse(key: NIOSSLSecureBytes(key.tlsPreSharedKey), identity: key.fingerprint)
         }
         return try NIOSSLClientHandler(context: NIOSSLContext(configuration: configuration), serverHostname: nil)
     }

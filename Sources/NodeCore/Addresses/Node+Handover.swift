@@ -144,7 +144,7 @@ extension Node {
     /// Announces the addresses again, now that the former holder no longer answers for them.
     mutating func receiveHandoverComplete(_ payload: [UInt8], at now: Instant, into actions: inout [Action]) {
         guard let index = routerIndex(of: payload) else { return }
-        perform(routers[index].vrrp.announceAgain(at: now), of: index, at: now, into: &actions)
+        perform(routers[index].vrrp.restartAnnouncements(at: now), of: index, at: now, into: &actions)
     }
 
     /// The virtual router that a handover message refers to; nil, counted as ignored, if there is none.

@@ -66,7 +66,7 @@ public enum ClusterProblem: Hashable, Sendable {
         case .dead: "member_dead"
         case .hung: "member_hung"
         case .udpBlocked: "udp_blocked"
-        case .pathFault(_, .narrow): "mtu"
+        case .pathFault(_, .mtuTooSmall): "mtu"
         case .pathFault, .unanswered: "one_way"
         case .keyMismatch: "key_changed"
         case .releaseMismatch: "other_site"
@@ -80,7 +80,7 @@ public enum ClusterProblem: Hashable, Sendable {
     /// Whether datagrams to and from a live member pass in one direction only.
     var isOneWay: Bool {
         switch self {
-        case .pathFault(_, .unheard), .pathFault(_, .unhearing): true
+        case .pathFault(_, .outboundBlocked), .pathFault(_, .inboundBlocked): true
         default: false
         }
     }
@@ -159,11 +159,11 @@ extension ClusterProblem {
         case .udpBlocked(_, hasAnswered: false):
             "member \(name) can be reached over TCP, but nothing arrives from it over UDP: something in between blocks "
                 + "UDP, or bramble hangs there"
-        case .pathFault(_, .unheard):
+        case .pathFault(_, .outboundBlocked):
             "member \(name) doesn't receive what this node sends, though its own messages arrive here"
-        case .pathFault(_, .unhearing):
+        case .pathFault(_, .inboundBlocked):
             "the other nodes reach member \(name), but its messages don't arrive here"
-        case .pathFault(_, .narrow):
+        case .pathFault(_, .mtuTooSmall):
             "small messages reach member \(name), but large ones don't: a link in between can't carry packets as large "
                 + "as its MTU says"
         case .unanswered:
@@ -208,9 +208,9 @@ extension ClusterProblem {
             "systemd restarts bramble there within a minute. If it doesn't, run `sudo systemctl restart bramble` there"
         case .udpBlocked(_, hasAnswered: true): Self.openPortAdvice
         case .udpBlocked(_, hasAnswered: false): Self.openPortAdvice + ". If it's already open, restart bramble there"
-        case .pathFault(_, .unheard), .unanswered: "Check the firewall there, and the switches in between"
-        case .pathFault(_, .unhearing): "Check the firewall on this node, and the switches in between"
-        case .pathFault(_, .narrow):
+        case .pathFault(_, .outboundBlocked), .unanswered: "Check the firewall there, and the switches in between"
+        case .pathFault(_, .inboundBlocked): "Check the firewall on this node, and the switches in between"
+        case .pathFault(_, .mtuTooSmall):
             "On both nodes, set the MTU of the interface to what the network between them can carry"
         case .versionMismatch(_, let isNewer): "Update bramble \(isNewer ? "on this node" : "there")"
         case .releaseMismatch:

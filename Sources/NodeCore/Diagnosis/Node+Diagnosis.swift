@@ -109,7 +109,7 @@ extension Node {
     private func problem(indicatedBy source: DropCounts.Source) -> ClusterProblem? {
         if source.node.map(isKnownNode) == true { return nil }
         return switch source.reason {
-        case .unproven: source.isPersistent ? .unanswered : nil
+        case .unverified: source.isPersistent ? .unanswered : nil
         case .otherCluster: isAwaitingAdmission(source.ip) ? nil : .unreadable(.otherKey)
         case .droppedKey: source.isPersistent ? .unreadable(.droppedKey) : nil
         // A single datagram may be stray or corrupted.

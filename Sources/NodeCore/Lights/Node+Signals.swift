@@ -29,30 +29,30 @@ extension Node {
         case .duplicateIdentity: duplicateIdentity != nil
         // The foreign host may be the very cluster that this node has not joined yet, or has lost.
         case .addressConflict: !conflicts.isEmpty && !isOutsideCluster
-        case .split: routers.contains { $0.isSplitBrain }
+        case .splitBrain: routers.contains { $0.isSplitBrain }
         case .cannotServe:
             (!health.isServing || site.isBehind || cannotHoldAnyAddress) && !isStarting(at: now) && !isOnlyLinkDown
         case .isolated:
             isOnlyLinkDown
                 || (!membershipView.hasPresentPeers && membershipView.hasDeadPeers && diagnosis.isCutOff(at: now))
-        case .blocked: diagnosis.hasProblem(\.isUDPBlocked)
+        case .udpBlocked: diagnosis.hasProblem(\.isUDPBlocked)
         case .oneWay: diagnosis.hasProblem { $0 == .unanswered || $0.isOneWay }
         case .otherVersion: hasVersionMismatch
         case .otherKey:
             !membershipView.hasPresentPeers && !isPairingOrUnpaired && diagnosis.hasProblem(\.indicatesUnknownKey)
-        case .narrow: diagnosis.hasProblem { if case .pathFault(_, .narrow) = $0 { true } else { false } }
-        case .attention:
+        case .smallMTU: diagnosis.hasProblem { if case .pathFault(_, .mtuTooSmall) = $0 { true } else { false } }
+        case .needsAttention:
             (health.needsAttention || servesDifferentRelease || siteChanges.areReleaseSourcesUnreachable)
                 && !isStarting(at: now)
         case .starting: isStarting(at: now)
         case .draining: isDraining
         case .pairing: pairing?.closesAt != nil
-        case .asking: pairing?.record.state == .alone && !membershipView.hasPresentPeers
+        case .awaitingAdmission: pairing?.record.state == .alone && !membershipView.hasPresentPeers
         case .joining: !membershipView.hasPresentPeers && now < joinDeadline
         case .alone: !membershipView.hasPresentPeers && !membershipView.hasDeadPeers
-        case .leaderOfFewer: isDegraded && routers.contains { $0.vrrp.state == .active }
+        case .degradedLeader: isDegraded && routers.contains { $0.vrrp.state == .active }
         case .leader: routers.contains { $0.vrrp.state == .active }
-        case .memberOfFewer: isDegraded
+        case .degradedMember: isDegraded
         case .member: true
         }
     }

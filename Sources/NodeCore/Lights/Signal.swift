@@ -9,11 +9,11 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     case duplicateIdentity
     /// UDP is blocked: a member is reachable over TCP only. Both nodes then become leader, and each reports an address
     /// conflict with the other.
-    case blocked
+    case udpBlocked
     /// A host outside the cluster uses the floating address.
     case addressConflict
     /// Split brain: another node keeps holding an address that this node holds.
-    case split
+    case splitBrain
     /// This node cannot serve the site. Not shown during startup, when that is normal.
     case cannotServe
     /// No known member is reachable. This node's own cable, switch port or Wi-Fi is the likely cause.
@@ -23,15 +23,15 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     /// The pairing window is open for nodes without a key.
     case pairing
     /// This node serves alone and requests admission to a cluster, because pairing ended without finding another node.
-    case asking
+    case awaitingAdmission
     /// Another node uses an unsupported protocol version.
     case otherVersion
     /// No peer is present, and datagrams arrive that this node's keys do not open.
     case otherKey
     /// The path MTU to a member is too small: small datagrams arrive, but large ones do not.
-    case narrow
+    case smallMTU
     /// Serving, but a local problem, such as the configuration file or the SD card, needs an operator.
-    case attention
+    case needsAttention
     /// Drained by an operator, or about to stop.
     case draining
     /// The daemon has started and is not ready to serve.
@@ -41,11 +41,11 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     /// Serving; no other node has ever been seen, so this node is its own leader.
     case alone
     /// Like `leader`, but the cluster is degraded: a peer is dead or lacks the release that this node serves.
-    case leaderOfFewer
+    case degradedLeader
     /// Serving, and holds a floating address.
     case leader
     /// Like `member`, but the cluster is degraded: a peer is dead or lacks the release that this node serves.
-    case memberOfFewer
+    case degradedMember
     /// Serving, a member, and ready to take over.
     case member
 

@@ -35,7 +35,7 @@ public enum SignalTable {
             makeRow(
                 signal, "address conflict", .steady, .steady, .fast, act: .flashes(6),
                 "A device outside the cluster uses the floating address. Give it or the cluster another one.")
-        case .split:
+        case .splitBrain:
             makeRow(
                 signal, "split", .steady, .slow, .fast, act: .flashes(5),
                 "Some nodes can't reach each other. Check switches, Wi-Fi and firewalls between them.")
@@ -48,7 +48,7 @@ public enum SignalTable {
                 signal, "isolated", .steady, .off, .slow, act: .flashes(3),
                 "This node can't reach any other. Either they are off, or its own cable, switch port or Wi-Fi is the problem."
             )
-        case .blocked:
+        case .udpBlocked:
             makeRow(
                 signal, "udp blocked", .steady, .slow, .steady, act: .flashes(8),
                 "Another node answers over TCP but not over UDP. Open UDP port 7373 in firewalls, and turn off client isolation on your Wi-Fi."
@@ -66,11 +66,11 @@ public enum SignalTable {
             makeRow(
                 signal, "other key", .steady, .fast, .slow, act: .flashes(11),
                 "All other nodes have a different key than this one. Give them all the same key.")
-        case .narrow:
+        case .smallMTU:
             makeRow(
                 signal, "small mtu", .steady, .steady, .slow, act: .flashes(12),
                 "Large datagrams don't reach another node. Check the MTU of the interfaces on both sides.")
-        case .attention:
+        case .needsAttention:
             makeRow(
                 signal, "attention", .steady, .steady, .steady, act: .flashes(14),
                 "Serves the site, but needs your attention, for example because of a mistake in `bramble.toml`. `bramble status` says why."
@@ -85,7 +85,7 @@ public enum SignalTable {
                 "Has no key yet, and looks for other new nodes to form a cluster with. Takes three minutes.")
         case .starting:
             makeRow(signal, "starting", .slow, .off, .off, act: .slow, "Not ready yet. Takes seconds.")
-        case .asking:
+        case .awaitingAdmission:
             makeRow(
                 signal, "asking", .heartbeat, .fast, .off, act: .flashes(13),
                 "Serves the site alone, and asks to join a cluster. To let it in, run `bramble admit` on a member.")
@@ -97,12 +97,12 @@ public enum SignalTable {
             makeRow(
                 signal, "alone", .heartbeat, .off, .off, act: .flashes(1),
                 "Serves the site and is the leader. It has found no other node.")
-        case .leaderOfFewer:
+        case .degradedLeader:
             makeRow(
                 signal, "leader of fewer", .heartbeat, .slow, .off, act: .tripleHeartbeat,
                 "Serves the site and is the leader, but another node is dead or lacks the newest release. `bramble status` says which."
             )
-        case .memberOfFewer:
+        case .degradedMember:
             makeRow(
                 signal, "member of fewer", .steady, .slow, .off, act: .doubleWink,
                 "Serves the site and could take over, but another node is dead or lacks the newest release. `bramble status` says which."

@@ -95,7 +95,8 @@ extension Node {
                 node: session.node, weight: ownWeight, address: capability.address, services: capability.services)
         ]
         let present = Set(membershipView.presentMembers.map(\.id))
-        var ringMembers = (sharing.plan?.members ?? []).filter { !$0.isLost && present.contains($0.node) }.map(\.node)
+        var ringMembers = (sharing.plan?.members ?? []).filter { !$0.isDaemonDown && present.contains($0.node) }.map(
+            \.node)
         // Only a holder requires peers to know it first. If every node did, they would all wait for each other.
         if isHolder { ringMembers.append(session.node) }
         for member in membershipView.presentMembers {
@@ -133,7 +134,7 @@ extension Node {
             guard !services.isEmpty else { return nil }
             sharing.replanAt = min(sharing.replanAt ?? end, end)
             var lost = SharePlan.Member(node: member.id, weight: 0, address: announcement.address, services: services)
-            lost.isLost = true
+            lost.isDaemonDown = true
             return lost
         }
     }

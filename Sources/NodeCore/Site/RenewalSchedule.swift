@@ -101,7 +101,7 @@ extension Issuance {
 
     /// When to request a new certificate, as Unix time in seconds.
     public func nextAttempt(for desired: CertificateSpec, at time: Int64) -> Int64 {
-        IssuanceSchedule(self, for: desired).nextTry(at: time)
+        IssuanceSchedule(self, for: desired).nextOrderTime(at: time)
     }
 }
 

@@ -24,7 +24,7 @@ enum AppChecks {
             return .good(subject, "it answers at port \(app.port)")
         }
         return .warning(
-            subject, problem.appText(at: app.port), unaffected: "visitors, if it runs on another node",
+            subject, problem.appMessage(port: app.port), unaffected: "visitors, if it runs on another node",
             advice:
                 "Start your program on this node, and look at what it logs. If it listens at another port, or its check is "
                 + "at another address, correct that under [[app]].")

@@ -22,10 +22,10 @@ public struct AppDetailsTable: Sendable {
         countRow("requests", \.requests), countRow("  succeeded (2xx)", \.successes),
         countRow("  redirected or unchanged (3xx)", \.redirects),
         countRow("  refused or not found (4xx)", \.clientErrors),
-        countRow("  error in the app (5xx)", \.errors), countRow("  became a WebSocket (101)", \.upgrades),
-        countRow("  got no whole answer", \.failures), countRow("    and went to another copy", \.repeated),
-        countRow("  the visitor left", \.abandoned), ("most requests at once", { $0.mostUnderWay?.description }),
-        ("most requests a second", { $0.mostPerSecond?.description }),
+        countRow("  error in the app (5xx)", \.serverErrors), countRow("  became a WebSocket (101)", \.upgrades),
+        countRow("  got no whole answer", \.failures), countRow("    and went to another copy", \.retries),
+        countRow("  the visitor left", \.abandoned), ("most requests at once", { $0.peakInFlight?.description }),
+        ("most requests a second", { $0.peakPerSecond?.description }),
     ]
     private static let healthRows: [Row] = [
         durationRow("average time for a whole answer", \.totalMilliseconds), countRow("new connections", \.connections),
@@ -37,16 +37,16 @@ public struct AppDetailsTable: Sendable {
     ]
     /// Counters for queueing and rejection, which happen before a request reaches an upstream.
     private static let admissionRows: [Row] = [
-        countRow("waited in the queue", \.queued), ("  most at once", { $0.mostWaiting?.description }),
-        durationRow("  average wait", \.queueMilliseconds), countRow("turned away: all down or busy", \.turnedAway),
-        countRow("turned away: no valid password", \.denied),
+        countRow("waited in the queue", \.queued), ("  most at once", { $0.peakQueueLength?.description }),
+        durationRow("  average wait", \.queueMilliseconds), countRow("turned away: all down or busy", \.rejected),
+        countRow("turned away: no valid password", \.unauthorized),
     ]
 
     /// The rendered output. Every line ends with a newline.
     public var text: String {
         let limitText = app.limit.map { ", at most \($0) at once from each node to a copy" } ?? ""
         let title = TerminalText.escape(
-            "\(app.name) at \(app.places.joined(separator: ", ")), port \(app.port)\(limitText)")
+            "\(app.name) at \(app.routes.joined(separator: ", ")), port \(app.port)\(limitText)")
         let tables = [stateTable, statisticsTable].flatMap {
             [""] + $0.lines(width: terminal.width, useColour: terminal.hasColour)
         }
@@ -56,7 +56,7 @@ public struct AppDetailsTable: Sendable {
     /// The state of each upstream. One with an empty `node` is a backup origin outside the cluster.
     private var stateTable: TextTable {
         var table = TextTable(header: ["copy", "for", "state"])
-        for upstream in app.copies {
+        for upstream in app.upstreams {
             let stateDuration = upstream.node.isEmpty ? "-" : HumanFormat.duration(seconds: upstream.sinceSeconds)
             table.add(
                 [TerminalText.escape(upstream.name), stateDuration, AppStatusTable.stateText(upstream, of: app)].map {
@@ -68,7 +68,7 @@ public struct AppDetailsTable: Sendable {
 
     /// The traffic of the last 10 seconds, then that of the last hour.
     private var statisticsTable: TextTable {
-        let columnTitles = ["all"] + app.copies.map { $0.node.isEmpty ? "backup" : TerminalText.escape($0.name) }
+        let columnTitles = ["all"] + app.upstreams.map { $0.node.isEmpty ? "backup" : TerminalText.escape($0.name) }
         var table = TextTable(header: ["now (last 10 seconds)"] + columnTitles)
         func add(_ cells: [String], _ style: StyledText.Style = .plain) {
             table.add(cells.map { StyledText($0, style) })
@@ -76,15 +76,15 @@ public struct AppDetailsTable: Sendable {
         func add(_ rows: [Row], of columns: [AppTrafficStats?]) {
             for row in rows { add([row.label] + columns.map { $0.flatMap(row.format) ?? "-" }) }
         }
-        let inFlight = app.copies.map(\.underWay)
+        let inFlight = app.upstreams.map(\.requestsInFlight)
         add(["requests running", "\(inFlight.reduce(0, +))"] + inFlight.map(\.description))
-        add(["requests in the queue", "\(app.waiting ?? 0)"])
+        add(["requests in the queue", "\(app.queueLength ?? 0)"])
         let rate: Row = ("requests a second", { $0.perSecond?.description })
-        add([rate] + Self.summaryRows, of: [app.now] + app.copies.map(\.now))
+        add([rate] + Self.summaryRows, of: [app.recent] + app.upstreams.map(\.recent))
         add([])
         add(["last hour"] + columnTitles, .faint)
-        add(Self.requestRows + Self.summaryRows + Self.healthRows, of: [app.hour] + app.copies.map(\.hour))
-        add(Self.admissionRows, of: [app.hour])
+        add(Self.requestRows + Self.summaryRows + Self.healthRows, of: [app.lastHour] + app.upstreams.map(\.lastHour))
+        add(Self.admissionRows, of: [app.lastHour])
         return table
     }
 

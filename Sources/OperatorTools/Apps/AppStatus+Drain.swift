@@ -6,7 +6,7 @@ extension AppStatus {
     ///
     /// Without an upstream in service, the load balancer falls back to all healthy drained ones, ahead of any backup.
     public func drainAdvice(for nodeID: String) -> String {
-        let otherUpstreams = copies.filter { $0.node != nodeID }
+        let otherUpstreams = upstreams.filter { $0.node != nodeID }
         if otherUpstreams.contains(where: { $0.state == .up }) {
             return "no request is left. You can stop the program now"
         }

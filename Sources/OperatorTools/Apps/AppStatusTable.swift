@@ -13,27 +13,28 @@ struct AppStatusTable {
         for app in apps {
             let title = StyledText("  " + TerminalText.escape(app.name))
             // Backup origins have no node, and go into the footnotes.
-            let upstreams = app.copies.filter { !$0.node.isEmpty }
+            let upstreams = app.upstreams.filter { !$0.node.isEmpty }
             if upstreams.isEmpty { table.add([title] + ["-", "not checked yet"].map { StyledText($0) }) }
             for (index, upstream) in upstreams.enumerated() {
-                let routes = index == 0 ? TerminalText.escape(app.places.joined(separator: ", ")) : ""
+                let routes = index == 0 ? TerminalText.escape(app.routes.joined(separator: ", ")) : ""
                 table.add([index == 0 ? title : StyledText("")] + cells(upstream, of: app) + [StyledText(routes)])
             }
-            if let lastHour = app.hour, app.copies.count > 1 || lastHour.turnedAway > 0 {
+            if let lastHour = app.lastHour, app.upstreams.count > 1 || lastHour.rejected > 0 {
                 table.add(
                     ["", "all", "", ""].map { StyledText($0) }
-                        + trafficCells(inFlight: app.copies.reduce(0) { $0 + $1.underWay }, lastHour: lastHour))
+                        + trafficCells(
+                            inFlight: app.upstreams.reduce(0) { $0 + $1.requestsInFlight }, lastHour: lastHour))
             }
         }
         return table.lines(width: terminal.width, useColour: terminal.hasColour) + apps.flatMap(footnotes)
     }
 
-    private func cells(_ upstream: AppStatus.Instance, of app: AppStatus) -> [StyledText] {
+    private func cells(_ upstream: AppStatus.Upstream, of app: AppStatus) -> [StyledText] {
         let style: StyledText.Style = upstream.state == .up ? .success : upstream.state == .down ? .error : .warning
         return [
             StyledText(TerminalText.escape(upstream.name)), StyledText(Self.stateText(upstream, of: app), style),
             StyledText(HumanFormat.duration(seconds: upstream.sinceSeconds)),
-        ] + trafficCells(inFlight: upstream.underWay, lastHour: upstream.hour ?? AppTrafficStats())
+        ] + trafficCells(inFlight: upstream.requestsInFlight, lastHour: upstream.lastHour ?? AppTrafficStats())
     }
 
     private func trafficCells(inFlight: Int, lastHour: AppTrafficStats) -> [StyledText] {
@@ -45,10 +46,10 @@ struct AppStatusTable {
     }
 
     /// The state cell of an upstream: `up`, `up, release 4f894497`, or its problem.
-    static func stateText(_ upstream: AppStatus.Instance, of app: AppStatus) -> String {
-        if let targetRelease = app.release, upstream.absent == nil, !upstream.node.isEmpty,
+    static func stateText(_ upstream: AppStatus.Upstream, of app: AppStatus) -> String {
+        if let targetRelease = app.release, upstream.isNodeUnreachable == nil, !upstream.node.isEmpty,
             upstream.release != targetRelease,
-            upstream.refusedRelease != targetRelease
+            upstream.failedRelease != targetRelease
         {
             return "\(upstream.state.rawValue), changing to release \(TerminalText.escape(targetRelease))"
         }
@@ -59,12 +60,13 @@ struct AppStatusTable {
     /// The lines below the table: the app's backup origins and queued requests.
     private func footnotes(_ app: AppStatus) -> [String] {
         let name = TerminalText.escape(app.name)
-        let backups = app.copies.filter(\.node.isEmpty).map { backup in
+        let backups = app.upstreams.filter(\.node.isEmpty).map { backup in
             let state = backup.problem.map { "is down: \(TerminalText.escape($0))" } ?? "answers if no node can"
-            let requests = backup.hour.map { $0.requests > 0 ? ", \($0.requests) requests in the last hour" : "" } ?? ""
+            let requests =
+                backup.lastHour.map { $0.requests > 0 ? ", \($0.requests) requests in the last hour" : "" } ?? ""
             return "  \(name): \(TerminalText.escape(backup.name)) \(state)\(requests)"
         }
-        guard let queueLength = app.waiting, queueLength > 0 else { return backups }
+        guard let queueLength = app.queueLength, queueLength > 0 else { return backups }
         return backups + [
             "  \(name): \(HumanFormat.count(queueLength, "request")) in the queue: no copy has room for more"
         ]

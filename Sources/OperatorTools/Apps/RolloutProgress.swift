@@ -39,17 +39,17 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
     /// Reads the progress from a status report. `previous` is the release before the rollout, if any.
     public init(of app: String, _ release: String, after previous: String?, in report: StatusReport) {
         let status = report.apps?.first { $0.name == app }
-        let upstreams = (status?.copies ?? []).filter { !$0.node.isEmpty && $0.absent == nil }
+        let upstreams = (status?.upstreams ?? []).filter { !$0.node.isEmpty && $0.isNodeUnreachable == nil }
         // A draining upstream counts as updated, too.
-        let isUpdated = { (upstream: AppStatus.Instance) in upstream.release == release && upstream.state != .down }
+        let isUpdated = { (upstream: AppStatus.Upstream) in upstream.release == release && upstream.state != .down }
         (self.app, self.release, isFirstRelease) = (app, release, previous == nil)
         updatedNodes = upstreams.filter(isUpdated).map(\.name)
-        pendingNodes = upstreams.filter { !isUpdated($0) && $0.refusedRelease != release }.map(\.name)
-        failedNodes = upstreams.filter { $0.refusedRelease == release }.map(\.name)
+        pendingNodes = upstreams.filter { !isUpdated($0) && $0.failedRelease != release }.map(\.name)
+        failedNodes = upstreams.filter { $0.failedRelease == release }.map(\.name)
         let unmanaged = upstreams.filter { $0.release == nil && $0.state != .down }
-        portConflictNodes = unmanaged.filter { $0.refusedRelease == release }.map(\.name)
+        portConflictNodes = unmanaged.filter { $0.failedRelease == release }.map(\.name)
         port = status?.port ?? 0
-        unconfiguredNodes = status?.missing ?? []
+        unconfiguredNodes = status?.unconfiguredNodes ?? []
         if status?.release == release {
             state = pendingNodes.isEmpty ? updatedNodes.isEmpty ? .failed : .live : .inProgress
         } else {

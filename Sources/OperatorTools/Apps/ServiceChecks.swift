@@ -27,7 +27,7 @@ enum ServiceChecks {
             (check.address, check.maxStatus) = (address, 200)
             let problem =
                 hasCheck ? check.runBlocking() : isOpen(address ?? .v4(0x7F00_0001)) ? nil : .connectionRefused
-            let availability = problem.map { "not on this node: \($0.text(at: port))" } ?? "on this node"
+            let availability = problem.map { "not on this node: \($0.message(port: port))" } ?? "on this node"
             return .good(subject, availability)
         }
     }

@@ -7,7 +7,7 @@ internal import Wire
 enum ClusterChecks {
     /// A warning for each problem that the daemon reports between this node and its peers.
     static func findings(_ report: StatusReport?) -> [Finding] {
-        (report?.troubles ?? []).map { problem in
+        (report?.problems ?? []).map { problem in
             let text = problem.text.prefix(1).uppercased() + problem.text.dropFirst()
             return Finding(severity: .warning, subject: "cluster", message: text)
         }

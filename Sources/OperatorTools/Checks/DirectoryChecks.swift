@@ -21,18 +21,18 @@ enum DirectoryChecks {
         }
         let skipped = SkippedFilesStatus(scan.skippedFiles)
         if scan.fileCount == 0 {
-            guard skipped.faults.count == 0 else {
+            guard skipped.problems.count == 0 else {
                 return .problem(
-                    "site", "nothing in \(path) can be served: \(skipped.faults.text)",
+                    "site", "nothing in \(path) can be served: \(skipped.problems.text)",
                     unaffected: unaffectedWithoutSite(hasRelease: hasRelease),
                     advice: permissionAdvice(path))
             }
             let message = skipped.text.map { "nothing in \(path) is served: \($0)" } ?? "\(path) is empty"
             return noFilesFinding(message, advice: "Put the site's files there.", hasRelease: hasRelease)
         }
-        if skipped.faults.count > 0 {
+        if skipped.problems.count > 0 {
             return .problem(
-                "site", "left out of \(path): \(skipped.faults.text)", unaffected: "every other page",
+                "site", "left out of \(path): \(skipped.problems.text)", unaffected: "every other page",
                 advice: permissionAdvice(path))
         }
         guard scan.hasIndexPage else {

@@ -7,7 +7,7 @@ enum NetworkChecks {
     /// Checks the interfaces that gossip would use.
     static func checkGossipInterfaces(_ names: [String], in interfaces: [Interface]) -> [Finding] {
         guard !names.isEmpty else {
-            let usable = interfaces.filter(\.isForGossip).map(\.name)
+            let usable = interfaces.filter(\.supportsGossip).map(\.name)
             if !usable.isEmpty { return [.good("interfaces", usable.joined(separator: ", "))] }
             return [
                 .problem(
@@ -25,7 +25,7 @@ enum NetworkChecks {
                 name, subject, in: interfaces, unaffected: "the other interfaces in [cluster] interfaces",
                 setting: "[cluster] interfaces")
         }
-        guard interface.isForGossip else {
+        guard interface.supportsGossip else {
             let reason = interface.isUp ? "it can't broadcast or multicast" : "it is down"
             return .problem(
                 subject, reason, unaffected: "the other interfaces in [cluster] interfaces",

@@ -204,18 +204,18 @@ public enum PreflightCheck {
     /// Probes the release port of each alive peer. Needs a running daemon for the member list.
     private static func checkPeerReleasePorts(_ report: StatusReport?, _ configuration: Configuration) -> [Finding] {
         let members = (report?.cluster.members ?? []).filter {
-            !$0.isSelf && $0.state == .alive && $0.sharesSite == true
+            !$0.isSelf && $0.state == .alive && $0.replicatesSite == true
         }
         var names: [SocketAddress: String] = [:]
         for member in members {
             guard let address = SocketAddress(member.address, defaultPort: configuration.cluster.port) else { continue }
-            names[ReleasePort.address(address)] = member.name
+            names[ReleasePort.address(forGossip: address)] = member.name
         }
         let results = PortProbeBatch.run(addresses: Array(names.keys)) ?? [:]
         let resultsByName = Dictionary(
             results.map { (names[$0.key] ?? "", $0.value) }, uniquingKeysWith: { $0 == .accepted ? $1 : $0 })
-        return [ReleasePortCheck.finding(resultsByName, port: ReleasePort.after(configuration.cluster.port))].compactMap
-        { $0 }
+        return [ReleasePortCheck.finding(resultsByName, port: ReleasePort.forGossipPort(configuration.cluster.port))]
+            .compactMap { $0 }
     }
 
     private static func checkPorts(_ configuration: Configuration, isDaemonRunning: Bool) -> [Finding] {
@@ -225,7 +225,7 @@ public enum PreflightCheck {
             configuration.http.port, isUDP: false, addresses: configuration.http.addresses)
         let https = configuration.https
         let httpsOutcome = PortChecks.tryBind(https.port, isUDP: false, addresses: configuration.http.addresses)
-        let releasePort = ReleasePort.after(configuration.cluster.port)
+        let releasePort = ReleasePort.forGossipPort(configuration.cluster.port)
         let releases = PortChecks.tryBind(releasePort, isUDP: false)
         return [
             PortChecks.checkGossip(configuration.cluster.port, isDaemonRunning: isDaemonRunning, outcome: gossip),

@@ -78,7 +78,7 @@ public struct PublishClient: Sendable {
         }
         let connection = PublishConnection(try Self.connect(to: path), onProgress)
         let request = PublishRequest(
-            source: .folder, name: folder, options: options, lacksFirstPage: site.hasIndexPage ? nil : true)
+            source: .folder, name: folder, options: options, lacksIndexPage: site.hasIndexPage ? nil : true)
         connection.sendRequest(request, with: site.descriptor)
         do throws(ImportError) {
             try site.enumerateItems { connection.forward($0) }
@@ -143,7 +143,7 @@ private final class PublishConnection {
                 let reply = try JSONCoding.decode(PublishReply.self, from: line.utf8)
                 if let progress = reply.progress { onProgress(progress) }
                 if var report = reply.report {
-                    report.outcome.refusal = report.outcome.refusal.map(TerminalText.escape)
+                    report.outcome.rejectionReason = report.outcome.rejectionReason.map(TerminalText.escape)
                     return report
                 }
             }

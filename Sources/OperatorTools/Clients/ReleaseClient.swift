@@ -41,11 +41,11 @@ public struct ReleaseClient: Sendable {
             throw .failed("\(error). \(Self.unusableFolderAdvice)")
         }
         let placeholder = FolderCheckout.Placeholder(
-            indexPageHashes: PackagedSite.indexPageHashes, files: PackagedSite.files)
+            indexPageHashes: PlaceholderSite.indexPageHashes, files: PlaceholderSite.files)
         var failure: PublishClient.Failure?
         var advice = Self.unusableFolderAdvice
         do throws(CheckoutError) {
-            var checkout = try FolderCheckout(folder, isForced: isForced, packaged: placeholder)
+            var checkout = try FolderCheckout(folder, isForced: isForced, placeholder: placeholder)
             advice = Self.partialCheckoutAdvice
             var count = 0
             while let file = stream.next(storingErrorIn: &failure) {
@@ -91,7 +91,7 @@ private struct ComparisonStream {
             let line = try? channel.receiveLine(),
             let header = try? JSONCoding.decode(ComparisonHeader.self, from: line.utf8)
         else { throw PublishClient.Failure.malformedResponse }
-        if let refusal = header.refusal { throw .failed(refusal) }
+        if let refusal = header.rejectionReason { throw .failed(refusal) }
         guard header.new != nil else { throw PublishClient.Failure.malformedResponse }
         self.header = header
     }

@@ -29,7 +29,7 @@ public struct DrainProgress: Codable, Hashable, Sendable {
         heldAddresses = report.floating.filter { member.isSelf ? $0.state == .active : $0.holderID == id }.map(
             \.address)
         requestsInFlight = member.isSelf ? report.http.requestsInFlight : nil
-        isFinishing = member.isFinishing
+        isFinishing = member.isFinishingRequests
         unheldAddresses = report.floating.filter { !$0.isHeld }.map(\.address)
         isReachable = member.state == .alive || member.state == .suspect
     }

@@ -29,10 +29,10 @@ public struct KeyRotationProgress: Codable, Hashable, Sendable {
         targetFingerprint = fingerprint
         newestFingerprint = keys.newest.fingerprint
         runningNodeCount = report.cluster.members.count { $0.state == .alive || $0.state == .suspect }
-        pendingNodes = (keys.lacking + (isDrop ? keys.notDropped : [])).filter(\.isUp).map {
+        pendingNodes = (keys.membersLackingNewest + (isDrop ? keys.membersAcceptingDropped : [])).filter(\.isUp).map {
             TerminalText.escape($0.name)
         }
-        offlineNodes = keys.lacking.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
+        offlineNodes = keys.membersLackingNewest.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
         // The key counts as stored even if a concurrent rotation has produced a newer one.
         isStored = keys.newest.fingerprint == fingerprint || keys.older.contains { $0.fingerprint == fingerprint }
         isStoring = keys.isStoring

@@ -34,7 +34,7 @@ public struct ReleaseTable: Sendable {
 
     /// The nodes that store the release, and those that have no disk space for it.
     private static func nodesText(_ release: ReleaseStatus) -> String {
-        let outOfSpace = release.full.map { ["no space on " + HumanFormat.list($0)] } ?? []
+        let outOfSpace = release.nodesWithoutSpace.map { ["no space on " + HumanFormat.list($0)] } ?? []
         let nodes = release.nodes.isEmpty ? [] : [release.nodes.joined(separator: ", ")]
         return (nodes + outOfSpace).isEmpty ? "-" : (nodes + outOfSpace).joined(separator: "; ")
     }

@@ -173,7 +173,7 @@ public struct StatusRenderer: Sendable {
             }
             rows.insert(("services", descriptions.joined(separator: "; ")), at: httpRow + 1)
         }
-        if let skippedFiles = report.site.leftOut?.text, let siteRow = rows.firstIndex(where: { $0.0 == "site" }) {
+        if let skippedFiles = report.site.skippedFiles?.text, let siteRow = rows.firstIndex(where: { $0.0 == "site" }) {
             rows.insert(("left out", skippedFiles), at: siteRow + 1)
         }
         if report.drops.total > 0 { rows.append(("dropped", droppedDatagramsText)) }
@@ -188,7 +188,7 @@ public struct StatusRenderer: Sendable {
         let text = "\(signal) (\(report.lights.problem ?? report.lights.output))"
         // Show the node's local time, in case the user forgot to set the time zone.
         let clock = report.lights.clock.map { " (it's \($0) now)" } ?? ""
-        if let end = report.lights.darkUntil { return "\(text), off during quiet hours until \(end)\(clock)" }
+        if let end = report.lights.quietUntil { return "\(text), off during quiet hours until \(end)\(clock)" }
         if report.lights.isWaitingForClock == true {
             return "\(text); quiet hours start once this machine gets the time from the network"
         }

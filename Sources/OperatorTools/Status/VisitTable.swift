@@ -19,7 +19,7 @@ public struct VisitTable: Sendable {
     public var text: String {
         var blocks = [([summary] + caveats).joined(separator: "\n") + "\n"]
         blocks += [
-            renderList(report.pages, "opened", "page"), renderList(report.missing, "wanted", "missing page"),
+            renderList(report.pages, "opened", "page"), renderList(report.notFoundPaths, "wanted", "missing page"),
             renderList(report.referrers, "visits", "from"),
         ].compactMap { $0 }
         return blocks.joined(separator: "\n")
@@ -28,7 +28,7 @@ public struct VisitTable: Sendable {
     private var summary: String {
         let reportingNodes = report.nodes.filter { $0.seconds != nil }.count
         let onNodes = reportingNodes > 1 ? " on \(reportingNodes) nodes" : ""
-        guard report.opened > 0 else { return "In the last 24 hours, nobody has opened a page\(onNodes)." }
+        guard report.pageViews > 0 else { return "In the last 24 hours, nobody has opened a page\(onNodes)." }
         let (minVisitors, maxVisitors) = (report.visitorsAtLeast, report.visitorsAtMost)
         let visitors =
             switch maxVisitors {
@@ -37,8 +37,8 @@ public struct VisitTable: Sendable {
             case minVisitors: ", by about \(maxVisitors) visitors"
             default: ", by \(minVisitors) to \(maxVisitors) visitors"
             }
-        return "In the last 24 hours\(onNodes), \(HumanFormat.count(report.opened, "page")) "
-            + (report.opened == 1 ? "was" : "were") + " opened\(visitors)."
+        return "In the last 24 hours\(onNodes), \(HumanFormat.count(report.pageViews, "page")) "
+            + (report.pageViews == 1 ? "was" : "were") + " opened\(visitors)."
     }
 
     /// The reasons why the numbers may be too low.
@@ -56,7 +56,7 @@ public struct VisitTable: Sendable {
                 "\(TerminalText.escape(node.name)) has only counted for \(HumanFormat.duration(seconds: seconds)), since it started."
             )
         }
-        if report.hidesVisitors {
+        if report.hasUnidentifiedVisitors {
             caveats.append(
                 "Some visitors came through a proxy or a tunnel, and aren't counted. Name it under trusted_proxies in bramble.toml to "
                     + "count them.")

@@ -28,7 +28,7 @@ public struct InterfaceSelector: Sendable {
     /// Returns the interfaces to gossip on. In unicast-only mode they need no broadcast or multicast support.
     public func gossipInterfaces(_ interfaces: [Interface]) -> [Interface] {
         interfaces.filter {
-            ($0.isForGossip || (cluster.unicastOnly && $0.isUp && !$0.isLoopback))
+            ($0.supportsGossip || (cluster.unicastOnly && $0.isUp && !$0.isLoopback))
                 && (cluster.interfaces.isEmpty || cluster.interfaces.contains($0.name))
         }
     }

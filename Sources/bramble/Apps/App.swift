@@ -103,9 +103,9 @@ struct App: ParsableCommand {
                 progressLine.clear()
                 throw error.report()
             }
-            guard report.outcome.refusal == nil, let release = report.outcome.release else {
+            guard report.outcome.rejectionReason == nil, let release = report.outcome.release else {
                 if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
-                Output.writeDiagnostic("bramble: \(report.outcome.refusal ?? "it wasn't published")")
+                Output.writeDiagnostic("bramble: \(report.outcome.rejectionReason ?? "it wasn't published")")
                 throw ExitCode(1)
             }
             if noWait {

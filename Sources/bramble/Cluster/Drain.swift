@@ -58,7 +58,7 @@ struct Drain: ParsableCommand {
             let earliestEnd = ContinuousClock.now + .seconds(3)
             return try ChangeMonitor(waitOptions, options).apply(
                 app: app, .drainApp(app, node: node), successMessage: { status, id in status.drainAdvice(for: id) },
-                until: { $0.state != .up && $0.underWay == 0 && ContinuousClock.now > earliestEnd })
+                until: { $0.state != .up && $0.requestsInFlight == 0 && ContinuousClock.now > earliestEnd })
         }
         // If the status can't be fetched, skip the prompt: the drain request will report the error.
         if !yes, ConfirmationPrompt.isInteractive, let report = try? options.client.status(),
@@ -181,20 +181,22 @@ struct ChangeMonitor {
     /// app's final status and the node's ID.
     func apply(
         app name: String, _ request: ControlRequest, successMessage: (AppStatus, String) -> String,
-        until isDone: (AppStatus.Instance) -> Bool
+        until isDone: (AppStatus.Upstream) -> Bool
     ) throws {
         let reply = try send(request)
         if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
-        var finalUpstream: AppStatus.Instance?
+        var finalUpstream: AppStatus.Upstream?
         var appStatus: AppStatus?
         var lastInFlight = 0
         if let id = reply.node, !waitOptions.noWait {
-            let result = try poll { report -> (Bool, AppStatus.Instance?) in
+            let result = try poll { report -> (Bool, AppStatus.Upstream?) in
                 appStatus = report.apps?.first { $0.name == name }
                 // A node without the app has nothing to wait for.
-                let upstream = appStatus?.copies.first { $0.node == id }
-                if let upstream, upstream.state == .draining, upstream.underWay != lastInFlight, !waitOptions.json {
-                    lastInFlight = upstream.underWay
+                let upstream = appStatus?.upstreams.first { $0.node == id }
+                if let upstream, upstream.state == .draining, upstream.requestsInFlight != lastInFlight,
+                    !waitOptions.json
+                {
+                    lastInFlight = upstream.requestsInFlight
                     if lastInFlight > 0 {
                         Output.writeMessage(
                             "\(name) on \(upstream.name) is still answering \(HumanFormat.count(lastInFlight, "request"))"

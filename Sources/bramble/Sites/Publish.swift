@@ -83,7 +83,7 @@ struct Publish: ParsableCommand {
         if let builder { try build(usingSocket: builder) }
         let client = PublishClient(controlPath: options.controlPath)
         let publishOptions = PublishOptions(
-            isForced: force, isFolder: self.site == nil, path: site == "-" ? nil : RealPath.resolve(site),
+            isForced: force, isSiteFolder: self.site == nil, path: site == "-" ? nil : RealPath.resolve(site),
             isDraft: draft, origin: origin ?? PublishOrigin.describe(site), site: host)
         let progressLine = ProgressLine()
         PublishInterruptHandler.installForReading()
@@ -103,7 +103,7 @@ struct Publish: ParsableCommand {
             throw error.report()
         }
         if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
-        if let refusal = report.outcome.refusal {
+        if let refusal = report.outcome.rejectionReason {
             if !json { Output.writeDiagnostic("bramble: \(refusal)") }
             throw ExitCode(1)
         }

@@ -74,7 +74,7 @@ struct LeaseReportTests {
     func silence() throws {
         let (node, now) = Self.node(Self.link, answers: false)
         let report = try #require(LeaseReporting.report(node, Self.names, at: now))
-        #expect(report.state == .searching && report.askedBy == "pi" && (report.unanswered ?? 0) >= 2)
+        #expect(report.state == .searching && report.requesterName == "pi" && (report.unanswered ?? 0) >= 2)
         let problem = try #require(report.problem)
         for words in ["No DHCP server answers", "pi has asked", "keeps trying", "own address", "[floating] addresses"] {
             #expect(problem.contains(words))
@@ -102,7 +102,7 @@ struct LeaseReportTests {
     func rendering() throws {
         var report = SampleReports.healthy
         report.lease = LeaseReport(state: .searching, hardwareAddress: "02:00:00:00:00:01", clientIdentifier: "ff")
-        report.lease?.askedBy = "pi-oak"
+        report.lease?.requesterName = "pi-oak"
         report.floating = []
         let before = StatusRenderer(report, terminal: TerminalInfo()).lines
         #expect(before.first == "no floating address yet, 3 nodes alive")

@@ -39,10 +39,12 @@ struct LifelinesTests {
             LifelinePeer(node: elm, address: SocketAddress(ip: loopback, port: second.port)),
         ]
         lifelines.setPeers(peers, at: MonotonicClock.now())
-        let both = try drive(lifelines, with: poller) { _ in lifelines.stats.outbound.allSatisfy { $0.state == .held } }
+        let both = try drive(lifelines, with: poller) { _ in
+            lifelines.stats.outbound.allSatisfy { $0.state == .connected }
+        }
         #expect(both.isEmpty)
         lifelines.setPeers([peers[1]], at: MonotonicClock.now())
-        #expect(lifelines.stats.outbound == [.init(node: elm, address: peers[1].address, state: .held)])
+        #expect(lifelines.stats.outbound == [.init(node: elm, address: peers[1].address, state: .connected)])
         first.close()
         second.close()
         let changes = try drive(lifelines, with: poller) { $0.count == 2 }
@@ -63,7 +65,7 @@ struct LifelinesTests {
         #expect(lifelines.stats.outbound.isEmpty)
         for listener in [before, after] {
             lifelines.setPeers([peer(loopback, listener)], at: MonotonicClock.now())
-            let changes = try drive(lifelines, with: poller) { _ in lifelines.stats.outbound[0].state == .held }
+            let changes = try drive(lifelines, with: poller) { _ in lifelines.stats.outbound[0].state == .connected }
             #expect(changes.isEmpty)
         }
         #expect(lifelines.stats.outbound.map(\.address.port) == [after.port])

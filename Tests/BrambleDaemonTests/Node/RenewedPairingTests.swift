@@ -28,7 +28,7 @@ struct RenewedPairingTests {
             configuration, session: session, linkSecret: Array(repeating: 1, count: 32), known: [],
             random: SeededGenerator(seed: 1), at: now)
         if isFixedMeanwhile {
-            _ = node.rotate(to: SealingKeys(Self.key), at: now)
+            _ = node.applyConfiguredKeys(SealingKeys(Self.key), at: now)
             _ = node.pinConfiguredKey()
         } else {
             _ = try node.closePairing(at: now)

@@ -8,7 +8,7 @@ import Testing
 struct StatusBuilderTests {
     @Test("a daemon that can't start reports why")
     func waiting() {
-        let expected = SampleReports.waiting
+        let expected = SampleReports.startupBlocked
         #expect(StatusBuilder.notRunningReport(expected.health.reasons, Configuration(nodeName: "pi-oak")) == expected)
     }
 }

@@ -42,9 +42,9 @@ struct PublishSocketServerTests {
         let report = try desk.client.publish(
             folder, PublishOptions(isForced: true, origin: PublishOrigin.describe(folder))
         ) { step in steps.withLock { $0.append(step) } }
-        #expect(report.outcome.number == 7 && report.outcome.refusal == nil)
+        #expect(report.outcome.number == 7 && report.outcome.rejectionReason == nil)
         #expect(report.files == 3 && report.bytes == UInt64(odd.utf8.count + 22))
-        #expect(report.leftOut?.others.files.map(\.path) == [".env"])
+        #expect(report.skippedFiles?.ignored.files.map(\.path) == [".env"])
         let site = try #require(desk.sites.first)
         #expect(report.outcome.release == site.manifest.id.description)
         #expect(paths(site) == [odd, "css/site.css", "index.html"])
@@ -98,11 +98,11 @@ struct PublishSocketServerTests {
         let desk = try TestPublishServer(in: directory.path)
         unlink(folder + "/index.html")
         let report = try desk.client.publish(folder, PublishOptions(origin: "")) { _ in }
-        #expect(report.outcome.refusal?.contains("no index.html") == true)
+        #expect(report.outcome.rejectionReason?.contains("no index.html") == true)
         #expect(desk.sites.isEmpty)
         #expect(try desk.store.releases.isEmpty)
         let forced = try desk.client.publish(folder, PublishOptions(isForced: true, origin: "")) { _ in }
-        #expect(forced.outcome.refusal == nil)
+        #expect(forced.outcome.rejectionReason == nil)
     }
 
     @Test("without files is refused, and so is one that is not there")
@@ -111,7 +111,7 @@ struct PublishSocketServerTests {
         unlink(folder + "/index.html")
         unlink(folder + "/css/site.css")
         try write([".hidden"])
-        let refusal = try #require(try publish(desk).outcome.refusal)
+        let refusal = try #require(try publish(desk).outcome.rejectionReason)
         #expect(refusal.contains("no file to serve") && refusal.hasSuffix("Nothing was published."))
         let error = #expect(throws: PublishClient.Failure.self) {
             try desk.client.publish(folder + "/no", PublishOptions(origin: "")) { _ in }
@@ -127,9 +127,11 @@ struct PublishSocketServerTests {
         let site = try #require(desk.sites.first)
         try desk.store.activate(try desk.store.save(site.manifest))
         let report = try handOver(desk, leavingOut: "css/site.css", isForced: false)
-        #expect(report.outcome.refusal?.contains("css/site.css can't be read") == true)
+        #expect(report.outcome.rejectionReason?.contains("css/site.css can't be read") == true)
         let forced = try handOver(desk, leavingOut: "css/site.css", isForced: true)
-        #expect(forced.outcome.refusal == nil && forced.leftOut?.faults.files.map(\.path) == ["css/site.css"])
+        #expect(
+            forced.outcome.rejectionReason == nil && forced.skippedFiles?.problems.files.map(\.path) == ["css/site.css"]
+        )
     }
 
     private func handOver(_ desk: TestPublishServer, leavingOut path: String, isForced: Bool) throws -> PublishReport {
@@ -175,10 +177,10 @@ struct PublishSocketServerTests {
         let silent = try (0..<PublishSocketServer.maxSessions).map { _ in
             try UnixChannel(path: directory.file("publish.sock"))
         }
-        #expect(try publish(desk).outcome.refusal?.contains("Too many sites") == true)
+        #expect(try publish(desk).outcome.rejectionReason?.contains("Too many sites") == true)
         for channel in silent { channel.close() }
         var report = try publish(desk)
-        for _ in 0..<100 where report.outcome.refusal != nil {
+        for _ in 0..<100 where report.outcome.rejectionReason != nil {
             usleep(10_000)
             report = try publish(desk)
         }
@@ -196,7 +198,7 @@ struct PublishSocketServerTests {
             }
             return .rejected("Not today.")
         }
-        #expect(try publish(desk).outcome.refusal == "Not today.")
+        #expect(try publish(desk).outcome.rejectionReason == "Not today.")
         #expect(found.withLock { $0 } == [true, true])
         #expect(try store.removeUnreferenced(keeping: []).objects == 2)
     }

@@ -88,9 +88,9 @@ struct UploadRuleTests {
         let answer = UploadErrorResponses.response(refusal, to: offer)
         #expect(answer.isJSON && answer.outcome == .insufficientStorage && answer.retryAfter == 5)
         let report = try JSONCoding.decode(PublishReport.self, from: answer.body)
-        #expect(report.outcome.refusal == "No \"room\".")
+        #expect(report.outcome.rejectionReason == "No \"room\".")
         let reply = try JSONCoding.decode(ControlReply.self, from: answer.body)
-        #expect(!reply.ok && reply.error == report.outcome.refusal)
+        #expect(!reply.ok && reply.error == report.outcome.rejectionReason)
     }
 
     @Test("where others may read along, the refusal says what to do, and not whether the token was good")

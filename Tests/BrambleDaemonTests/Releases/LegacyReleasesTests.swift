@@ -34,7 +34,7 @@ struct LegacyReleasesTests {
         let (gone, damaged, mine) = (try keep("gone"), try keep("damaged"), try keep("mine"))
         #expect(try store.removeUnreferenced(keeping: [damaged, mine]).releases == 1)
         try TestFiles.write("bramble", to: "\(store.path)/releases/\(damaged)")
-        let page = try #require(PackagedSite.indexPageHashes.first)
+        let page = try #require(PlaceholderSite.indexPageHashes.first)
         let entry = Manifest.Entry(path: "index.html", object: page, size: 1)
         let packaged = try store.save(try Manifest(entries: [entry]))
         let releases = LegacyReleases.list([packaged, gone, damaged, mine], in: store)

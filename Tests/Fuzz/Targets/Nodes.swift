@@ -50,9 +50,9 @@ extension FuzzTarget {
     } check: { bytes throws(Violation) in
         switch bytes.first {
         case MessageKind.handoverOffer, MessageKind.handoverComplete:
-            guard let reference = try? RouterReference(message: bytes) else { return }
-            let again = reference.message(bytes[0])
-            try require((try? RouterReference(message: again)) == reference, "an offer changes on the way")
+            guard let reference = try? RouterReference(decoding: bytes) else { return }
+            let again = reference.encoded(kind: bytes[0])
+            try require((try? RouterReference(decoding: again)) == reference, "an offer changes on the way")
         case MessageKind.command:
             guard case .some(.some(let command)) = try? NodeCommand.decode(bytes) else { return }
             try require((try? NodeCommand.decode(command.encoded)) == command, "a command changes on the way")

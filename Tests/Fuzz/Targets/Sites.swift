@@ -84,7 +84,7 @@ extension FuzzTarget {
             case 2: _ = replication.publish(release, at: now)
             case 3:
                 if let target = replication.target { _ = replication.fetchCompleted(target.edition.release, at: now) }
-            case 4: _ = replication.persistCompleted(replication.persistence.requestedSequence, at: now)
+            case 4: _ = replication.persistCompleted(replication.stateWrites.requestedSequence, at: now)
             default: if let target = replication.target { _ = replication.activationCompleted(target.edition, at: now) }
             }
         }

@@ -22,8 +22,9 @@ struct LightsSignalTests {
     @Test("red is lit for trouble and for nothing else but identify")
     func red() {
         let trouble: Set<Signal> = [
-            .duplicateIdentity, .blocked, .addressConflict, .split, .cannotServe, .isolated, .oneWay, .otherVersion,
-            .otherKey, .narrow, .attention,
+            .duplicateIdentity, .udpBlocked, .addressConflict, .splitBrain, .cannotServe, .isolated, .oneWay,
+            .otherVersion,
+            .otherKey, .smallMTU, .needsAttention,
         ]
         let lit = Set(SignalTable.rows.filter { $0.leds.red != .off }.map(\.signal))
         #expect(lit == trouble.union([.identify]))
@@ -43,7 +44,7 @@ struct LightsSignalTests {
             ([.member, .cannotServe], .cannotServe),
             ([.leader, .addressConflict, .duplicateIdentity], .duplicateIdentity),
             ([.draining, .leader], .draining), ([.isolated, .draining], .isolated),
-            ([.split, .identify], .identify), ([.alone, .starting], .starting), ([], .starting),
+            ([.splitBrain, .identify], .identify), ([.alone, .starting], .starting), ([], .starting),
         ] as [([Signal], Signal)])
     func priority(_ holding: [Signal], _ shown: Signal) {
         #expect(Signal.first { holding.contains($0) } == shown)

@@ -43,7 +43,7 @@ struct NodeSignalTests {
         #expect(bench.state == .active, "it leads whoever is with it")
         bench.peers[1].isSilent = false
         bench.run(for: .seconds(60))
-        #expect(bench.signal == .leaderOfFewer)
+        #expect(bench.signal == .degradedLeader)
     }
 
     @Test("a node is not isolated while one of the others is there, nor when the others have left")
@@ -52,7 +52,7 @@ struct NodeSignalTests {
         bench.run(for: .seconds(2))
         bench.peers[0].isSilent = true
         bench.run(for: .seconds(5))
-        #expect(bench.signal == .leaderOfFewer)
+        #expect(bench.signal == .degradedLeader)
         bench.leave(1)
         bench.run(for: .seconds(5))
         #expect(bench.snapshot.members.map(\.state).contains(.left))
@@ -73,7 +73,7 @@ struct NodeSignalTests {
             bench.run(for: .milliseconds(20))
             if round == 40 { #expect(bench.signal == .leader, "0.8 s") }
         }
-        #expect(bench.signal == .split)
+        #expect(bench.signal == .splitBrain)
         bench.run(for: .milliseconds(1100))
         #expect(bench.signal == .leader)
     }
@@ -106,7 +106,7 @@ struct NodeSignalTests {
             #expect(bench.node.snapshot.health.isServing)
             #expect(bench.node.snapshot.floatingAddresses.allSatisfy { $0.state == .active })
         }
-        #expect(bench.take().shown == [.attention, .leader])
+        #expect(bench.take().shown == [.needsAttention, .leader])
     }
 
     @Test("a node whose identity an older run uses keeps it, and shows so while the other speaks")

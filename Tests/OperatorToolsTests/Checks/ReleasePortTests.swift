@@ -10,8 +10,8 @@ struct ReleasePortTests {
     @Test("it is the port after that of gossip, on the same interface")
     func number() {
         let gossip = SocketAddress(ip: .v4(1), port: 7373)
-        #expect(ReleasePort.address(gossip) == SocketAddress(ip: .v4(1), port: 7374))
-        #expect(ReleasePort.after(.max) == 1)
+        #expect(ReleasePort.address(forGossip: gossip) == SocketAddress(ip: .v4(1), port: 7374))
+        #expect(ReleasePort.forGossipPort(.max) == 1)
     }
 
     @Test("a firewall is named with what to do; one node that can be reached is enough for new releases")

@@ -34,9 +34,10 @@ struct JSONFailureTests {
         var report = SampleReports.healthy
         report.cluster.keys = KeyStatus(
             phase: lacking.isEmpty ? .settled : .spreading, generation: 1,
-            newest: .init(fingerprint: stored, mark: "m"),
-            older: [], dropped: [], lacking: lacking.map { .init(id: $0, name: $0, state: .alive, canTakeKeys: true) },
-            notDropped: [], isStoring: false, file: "current")
+            newest: .init(fingerprint: stored, tag: "m"),
+            older: [], dropped: [],
+            membersLackingNewest: lacking.map { .init(id: $0, name: $0, state: .alive, canReceiveKeys: true) },
+            membersAcceptingDropped: [], isStoring: false, configuredKeyState: "current")
         var reply = ControlReply.report(report)
         reply.key = "new"
         return reply

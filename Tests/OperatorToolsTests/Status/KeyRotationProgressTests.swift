@@ -10,13 +10,14 @@ struct KeyRotationProgressTests {
         lacking: [(String, MemberStatus.State)] = [], isStoring: Bool = false
     ) -> StatusReport {
         func absentee(_ name: String, _ state: MemberStatus.State) -> KeyStatus.OutdatedMember {
-            KeyStatus.OutdatedMember(id: name, name: name, state: state, canTakeKeys: true)
+            KeyStatus.OutdatedMember(id: name, name: name, state: state, canReceiveKeys: true)
         }
         var report = SampleReports.healthy
         report.cluster.keys = KeyStatus(
-            phase: phase, generation: 1, newest: .init(fingerprint: newest, mark: "m"),
-            older: older.map { .init(fingerprint: $0, mark: "m") }, dropped: [], lacking: lacking.map(absentee),
-            notDropped: [], isStoring: isStoring, file: "current")
+            phase: phase, generation: 1, newest: .init(fingerprint: newest, tag: "m"),
+            older: older.map { .init(fingerprint: $0, tag: "m") }, dropped: [],
+            membersLackingNewest: lacking.map(absentee),
+            membersAcceptingDropped: [], isStoring: isStoring, configuredKeyState: "current")
         return report
     }
 
@@ -48,7 +49,9 @@ struct KeyRotationProgressTests {
         var report = Self.report(older: [], phase: .settled)
         var progress = try #require(KeyRotationProgress(of: "new", isDrop: true, in: report))
         #expect(progress.isDropComplete)
-        report.cluster.keys?.notDropped = [.init(id: "1", name: "pi-fir", state: .alive, canTakeKeys: true)]
+        report.cluster.keys?.membersAcceptingDropped = [
+            .init(id: "1", name: "pi-fir", state: .alive, canReceiveKeys: true)
+        ]
         progress = try #require(KeyRotationProgress(of: "new", isDrop: true, in: report))
         #expect(!progress.isDropComplete && progress.text(isDrop: true).contains("pi-fir"))
     }

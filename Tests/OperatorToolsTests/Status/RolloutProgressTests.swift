@@ -7,11 +7,11 @@ import Testing
 @Suite("Why a program wasn't rolled out")
 struct RolloutProgressTests {
     /// The message after a node has rejected the release, and runs `running` in this state.
-    private func text(_ state: AppStatus.Instance.State, running: String?) -> String {
-        var instance = AppStatus.Instance(node: SampleReports.oak, name: "pi-oak", state: state, sinceSeconds: 1)
+    private func text(_ state: AppStatus.Upstream.State, running: String?) -> String {
+        var instance = AppStatus.Upstream(node: SampleReports.oak, name: "pi-oak", state: state, sinceSeconds: 1)
         instance.release = running
-        instance.refusedRelease = "bbbbbbbb"
-        var app = AppStatus(name: "guestbook", places: ["/guestbook"], port: 8000, copies: [instance])
+        instance.failedRelease = "bbbbbbbb"
+        var app = AppStatus(name: "guestbook", routes: ["/guestbook"], port: 8000, upstreams: [instance])
         app.release = running
         var report = SampleReports.healthy
         report.apps = [app]

@@ -9,8 +9,8 @@ struct VisitTableTests {
         -> VisitCounts
     {
         VisitCounts(
-            seconds: seconds, opened: pages.reduce(0) { $0 + $1.value }, missed: 0, visitors: visitors,
-            pages: pages.map { .init(name: $0.key, count: $0.value) }, missing: [], referrers: [])
+            seconds: seconds, pageViews: pages.reduce(0) { $0 + $1.value }, notFoundCount: 0, visitors: visitors,
+            pages: pages.map { .init(name: $0.key, count: $0.value) }, notFoundPaths: [], referrers: [])
     }
 
     @Test("what several nodes have counted is one list, and whoever came to two of them is not counted for sure")
@@ -45,7 +45,7 @@ struct VisitTableTests {
         let report = VisitReport([
             ("a", Self.counts(["/": .max], visitors: .max)), ("b", Self.counts(["/": 1], visitors: -5)),
         ])
-        #expect(report.opened == .max && report.pages == [.init(name: "/", count: .max)])
+        #expect(report.pageViews == .max && report.pages == [.init(name: "/", count: .max)])
         #expect(report.visitorsAtMost == .max && report.visitorsAtLeast == .max)
     }
 }

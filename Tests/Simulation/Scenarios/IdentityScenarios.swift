@@ -156,14 +156,14 @@ struct IdentityScenarios {
         for keys in [[old, new], [new, old], [new]] {
             let sealingKeys = try SealingKeys(newestFirst: keys)
             for id in network.hosts {
-                network.withHost(id) { host, now in host.rotate(to: sealingKeys, at: now) }
+                network.withHost(id) { host, now in host.applyConfiguredKeys(sealingKeys, at: now) }
                 network.run(for: .seconds(2))
             }
         }
         #expect(network.activeHosts == [leader], network.report)
         #expect(network.drops(.otherCluster) == 0 && network.drops(.forged) == 0)
         network.expectOneCluster()
-        network.withHost(leader) { host, now in host.rotate(to: SealingKeys(old), at: now) }
+        network.withHost(leader) { host, now in host.applyConfiguredKeys(SealingKeys(old), at: now) }
         network.run(for: .seconds(2))
         #expect(network.drops(.otherCluster) > 100, "the old key opens nothing any more")
     }

@@ -135,7 +135,7 @@ struct KeyScenarios {
             #expect((inside + outside).allSatisfy { $0.text.contains("bramble key show") })
             #expect(inside.allSatisfy { $0.text.contains("\(away)") && $0.text.contains("\(away.address.ip)") })
         }
-        network.withHost(away) { host, now in host.rotate(to: SealingKeys(sampleKey(43)), at: now) }
+        network.withHost(away) { host, now in host.applyConfiguredKeys(SealingKeys(sampleKey(43)), at: now) }
         network.runUntilSettled()
         #expect(network.allSeal(with: sampleKey(43)))
         network.expectOneCluster()

@@ -83,7 +83,7 @@ struct NodeScenarios {
         network.run(for: .milliseconds(10))
         #expect(network.counters.lifelinesEnded == hosts - 1)
         let second = try network.leader()
-        #expect(network.snapshot(of: second)?.floatingAddresses.first?.history.last?.reason == .activeEnded)
+        #expect(network.snapshot(of: second)?.floatingAddresses.first?.history.last?.reason == .activeExited)
         network.run(for: .milliseconds(100))
         #expect(network.activeHosts == [second], network.report)
         network.expectNoViolation()

@@ -143,7 +143,7 @@ struct PairingScenarios {
         network.apply(.start(late, keepingDisk: true))
         network.run(for: StoredPairing.window * 5 / 4)
         #expect(network.keysThatSeal.count == 2 && network.standing(of: late) == .alone, network.report)
-        #expect(network.lights(of: late) == "asking", network.report)
+        #expect(network.lights(of: late) == "awaitingAdmission", network.report)
         #expect(network.snapshot(of: HostID(0))?.pairing?.awaitingAdmission.count == 1, network.report)
         network.admit(late, on: HostID(0))
         network.run(for: .seconds(10))

@@ -79,7 +79,7 @@ struct LightOutputs {
 
     /// Sets the three LEDs and the Pi's ACT LED on all outputs. Throws at the first error, leaving the remaining
     /// outputs unchanged.
-    func set(_ lamps: Lamps<Bool>, act: Bool) throws(SystemError) {
+    func set(_ lamps: StatusLEDs<Bool>, act: Bool) throws(SystemError) {
         for slot in slots {
             try slot.output?.set(green: lamps.green, yellow: lamps.yellow, red: lamps.red, act: act)
         }

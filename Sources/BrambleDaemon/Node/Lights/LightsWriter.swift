@@ -131,7 +131,7 @@ private struct LightsWorker {
     private func set(_ levels: LightController.Levels, on outputs: inout LightOutputs) {
         markBusy()
         do throws(SystemError) {
-            try outputs.set(levels.lamps, act: levels.act)
+            try outputs.set(levels.leds, act: levels.act)
             if markIdle() { publishStatus(of: outputs) }
         } catch {
             markIdle()

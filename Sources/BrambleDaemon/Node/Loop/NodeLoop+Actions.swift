@@ -44,7 +44,7 @@ extension NodeLoop: ActionExecutor {
         case .setSiteAccess(let access): setup.site.setSuspensionReason(access.unavailableMessage)
         case .storeSite(let bytes, let writeID): storeSite(bytes, writeID)
         case .setUpstreams(let reports, let node, let address):
-            setup.apps.receive(reports, of: node, at: ReleasePort.address(address))
+            setup.apps.receive(reports, of: node, at: ReleasePort.address(forGossip: address))
         case .removeUpstreams(let node): setup.apps.removeNode(node)
         case .recordPrograms(let programs, let node): setup.apps.receive(programs, of: node)
         case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)

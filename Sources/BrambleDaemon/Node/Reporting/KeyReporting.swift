@@ -22,28 +22,29 @@ enum KeyReporting {
             phase: phase, generation: ring.newest.generation, newest: identifier(ring.newest.key),
             older: ring.entries.dropFirst().map { identifier($0.key) },
             dropped: ring.dropped.map {
-                KeyStatus.KeyIdentifier(fingerprint: $0.fingerprint, mark: KeyHintFormatter.text($0.hint))
+                KeyStatus.KeyIdentifier(fingerprint: $0.fingerprint, tag: KeyHintFormatter.text($0.hint))
             },
-            lacking: node.membersLackingKey.map(memberStatus),
-            notDropped: notDropped.sorted { NameOrder.isBefore($0.info.name, $1.info.name) }.map {
+            membersLackingNewest: node.membersLackingKey.map(memberStatus),
+            membersAcceptingDropped: notDropped.sorted { NameOrder.isBefore($0.info.name, $1.info.name) }.map {
                 memberStatus(
                     .init(node: $0.id, name: $0.info.name, state: $0.state, canReceiveKeys: $0.info.keys != nil))
             },
-            isStoring: node.keysArePending, file: file.map { KeyStatus.fileStatus(of: $0, in: ring) } ?? "current")
+            isStoring: node.keysArePending,
+            configuredKeyState: file.map { KeyStatus.fileStatus(of: $0, in: ring) } ?? "current")
     }
 
     /// Returns warnings that tell the user what to do, as whole sentences.
     static func warnings(_ keys: KeyStatus) -> [String] {
-        keys.file == "dropped" ? [KeyStatus.droppedFileKeyWarning] : []
+        keys.configuredKeyState == "dropped" ? [KeyStatus.droppedFileKeyWarning] : []
     }
 
     private static func memberStatus(_ member: KeyRotationError.OutdatedMember) -> KeyStatus.OutdatedMember {
         KeyStatus.OutdatedMember(
             id: "\(member.node)", name: member.name, state: StatusBuilder.state(member.state),
-            canTakeKeys: member.canReceiveKeys)
+            canReceiveKeys: member.canReceiveKeys)
     }
 
     private static func identifier(_ key: ClusterKey) -> KeyStatus.KeyIdentifier {
-        KeyStatus.KeyIdentifier(fingerprint: key.fingerprint, mark: KeyHintFormatter.text(key.hint))
+        KeyStatus.KeyIdentifier(fingerprint: key.fingerprint, tag: KeyHintFormatter.text(key.hint))
     }
 }

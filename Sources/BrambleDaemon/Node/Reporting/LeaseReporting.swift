@@ -25,9 +25,9 @@ enum LeaseReporting {
             report.renewalInSeconds = seconds(now.duration(to: lease.renewAt))
         case .searching(let searcher, let unanswered, let offerError):
             report.state = .searching
-            report.askedBy = names[searcher] ?? searcher.short
+            report.requesterName = names[searcher] ?? searcher.short
             report.unanswered = unanswered
-            report.problem = problemMessage(unanswered, offerError, requester: report.askedBy ?? searcher.short)
+            report.problem = problemMessage(unanswered, offerError, requester: report.requesterName ?? searcher.short)
         case .waiting(let problem):
             report.problem = problem.map {
                 "This node can't ask a DHCP server for the cluster's address: \($0). \(LeaseAdvice.stillServing) "

@@ -44,7 +44,7 @@ enum Metrics {
         for floating in node.floatingAddresses {
             page.addSample(
                 "bramble_advertisements_late_seconds", ["address": "\(floating.address.ip)"],
-                Double(floating.lateness.wholeNanoseconds) / 1e9)
+                Double(floating.peakJitter.wholeNanoseconds) / 1e9)
         }
         SharingReporting.writeMetrics(snapshot, node, to: &page)
         writeLifelines(snapshot.lifelines, to: &page)
@@ -85,7 +85,7 @@ enum Metrics {
     private static func writeLifelines(_ lifelines: LifelineStats, to page: inout MetricsPage) {
         page.addFamily(
             "bramble_lifelines", "gauge", "Lifelines from other nodes to this one, and from this one to others.")
-        let held = lifelines.outbound.count { $0.state == .held }
+        let held = lifelines.outbound.count { $0.state == .connected }
         page.addSample(
             "bramble_lifelines", ["direction": "from_others"], Double(lifelines.inboundCounts.values.reduce(0, +)))
         page.addSample("bramble_lifelines", ["direction": "to_others"], Double(held))

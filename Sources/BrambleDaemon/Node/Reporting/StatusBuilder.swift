@@ -32,7 +32,7 @@ enum StatusBuilder {
         warnings += node.problems.map { sentence($0.text) }
         let differences = ReleaseStatusBuilder.replicationWarnings(
             node, names, unreachablePeers: snapshot.unreachablePeers,
-            port: ReleasePort.after(configuration.cluster.port))
+            port: ReleasePort.forGossipPort(configuration.cluster.port))
         warnings += differences.filter { !warnings.contains($0) }
         let webServerProblems = [
             snapshot.httpsProblem, snapshot.certificateProblem, snapshot.accessLogProblem,
@@ -49,9 +49,10 @@ enum StatusBuilder {
         var site = siteStatus(snapshot, at: now)
         let isBehind = node.siteAccess == .behind
         if isBehind || !differences.isEmpty {
-            site.differences = differences + [isBehind ? node.siteAccess.unavailableReason : nil].compactMap { $0 }
+            site.replicationProblems =
+                differences + [isBehind ? node.siteAccess.unavailableReason : nil].compactMap { $0 }
         }
-        if let warning = site.leftOut?.warning { warnings.append(warning) }
+        if let warning = site.skippedFiles?.warning { warnings.append(warning) }
         if let problem = lease?.problem { warnings.append(problem) }
         let mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.status) }
         // The cluster that this node waits for has the same name by default. The mDNS row still shows the conflict.
@@ -78,7 +79,7 @@ enum StatusBuilder {
         report.mdns = mdns
         report.pairing = pairing
         report.cluster.keys = keys
-        report.troubles = node.problems.map { ClusterProblemStatus($0, names, at: now) }
+        report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report
     }
 
@@ -120,9 +121,9 @@ enum StatusBuilder {
             release: member.info.release == 0
                 ? nil : String((String(repeating: "0", count: 16 - release.count) + release).prefix(12)),
             isSelf: member.id == node.session.node)
-        status.sharesSite = member.info.replicatesSite
+        status.replicatesSite = member.info.replicatesSite
         if member.info.isDraining, member.state.isPresent, node.sharing?.busyNodes.contains(member.id) == true {
-            status.isFinishing = true
+            status.isFinishingRequests = true
         }
         // The site replication state is more recent than the members' gossip.
         if let served = node.site.nodes.first(where: { $0.node == member.id })?.served {
@@ -175,12 +176,12 @@ enum StatusBuilder {
         let outbound = stats.outbound.map { connection in
             LifelineStatus.Peer(
                 id: "\(connection.node)", name: names[connection.node], address: "\(connection.address.ip)",
-                state: connection.state.rawValue, count: connection.state == .held ? 1 : 0)
+                state: connection.state.rawValue, count: connection.state == .connected ? 1 : 0)
         }
         return LifelineStatus(
-            isListening: stats.isListening, heldByOthers: inbound.sorted { $0.address < $1.address },
-            toOthers: outbound,
-            turnedAway: stats.rejectedCount)
+            isListening: stats.isListening, inbound: inbound.sorted { $0.address < $1.address },
+            outbound: outbound,
+            rejectedCount: stats.rejectedCount)
     }
 
     private static func healthStatus(_ node: NodeSnapshot) -> HealthStatus {
@@ -237,7 +238,7 @@ enum StatusBuilder {
             status.hosts = ReleaseStatusBuilder.hosts(node)
         }
         if let skipped = snapshot.site?.skippedFiles, skipped.count > 0 {
-            status.leftOut = SkippedFilesStatus(skipped)
+            status.skippedFiles = SkippedFilesStatus(skipped)
         }
         return status
     }
@@ -256,7 +257,7 @@ enum StatusBuilder {
         guard let hours else { return status }
         status.quiet = QuietHoursFormat.format(hours)
         status.clock = WallClock.formattedTime()
-        if quietState == .dark { status.darkUntil = QuietHoursFormat.formatTime(hours.end) }
+        if quietState == .dark { status.quietUntil = QuietHoursFormat.formatTime(hours.end) }
         if quietState == .unknownTime { status.isWaitingForClock = true }
         return status
     }

@@ -37,7 +37,7 @@ struct VisitCollector {
         let responses = await withTaskGroup(of: (Int, VisitCounts?).self) { group in
             for (index, member) in others.enumerated() {
                 guard let address = member.address else { continue }
-                let peer = Peer(node: member.id, address: ReleasePort.address(address))
+                let peer = Peer(node: member.id, address: ReleasePort.address(forGossip: address))
                 group.addTask { (index, await query(peer, exchange)) }
             }
             return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
@@ -78,9 +78,10 @@ struct VisitCollector {
         let summary = daemonState.visits.summary
         let uptime = daemonState.snapshot.node?.startedAt.duration(to: MonotonicClock.now()) ?? .zero
         var counts = VisitCounts(
-            seconds: UInt64(max(0, min(uptime, .seconds(86400)).components.seconds)), opened: summary.pageViews,
-            missed: summary.notFoundCount, visitors: summary.visitors, hidesVisitors: summary.hasUnidentifiedVisitors,
-            pages: entries(summary.pages), missing: entries(summary.notFoundPaths),
+            seconds: UInt64(max(0, min(uptime, .seconds(86400)).components.seconds)), pageViews: summary.pageViews,
+            notFoundCount: summary.notFoundCount, visitors: summary.visitors,
+            hasUnidentifiedVisitors: summary.hasUnidentifiedVisitors,
+            pages: entries(summary.pages), notFoundPaths: entries(summary.notFoundPaths),
             referrers: entries(summary.referrers))
         counts.sketch = String(decoding: summary.sketch.map { $0 &+ sketchZero }, as: UTF8.self)
         return counts

@@ -84,7 +84,7 @@ final class LoadSharing {
             address: shareAddress, weight: problem == nil ? configuration.floating.weight : nil)
         (capability.hasServices, capability.services) = (!services.isEmpty, localServicePorts)
         capability.isBusy = driver.node.isBusy
-        capability.scope = ShareAnnouncement.hashEndpoints(of: sharedAddresses, ports: configuration.sharedPorts)
+        capability.endpointHash = ShareAnnouncement.hashEndpoints(of: sharedAddresses, ports: configuration.sharedPorts)
         daemonState.update { $0.shareAddress = shareAddress.ipv4 }
         driver.perform(driver.node.setShareCapability(capability, at: now))
         if isNewLink || plan != nil { applySharePlan() }

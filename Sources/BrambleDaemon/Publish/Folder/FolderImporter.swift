@@ -26,7 +26,7 @@ struct FolderImporter {
     var servesWelcomePage: Bool {
         guard !releaseManager.isPublished, let served = daemonState.snapshot.site.flatMap({ ReleaseID($0.release) })
         else { return false }
-        return (try? releaseManager.store.manifest(served)).map(PackagedSite.isEntireContent) ?? false
+        return (try? releaseManager.store.manifest(served)).map(PlaceholderSite.isEntireContent) ?? false
     }
 
     /// Whether the folder's index page differs from the welcome page. Also true if the import fails, so that serving
@@ -35,7 +35,7 @@ struct FolderImporter {
         guard let manifest = try? releaseManager.store.importAndSave(directory, while: shouldContinue).manifest else {
             return true
         }
-        return !PackagedSite.matchesIndexPage(manifest)
+        return !PlaceholderSite.matchesIndexPage(manifest)
     }
 
     /// Scans the folder without importing it.
@@ -96,7 +96,7 @@ struct FolderImporter {
             let files = HumanFormat.count(result.manifest.files.count, "file")
             logger.notice("serving release \(result.release.short): \(files) (\(result.changes))")
         }
-        if isUserRequest, !PackagedSite.isEntireContent(of: result.manifest) {
+        if isUserRequest, !PlaceholderSite.isEntireContent(of: result.manifest) {
             clusterPublisher.publish(result.manifest, origin: PublishOrigin.describe(directory))
         }
         return result.skippedFiles
@@ -114,7 +114,7 @@ struct FolderImporter {
         releaseManager.recordSkippedFiles(imported.skippedFiles, of: id)
         let report = daemonState.snapshot.node?.site
         let current = daemonState.snapshot.site.flatMap { ReleaseID($0.release) }
-        if id == current || id == report?.folderRelease || PackagedSite.isEntireContent(of: imported.manifest) {
+        if id == current || id == report?.folderRelease || PlaceholderSite.isEntireContent(of: imported.manifest) {
             daemonState.update { $0.siteWarning = nil }
             if id == current { clusterPublisher.setFolderBaseline(id) }
             let hint = "To publish it all the same, run `bramble publish`"

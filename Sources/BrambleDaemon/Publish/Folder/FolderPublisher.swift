@@ -68,7 +68,8 @@ final class FolderPublisher: Service {
         -> PublishOutcome
     {
         clusterPublisher.publish(
-            site, options, isSiteFolder: options.isFolder || options.path == siteFolder, reportProgress: reportProgress)
+            site, options, isSiteFolder: options.isSiteFolder || options.path == siteFolder,
+            reportProgress: reportProgress)
     }
 
     /// Sends a release diff or checkout to a command.

@@ -172,11 +172,11 @@ struct UploadSession {
             isForced: request.isForced, origin: "upload with the token \(token.name)",
             site: request.site.flatMap { HostName($0) })
         var report = PublishReport(publish(site, options) { _ in shouldContinue() }, of: site)
-        guard let reason = report.outcome.refusal else { return makeResponse(.ok, report, report.text) }
+        guard let reason = report.outcome.rejectionReason else { return makeResponse(.ok, report, report.text) }
         guard shouldContinue() else { throw .stopped }
         let text = UploadErrorResponses.message(reason)
         logger.notice("an upload with the token \(tokenName) was refused: \(text)")
-        report.outcome.refusal = text
+        report.outcome.rejectionReason = text
         return makeResponse(UploadErrorResponses.outcome(of: report.outcome.fault), report, [text])
     }
 

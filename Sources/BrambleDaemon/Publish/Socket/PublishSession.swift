@@ -72,7 +72,7 @@ struct PublishSession {
             let header = try decodeHeader(in: line)
             guard let source = channel.takeFile() else { throw .protocolError }
             var assembler = SiteAssembler(
-                of: header.name, into: store, source: source.rawValue, allowsLosingPages: header.wish.isForced,
+                of: header.name, into: store, source: source.rawValue, allowsLosingPages: header.options.isForced,
                 while: { [channel] in channel.isOpen })
             let site: ImportedSite
             do throws(Failure) {
@@ -81,7 +81,7 @@ struct PublishSession {
                 assembler.abandon(after: error.importError)
                 throw error
             }
-            let outcome = publish(site, header.wish) { sendProgress($0) }
+            let outcome = publish(site, header.options) { sendProgress($0) }
             assembler.close()
             respond(outcome, site)
         } catch {
@@ -98,19 +98,19 @@ struct PublishSession {
 
     private func decodeHeader(in line: String) throws(Failure) -> PublishRequest {
         guard var header = try? JSONCoding.decode(PublishRequest.self, from: line.utf8) else { throw .protocolError }
-        header.wish.origin = String(header.wish.origin.prefix(PublishOptions.maxOriginLength))
+        header.options.origin = String(header.options.origin.prefix(PublishOptions.maxOriginLength))
         return header
     }
 
     /// Returns the reason to reject a folder without an index page before it is imported, or nil. A home directory sent
     /// by mistake might not even fit on the disk.
     private func earlyRejectionReason(in header: PublishRequest) -> IncompleteSiteReason? {
-        guard header.lacksFirstPage == true, !header.wish.isForced else { return nil }
+        guard header.lacksIndexPage == true, !header.options.isForced else { return nil }
         // A host's site is checked against its current release after the import.
-        guard header.wish.site == nil else { return nil }
+        guard header.options.site == nil else { return nil }
         let current = (try? store.active).flatMap { try? store.manifest($0) }
-        guard let current, !PackagedSite.isEntireContent(of: current) else { return .indexPageMissing }
-        return IncompleteSiteReason.hasIndexPage(current) ? .indexPageRemoved : nil
+        guard let current, !PlaceholderSite.isEntireContent(of: current) else { return .indexPageMissing }
+        return current.hasIndexPage ? .indexPageRemoved : nil
     }
 
     /// Imports the whole site. Throws if the client has disconnected by then.

@@ -28,7 +28,7 @@ struct ReleaseComparisonHandler: Sendable {
         do throws(Rejection) {
             selection = try selectReleases(request, isSiteFolder: request.folder == siteFolder)
         } catch {
-            return send(ComparisonHeader(refusal: error.reason), on: channel)
+            return send(ComparisonHeader(rejectionReason: error.reason), on: channel)
         }
         send(ComparisonHeader(before: selection.before?.name, new: selection.new.name), on: channel)
         var finalLine = ComparisonLine.end

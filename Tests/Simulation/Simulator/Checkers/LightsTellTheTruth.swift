@@ -19,9 +19,9 @@ struct LightsTellTheTruth: Checker {
         let mismatches = running.compactMap { host in
             let lights = world.lights(of: host)
             let holdsAddress = world.floatingAddresses.contains { world.holds(host, $0) }
-            let memberSignals = ["member", "memberOfFewer"]
+            let memberSignals = ["member", "degradedMember"]
             let isMismatch =
-                holdsAddress ? memberSignals.contains(lights) : ["leader", "leaderOfFewer", "alone"].contains(lights)
+                holdsAddress ? memberSignals.contains(lights) : ["leader", "degradedLeader", "alone"].contains(lights)
             return isMismatch ? Mismatch(host: host, lights: lights) : nil
         }
         guard let mismatch = timer.updateAndGetOverdue(mismatches, bound: bound, at: now).first else { return nil }

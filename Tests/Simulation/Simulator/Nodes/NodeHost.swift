@@ -137,8 +137,8 @@ struct NodeHost: SimulatedHost {
         execute(self.node.forget(node, at: now) ?? [], at: now)
     }
 
-    mutating func rotate(to sealingKeys: SealingKeys, at now: Instant) -> [HostAction] {
-        execute(node.rotate(to: sealingKeys, at: now), at: now)
+    mutating func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) -> [HostAction] {
+        execute(node.applyConfiguredKeys(sealingKeys, at: now), at: now)
     }
 
     /// Runs an operator's pairing command. An error goes to the trace.
