@@ -14,7 +14,7 @@ struct CampaignTests {
 
     @Test(
         "every promise is kept in seeds that once failed",
-        arguments: [918_274_664, 203_708, 207_652, 846_016_675] as [UInt64])
+        arguments: [918_274_664, 203_708, 207_652, 846_016_675, 846_019_257] as [UInt64])
     func regressions(seed: UInt64) {
         let run = Campaign().run(seed: seed)
         #expect(run.failure == nil, "\(run.failure ?? "")")

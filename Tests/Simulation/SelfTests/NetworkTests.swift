@@ -32,6 +32,18 @@ struct NetworkTests {
         #expect(received(network).count < 170)
     }
 
+    @Test("a clogged link delivers its backlog as soon as all faults end")
+    func clogEnds() {
+        var network = SimulatedNetwork(seed: 1, hosts: 2, conditions: LinkConditions()) { CountingHost($0) }
+        network.startAll()
+        network.apply(.clog(from: HostID(0), to: HostID(1), .seconds(10)))
+        network.run(for: .seconds(1))
+        #expect(received(network).isEmpty)
+        network.endAllFaults()
+        network.run(for: .milliseconds(1))
+        #expect(received(network).starts(with: (1...99).map { UInt8($0) }))
+    }
+
     @Test("duplication delivers twice")
     func duplication() {
         let network = network(LinkConditions(duplication: 0.3))

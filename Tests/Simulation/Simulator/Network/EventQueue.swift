@@ -30,6 +30,14 @@ struct EventQueue<Event> {
         }
     }
 
+    /// Moves the matching events to `time`, in the order in which they were due.
+    mutating func reschedule(to time: Instant, where matches: (Event) -> Bool) {
+        let entries = heap.sorted { $0.precedes($1) }
+        // A sorted array is a valid heap.
+        heap = entries.filter { !matches($0.event) }
+        for entry in entries where matches(entry.event) { schedule(entry.event, at: time) }
+    }
+
     mutating func popFirst() -> Event? {
         guard let first = heap.first else { return nil }
         let last = heap.removeLast()

@@ -27,6 +27,8 @@ struct Frame {
     var sequence: UInt64 = 0
     var isDuplicate = false
     var isReplay = false
+    /// Whether it waits for the end of a clog.
+    var isClogged = false
 }
 
 /// The state of the one-way link from one host to another.

@@ -103,6 +103,7 @@ extension SimulatedNetwork {
         apply(.conditions(.lan))
         for id in hosts { topology.set(nil, at: id) }
         for link in links.indices { links[link].cloggedUntil = nil }
+        queue.reschedule(to: now) { $0.isClogged }
         for id in hosts { apply(.endSlow(id)) }
         startAll()
         for id in hosts {

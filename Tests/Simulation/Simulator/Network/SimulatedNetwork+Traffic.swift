@@ -151,9 +151,10 @@ extension SimulatedNetwork {
         if !frame.isReplay { links[link].inFlight += 1 }
         let time = conditions.delay + randomDuration(upTo: conditions.jitter)
         if time > FaultCounters.longDelay { counters.delayed += 1 }
-        var arrival = now.advanced(by: time + extraDelay)
+        var (frame, arrival) = (frame, now.advanced(by: time + extraDelay))
         if let clogEnd = links[link].cloggedUntil, arrival < clogEnd {
             counters.clogged += 1
+            frame.isClogged = true
             arrival = clogEnd
         }
         queue.schedule(frame, at: arrival)
