@@ -27,7 +27,7 @@ struct RequestPayload: Codable {
     }
 
     /// The maximum length in bytes of a node, app or address argument.
-    private static let maxArgumentLength = 64
+    static let maxArgumentLength = 64
 
     /// Validates the fields that the command uses, and returns the request.
     func request() throws(ParseError) -> ControlRequest {

@@ -52,7 +52,7 @@ struct ControlMessageTests {
 
     @Test("no request that can be made is longer than what the daemon reads")
     func fits() throws {
-        let request = ControlRequest.identify(node: String(repeating: "\u{1}", count: ControlRequest.maxArgumentLength))
+        let request = ControlRequest.identify(node: String(repeating: "\u{1}", count: RequestPayload.maxArgumentLength))
         #expect(try request.line.utf8.count <= min(ControlRequest.maxLineLength, UnixConnection.maxLineLength))
     }
 
