@@ -63,7 +63,7 @@ public enum Action: Sendable {
     /// Replace the peer list on disk.
     case storePeers([KnownPeer])
     /// Send a message to a DHCP server.
-    case sendDHCP(DHCPRequest)
+    case sendDHCP(OutgoingDHCPMessage)
     /// Replace the cluster's DHCP lease record on disk.
     case storeLease(LeaseRecord)
     /// Replace the key ring on disk, then call `keysStored` or `keysNotStored`.

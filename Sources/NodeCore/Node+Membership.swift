@@ -23,7 +23,7 @@ extension Node {
         if swimActions.contains(where: { if case .changed = $0 { true } else { false } }) {
             membershipView = MembershipView(of: session.node, among: membership.members)
             keyChanges.isStale = true
-            siteChanges.isStale = true
+            siteGossip.isStale = true
             rebalancer.resetTimer()
         }
         for action in swimActions {
@@ -93,8 +93,8 @@ extension Node {
         info.replicatesSite = true
         info.readsAppDrainRecords = true
         info.protectedPathsHash = privatePagesFingerprint
-        info.cannotFetchReleases = siteChanges.areReleaseSourcesUnreachable
-        siteChanges.lastGossipedOpen = siteAccess == .open
+        info.cannotFetchReleases = siteGossip.areReleaseSourcesUnreachable
+        siteGossip.lastGossipedIsServing = siteAccess == .open
         keyChanges.lastGossiped = keys.summary
         perform(membership.update(info, at: now), at: now, into: &actions)
     }

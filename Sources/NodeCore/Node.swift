@@ -59,7 +59,7 @@ public struct Node: Sendable {
 
     /// The replication state: which release the cluster serves, and this node's progress towards it.
     public internal(set) var site: SiteReplication
-    var siteChanges = SiteChangeTracker()
+    var siteGossip = SiteGossipState()
     /// Whether this node serves the site to clients; nil until first decided.
     public internal(set) var siteAccess: SiteAccess?
     /// A fingerprint of this node's private pages and their access rules.

@@ -9,9 +9,9 @@ internal import Wire
 struct HostCommands {
     let driver: NodeDriver
 
-    /// Rolls a host's site back to an earlier release on all nodes, as soon as they have it. A nil `name` selects the
-    /// previous release.
-    func rollBack(_ name: String?, of host: HostName, at now: Instant) -> ControlReply {
+    /// Makes the named release or draft of a host's site live on all nodes, as soon as they have it. A nil `name`
+    /// selects the previous release.
+    func makeLive(_ name: String?, of host: HostName, at now: Instant) -> ControlReply {
         let site = driver.node.snapshot.site
         guard let list = site.hosts.first(where: { $0.site == host }) else { return Self.unknownHostReply(host) }
         let target: PublishedRelease
@@ -35,7 +35,8 @@ struct HostCommands {
         return .success("\(action) \(target.edition) of \(AppSite.displayName(host)) on all nodes")
     }
 
-    /// Removes a host's own site, so that the host serves the main site again.
+    /// Removes a host's own site, so that the host serves the main site again. If `host` stands for an app, removes
+    /// the app's program instead.
     func removeSite(of host: HostName, at now: Instant) -> ControlReply {
         var isRemoved = false
         driver.perform(

@@ -12,7 +12,7 @@ struct ReleaseCommands {
     /// Rolls back to an earlier release on all nodes. A nil `name` selects the previous one, a nil `host` the main
     /// site.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
-        if let host { return HostCommands(driver: driver).rollBack(name, of: host, at: now) }
+        if let host { return HostCommands(driver: driver).makeLive(name, of: host, at: now) }
         let site = driver.node.snapshot.site
         let target: PublishedRelease
         switch ReleaseLookup.find(name, in: site) {

@@ -1,4 +1,4 @@
-/// The tombstones that would otherwise accumulate without bound.
+/// A sorted snapshot of the deletion markers in the shared records. It tells which exceed the limits and can be purged.
 ///
 /// Their version counts form a logical clock, as each is higher than that of every earlier tombstone. So all nodes
 /// agree on which are the oldest, and purge the same ones. A node that has missed a purged tombstone detects that from

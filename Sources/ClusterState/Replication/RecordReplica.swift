@@ -151,7 +151,8 @@ public struct RecordReplica: Sendable {
     /// When to call ``synchronize(with:at:)`` again; nil while all peers have the same records.
     public var nextDeadline: Instant? { peers.values.lazy.compactMap { $0.syncDueAt ?? $0.gracePeriodEnd }.min() }
 
-    /// Compares a peer's lineage and digest with this node's, and queues all records for the peer if they differ.
+    /// Reconciles this node's lineage with a peer's, restoring or merging it after a grace period. If the lineages are
+    /// compatible and the digests differ, queues all records for the peer.
     /// - Returns: The peer's origin if its cluster has absorbed this one. The caller must then call
     ///   ``reset(joining:keeping:)``.
     public mutating func synchronize(with id: NodeID, at now: Instant) -> UInt64? {

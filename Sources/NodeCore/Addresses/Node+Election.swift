@@ -196,7 +196,7 @@ extension Node {
         routers[index].holderExpiresAt = until
         guard routers[index].holder != holder || routers[index].externalHolder != nil else { return }
         routers[index].holder = holder
-        siteChanges.isStale = true
+        siteGossip.isStale = true
         rebalancer.resetTimer()
         routers[index].externalHolder = nil
         actions += routers[index].addresses.map { .log(.holderChanged($0, holder)) }

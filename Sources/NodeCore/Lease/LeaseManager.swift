@@ -20,7 +20,7 @@ public struct LeaseLink: Hashable, Sendable {
 }
 
 /// An outgoing DHCP message.
-public struct DHCPRequest: Hashable, Sendable {
+public struct OutgoingDHCPMessage: Hashable, Sendable {
     /// The UDP payload, sent from port 68 to port 67.
     public var message: [UInt8]
     /// Where to send the message.

@@ -215,7 +215,8 @@ extension Node {
             case .send(let message, let destination):
                 let macAddress = leaseManager?.client?.identity.hardwareAddress ?? []
                 actions.append(
-                    .sendDHCP(DHCPRequest(message: message, destination: destination, hardwareAddress: macAddress)))
+                    .sendDHCP(
+                        OutgoingDHCPMessage(message: message, destination: destination, hardwareAddress: macAddress)))
             case .bound(let lease): recordLease(lease, at: now, into: &actions)
             case .lost(.expired): leaseManager?.replica.expire(into: &actions)
             case .lost(let loss):

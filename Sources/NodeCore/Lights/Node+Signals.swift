@@ -42,7 +42,7 @@ extension Node {
             !membershipView.hasPresentPeers && !isPairingOrUnpaired && diagnosis.hasProblem(\.indicatesUnknownKey)
         case .smallMTU: diagnosis.hasProblem { if case .pathFault(_, .mtuTooSmall) = $0 { true } else { false } }
         case .needsAttention:
-            (health.needsAttention || servesDifferentRelease || siteChanges.areReleaseSourcesUnreachable)
+            (health.needsAttention || servesDifferentRelease || siteGossip.areReleaseSourcesUnreachable)
                 && !isStarting(at: now)
         case .starting: isStarting(at: now)
         case .draining: isDraining

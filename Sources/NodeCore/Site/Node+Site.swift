@@ -30,8 +30,8 @@ extension Node {
 
     /// Sets whether the daemon is unable to fetch releases from any peer, and gossips the change.
     public mutating func setReleaseSourcesUnreachable(_ areUnreachable: Bool, at now: Instant) -> [Action] {
-        guard !isStopped, areUnreachable != siteChanges.areReleaseSourcesUnreachable else { return [] }
-        siteChanges.areReleaseSourcesUnreachable = areUnreachable
+        guard !isStopped, areUnreachable != siteGossip.areReleaseSourcesUnreachable else { return [] }
+        siteGossip.areReleaseSourcesUnreachable = areUnreachable
         var actions: [Action] = []
         updateMemberInfo(at: now, into: &actions)
         reconcile(at: now, into: &actions)
@@ -63,8 +63,8 @@ extension Node {
 
     /// Passes membership changes to site replication, and gossips whether this node serves the site.
     mutating func reconcileSite(at now: Instant, into actions: inout [Action]) {
-        if siteChanges.isStale {
-            siteChanges.isStale = false
+        if siteGossip.isStale {
+            siteGossip.isStale = false
             let members = membershipView.presentMembers.filter(\.info.replicatesSite).map {
                 SiteMember($0.session, isAlive: $0.state == .alive)
             }
@@ -78,7 +78,7 @@ extension Node {
             siteAccess = access
             actions.append(.setSiteAccess(access))
         }
-        if siteChanges.lastGossipedOpen != (access == .open) { updateMemberInfo(at: now, into: &actions) }
+        if siteGossip.lastGossipedIsServing != (access == .open) { updateMemberInfo(at: now, into: &actions) }
     }
 
     /// Whether the node is still waiting to learn if its peers serve a newer release.

@@ -51,7 +51,7 @@ public enum PreflightCheck {
             }
         findings += AppChecks.findings(configuration, leasedAddress: leasedAddress)
         findings += ServiceChecks.findings(configuration, leasedAddress: leasedAddress)
-        findings += checkPermissions(isDaemonRunning: daemon.isRunning)
+        findings += checkProcessPrivileges(isDaemonRunning: daemon.isRunning)
         findings += checkNetwork(
             configuration,
             peerNames: serviceUser.withFilePermissions {
@@ -237,7 +237,8 @@ public enum PreflightCheck {
                 ? [PortChecks.checkHTTPS(https.port, isDaemonRunning: isDaemonRunning, outcome: httpsOutcome)] : [])
     }
 
-    private static func checkPermissions(isDaemonRunning: Bool) -> [Finding] {
+    /// Checks for CAP_NET_ADMIN, packet sockets and real-time priority.
+    private static func checkProcessPrivileges(isDaemonRunning: Bool) -> [Finding] {
         let status = (try? WholeFile.read("/proc/self/status", limit: 1 << 16)) ?? []
         let capabilities = PermissionChecks.effectiveCapabilities(in: String(decoding: status, as: UTF8.self))
         return [

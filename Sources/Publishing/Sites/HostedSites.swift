@@ -35,7 +35,8 @@ public struct HostedSites: Sendable {
     // MARK: - Range tombstones of removed sites
 
     /// Returns the name of a site's range tombstone, which removes all its releases up to a number on every replica.
-    static func rangeTombstoneName(_ kind: String) -> String { kind + " end" }
+    /// `recordKind` is the prefix of that site's release records, from `ReleaseList.recordKind(of:)`.
+    static func rangeTombstoneName(_ recordKind: String) -> String { recordKind + " end" }
 
     static func decodeRangeTombstone(_ value: [UInt8]) -> UInt64? {
         var reader = ByteReader(value)

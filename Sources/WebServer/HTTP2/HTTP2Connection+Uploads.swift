@@ -35,7 +35,7 @@ extension HTTP2Connection {
             if isLast { streamsAwaitingPassword[stream]?.isLast = true }
             return
         }
-        if proxiedStreams[stream] != nil { return receiveProxiedBody(content, isLast, stream) }
+        if proxiedStreams[stream] != nil { return receiveProxiedRequestBody(content, isLast: isLast, on: stream) }
         guard uploads[stream] != nil else { return }
         uploads[stream]?.input.writeImmutableBuffer(content)
         if isLast { uploads[stream]?.receiver.isInputClosed = true }

@@ -75,7 +75,8 @@ extension HTTP2Connection: Downstream {
         }
     }
 
-    func receiveProxiedBody(_ content: ByteBuffer, _ isLast: Bool, _ stream: HTTP2StreamID) {
+    /// Buffers a part of the client's request body, and forwards it to the upstream.
+    func receiveProxiedRequestBody(_ content: ByteBuffer, isLast: Bool, on stream: HTTP2StreamID) {
         proxiedStreams[stream]?.requestBody.writeImmutableBuffer(content)
         proxiedStreams[stream]?.lastReadTime = .now()
         if isLast { proxiedStreams[stream]?.isRequestComplete = true }

@@ -36,7 +36,8 @@ final class SiteContent: Sendable {
     /// ones are reported for verification in the background.
     private static let maxInlineVerifySize: UInt64 = 64 << 10
 
-    /// Loads the rules and preloads the small files. All objects must be in the store; see ``checkComplete(_:in:)``.
+    /// Loads the rules and preloads the small files. Call ``checkComplete(_:in:)`` first, unless
+    /// `allowsMissingObjects` is set: then the first missing object is reported as broken, and loading continues.
     init(
         _ manifest: Manifest, from store: ObjectStore, budget: ServedSite.MemoryBudget,
         corruptionReporter: CorruptionReporter,
@@ -134,7 +135,8 @@ final class SiteContent: Sendable {
     }
 
     /// Honors a `Content-Encoding` from `_headers` only if the file really has that coding. A rule for a whole folder
-    /// also matches uncompressed files, which browsers would then fail to decode.
+    /// also matches uncompressed files, which browsers would then fail to decode. If it does, the response no longer
+    /// varies by encoding, and has the uncompressed name's content type: `app.js.gz` is served as JavaScript.
     private func applyDeclared(encoding token: String, of file: SiteFile, in fileHeaders: inout FileHeaders)
         throws(StoreError)
     {

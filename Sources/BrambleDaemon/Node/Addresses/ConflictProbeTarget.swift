@@ -62,6 +62,7 @@ struct ConflictProbeTarget: Sendable {
     }
 
     /// Takes the next step at `nextDeadline`. `isHeldByMember` says whether a member is known to hold the address.
+    /// A target that is being watched never returns `.done`: the caller decides when to stop.
     mutating func advance(at now: Instant, isHeldByMember: Bool) -> Step {
         guard probesSent == Self.probesPerRound else {
             probesSent += 1

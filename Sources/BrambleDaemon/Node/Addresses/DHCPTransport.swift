@@ -15,7 +15,7 @@ final class DHCPTransport {
     private let logger: Logger
     private var socket: DHCPSocket?
     /// Requests to send once the socket has been opened. All have the same source MAC address.
-    private var pendingRequests: [DHCPRequest] = []
+    private var pendingRequests: [OutgoingDHCPMessage] = []
     /// Why the socket couldn't be opened.
     private var problem: String?
 
@@ -59,7 +59,7 @@ final class DHCPTransport {
     }
 
     /// Sends a DHCP message, first opening the socket if it is closed or bound to another MAC address or interface.
-    func send(_ request: DHCPRequest) {
+    func send(_ request: OutgoingDHCPMessage) {
         guard let interface = leaseInterface, let mac = MACAddress(bytes: request.hardwareAddress) else { return }
         if let socket, socket.hardwareAddress == mac, socket.interface == interface.index {
             return send(request, on: socket)
@@ -88,7 +88,7 @@ final class DHCPTransport {
         }
     }
 
-    private func send(_ request: DHCPRequest, on socket: DHCPSocket) {
+    private func send(_ request: OutgoingDHCPMessage, on socket: DHCPSocket) {
         let error =
             switch request.destination {
             case .broadcast: socket.broadcast(request.message)

@@ -1,9 +1,9 @@
-/// Change tracking between site replication and gossip, so that only changes are passed on.
-struct SiteChangeTracker: Sendable {
+/// What site replication and gossip last told each other, so that only changes are passed on.
+struct SiteGossipState: Sendable {
     /// Whether the members or the leader have changed since `SiteReplication` was last updated.
     var isStale = true
     /// Whether the last gossip said that this node serves the site.
-    var lastGossipedOpen = false
+    var lastGossipedIsServing = false
     /// Whether this node cannot connect to any peer to fetch the next release.
     var areReleaseSourcesUnreachable = false
 }
