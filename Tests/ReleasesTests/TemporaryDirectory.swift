@@ -1,4 +1,5 @@
 import Foundation
+import SystemPackage
 
 @testable import Releases
 
@@ -27,14 +28,14 @@ final class TemporaryDirectory: Sendable {
         let file = open(self[name], O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         precondition(file >= 0, "open \(name): \(errno)")
         defer { close(file) }
-        _ = content.withUnsafeBytes { writeAll(file, $0) }
+        _ = try? FileDescriptor(rawValue: file).writeAll(content)
     }
 
     func append(_ name: String, _ content: String) {
         let file = open(self[name], O_WRONLY | O_APPEND | O_CLOEXEC)
         precondition(file >= 0, "open \(name): \(errno)")
         defer { close(file) }
-        _ = Array(content.utf8).withUnsafeBytes { writeAll(file, $0) }
+        _ = try? FileDescriptor(rawValue: file).writeAll(content.utf8)
     }
 
     func makeDirectory(_ name: String) {
