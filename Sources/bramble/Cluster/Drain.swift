@@ -167,7 +167,7 @@ struct ChangeMonitor {
             return (isDone(progress), progress)
         }
         if waitOptions.json, let progress = result.value {
-            try Output.writeJSON(progress, failure: result.isDone ? nil : "not done after \(waitOptions.timeout) s.")
+            try Output.writeJSON(progress, failure: result.isDone ? nil : timeoutMessage)
         }
         if let unheld = result.value?.unheldAddresses, !unheld.isEmpty, result.isDone {
             Output.writeDiagnostic(
@@ -234,11 +234,14 @@ struct ChangeMonitor {
         }
     }
 
+    /// The error for a change that hasn't taken effect in time.
+    var timeoutMessage: String { "not done after \(waitOptions.timeout) s." }
+
     /// Prints the timeout message and returns exit code 3. `nodeContinues` says that the node is still working on the
     /// change.
     func reportTimeout(nodeContinues: Bool = true) -> ExitCode {
         let hint = nodeContinues ? " The node carries on; `bramble status` shows the progress." : ""
-        Output.writeDiagnostic("bramble: not done after \(waitOptions.timeout) s.\(hint)")
+        Output.writeDiagnostic("bramble: \(timeoutMessage)\(hint)")
         return ExitCode(3)
     }
 }

@@ -50,8 +50,11 @@ struct Resign: ParsableCommand {
             let ownID = report.node.id
             return (holders.allSatisfy { $0.holder != nil && $0.holder != ownID }, holders)
         }
-        if waitOptions.json {
+        if waitOptions.json, result.isDone {
             Output.writeLine(try JSONCoding.string(result.value))
+        } else if waitOptions.json {
+            // An array can't have `ok` and `error`, so it goes into an object.
+            try Output.writeJSON(["addresses": result.value ?? []], failure: monitor.timeoutMessage)
         } else {
             for entry in result.value ?? [] {
                 Output.writeMessage(

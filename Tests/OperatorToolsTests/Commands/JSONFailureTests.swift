@@ -43,6 +43,13 @@ struct JSONFailureTests {
         return reply
     }
 
+    /// A reply with a status in which the node has an address to give up, and sees `holder` as its holder.
+    private func leaderReply(holder: String) -> ControlReply {
+        var report = SampleReports.healthy
+        (report.floating[0].state, report.floating[0].holderID) = (.active, holder)
+        return ControlReply.report(report)
+    }
+
     private func renew(_ report: CertificateReport) async throws -> (status: Int32, fields: FailureFields) {
         var reply = ControlReply.success()
         reply.certificate = report
@@ -100,5 +107,36 @@ struct JSONFailureTests {
     func renewed() async throws {
         let result = try await renew(certificate)
         #expect(result.status == 0 && result.fields.ok == nil && result.fields.error == nil)
+    }
+
+    @Test("a resignation that times out says so, and names the holder")
+    func resignTimeout() async throws {
+        struct Holders: Decodable { var addresses: [[String: String]] }
+        let result = try await run(
+            ["resign", "--timeout", "1"], reply: leaderReply(holder: SampleReports.elm), printing: Holders.self)
+        #expect(result.status == 3 && result.fields.ok == false && result.fields.error == "not done after 1 s.")
+        #expect(result.value.addresses.map { $0["holder"] } == [SampleReports.elm])
+    }
+
+    @Test("a completed resignation prints only the list of holders")
+    func resigned() async throws {
+        let path = try #require(directory).file("s")
+        let result = try await FakeDaemon.serveRepeatedly(leaderReply(holder: SampleReports.oak).line, at: path) {
+            try Command.run(["resign", "--json", "--socket", path])
+        }
+        let holders = try JSONCoding.decode([[String: String]].self, from: result.output.utf8)
+        #expect(result.status == 0)
+        #expect(holders == [["address": "192.168.1.250", "holder": SampleReports.oak, "name": "pi-oak"]])
+    }
+
+    @Test(
+        "other commands that time out say so",
+        arguments: [["drain"], ["rollback"], ["releases", "publish", "3fa9"]])
+    func timeout(command: [String]) async throws {
+        var reply = ControlReply.report(SampleReports.healthy)
+        (reply.node, reply.release) = (SampleReports.elm, 99)
+        let result = try await run(command + ["--timeout", "1"], reply: reply, printing: FailureFields.self)
+        #expect(result.status == 3 && result.fields.ok == false)
+        #expect(result.fields.error?.hasPrefix("not done after 1 s.") == true)
     }
 }
