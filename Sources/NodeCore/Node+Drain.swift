@@ -39,9 +39,6 @@ extension Node {
         return drain.isBusy != wasBusy
     }
 
-    /// Continues the drain of the node that this one replaces after an ID change, because the web server is the same.
-    public mutating func inheritDrainProgress(from previous: Node) { drain = previous.drain }
-
     /// Starts draining connections for a graceful stop, while other nodes take new clients. Call it before `stop`.
     /// - Returns: Nil if there is nothing to wait for, because peers send no connections here.
     public mutating func startShutdownDrain(at now: Instant) -> [Action]? {

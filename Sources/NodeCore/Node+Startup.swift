@@ -67,3 +67,24 @@ extension Node {
         }
     }
 }
+
+/// Replacing a node that has given up its duplicate ID, while the daemon keeps running.
+extension Node {
+    /// The configuration for this node's successor, with the current values of what may have changed since startup.
+    /// The caller replaces `pairing` and `storedLease`.
+    public var successorConfiguration: Configuration {
+        var successor = configuration
+        successor.keyRing = keyRing
+        successor.privatePagesFingerprint = privatePagesFingerprint
+        // The active release only corrects state from a disk. This state is current.
+        (successor.storedSiteState, successor.activeRelease) = (storedSiteState, nil)
+        return successor
+    }
+
+    /// Takes over what the daemon has reported to `previous`, and reports again only if it changes.
+    public mutating func inheritReports(from previous: Node) {
+        drain = previous.drain
+        apps.programs = previous.apps.programs
+        siteGossip.areReleaseSourcesUnreachable = previous.siteGossip.areReleaseSourcesUnreachable
+    }
+}

@@ -67,7 +67,7 @@ struct NodeDrainTests {
         bench.call { node, now in node.setDraining(true, at: now) }
         for _ in 0..<2 { report(requests: 0, to: &bench) }
         var successor = Bench().node
-        successor.inheritDrainProgress(from: bench.node)
+        successor.inheritReports(from: bench.node)
         #expect(!successor.isBusy)
     }
 

@@ -40,8 +40,10 @@ extension Node {
 
     /// Sets the fingerprint of this node's private pages, and gossips the change.
     public mutating func setPrivatePagesFingerprint(_ fingerprint: UInt32?, at now: Instant) -> [Action] {
-        guard !isStopped, fingerprint != self.privatePagesFingerprint else { return [] }
-        self.privatePagesFingerprint = fingerprint
+        guard fingerprint != privatePagesFingerprint else { return [] }
+        // A node that has stopped for a new ID passes the value on to its successor.
+        privatePagesFingerprint = fingerprint
+        guard !isStopped else { return [] }
         var actions: [Action] = []
         updateMemberInfo(at: now, into: &actions)
         return actions

@@ -38,16 +38,14 @@ struct NodeSetup: Sendable {
     /// Creates the node for the daemon's initial session.
     func makeNode(at now: Instant) -> Node { makeNode(session, nodeConfiguration, at: now) }
 
-    /// Creates a node with a new identity, which inherits the previous node's keys, site state and pairing group.
+    /// Creates a node with a new identity, which inherits the previous node's settings, state and pairing group.
     func makeNode(_ renewed: RenewedIdentity, after node: Node, at now: Instant) -> Node {
-        var nodeConfiguration = nodeConfiguration
-        nodeConfiguration.keyRing = node.keyRing
-        nodeConfiguration.storedSiteState = node.storedSiteState
+        var nodeConfiguration = node.successorConfiguration
         nodeConfiguration.pairing = nodeConfiguration.pairing.flatMap { setup in
             setup.renewed(PairingIdentity(bytes: renewed.pairingSecret), as: node)
         }
         var successor = makeNode(renewed.session, nodeConfiguration, at: now)
-        successor.inheritDrainProgress(from: node)
+        successor.inheritReports(from: node)
         return successor
     }
 

@@ -64,7 +64,7 @@ struct NodeFactory: Sendable {
         var node = makeNode(
             session, keys: previous.keyRing.isRotated ? previous.keyRing : nil, site: previous.storedSiteState,
             active: active, using: &random, at: now)
-        node.inheritDrainProgress(from: previous)
+        node.inheritReports(from: previous)
         return node
     }
 
