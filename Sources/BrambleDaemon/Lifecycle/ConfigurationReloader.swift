@@ -9,10 +9,8 @@ internal import Wire
 /// Coalesces requests to reload the configuration, and reads and validates the file.
 final class ConfigurationReloader: Sendable {
     private let file: ConfigurationFile
-    /// The configuration that the daemon started with.
-    private let initial: Configuration
-    /// The last accepted file, which the next one is compared with.
-    private let current: Mutex<Configuration>
+    /// The values in effect: from the last accepted file if a setting is reloadable, otherwise from startup.
+    private let running: Mutex<Configuration>
     private let files: NodeFiles
     private let threshold: LogThreshold
     private let logger: Logger
@@ -26,8 +24,7 @@ final class ConfigurationReloader: Sendable {
         self.files = files
         self.threshold = threshold
         self.logger = logger
-        initial = current
-        self.current = Mutex(current)
+        running = Mutex(current)
         (requests, requestContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
@@ -36,26 +33,25 @@ final class ConfigurationReloader: Sendable {
 
     /// The result of reading the file again.
     enum Outcome {
-        /// The file is valid: the configuration to apply, the file's changes and any warnings. Settings that need a
-        /// restart keep their running values in that configuration.
+        /// The file is valid: the configuration to apply, how the file differs from the running values, and any
+        /// warnings. Settings that need a restart keep their running values in that configuration.
         case accepted(Configuration, [SettingChange], warnings: [ConfigurationProblem])
         /// The file is invalid, so the previous configuration still applies.
         case rejected([ConfigurationProblem])
     }
 
-    /// Reads the file and makes it the current configuration. An invalid file changes nothing.
+    /// Reads the file and adopts its reloadable settings. An invalid file changes nothing.
     func read() -> Outcome {
         let readResult = file.read()
         guard let configuration = readResult.configuration else { return .rejected(readResult.problems) }
         // A node that got its key by pairing needs none in the file.
-        let needsKey = current.withLock { $0.cluster.sealingKeys != nil } || !configuration.cluster.allowsPairing
+        let needsKey = running.withLock { $0.cluster.sealingKeys != nil } || !configuration.cluster.allowsPairing
         guard configuration.cluster.sealingKeys != nil || !needsKey else { return .rejected([keyRemovedProblem]) }
         threshold.set(configuration.log.level)
         saveLastGood(readResult.text)
-        let running = initial.withReloadableSettings(of: configuration)
-        return current.withLock { current in
-            let changes = current.changes(to: configuration)
-            current = configuration
+        return running.withLock { running in
+            let changes = running.changes(to: configuration)
+            running = running.withReloadableSettings(of: configuration)
             return .accepted(running, changes, warnings: readResult.problems)
         }
     }

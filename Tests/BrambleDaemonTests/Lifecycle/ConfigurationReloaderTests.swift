@@ -28,7 +28,7 @@ struct ConfigurationReloaderTests {
         if case .accepted(_, let changes, _) = reloader.read() { changes.map(\.description) } else { nil }
     }
 
-    @Test("a bad file is refused with what is wrong, and the next good one is compared with the last good one")
+    @Test("a bad file is refused with what is wrong, and the next good one is compared with the running values")
     func keepsLastGood() throws {
         try TestFiles.write("[http]\nport = \"x\"\n[log]\nlevel = \"debug\"\n", to: path)
         guard case .rejected(let problems) = reloader.read() else {
@@ -38,7 +38,19 @@ struct ConfigurationReloaderTests {
         #expect(problems.contains { $0.path == "http.port" && $0.line == 2 && $0.severity == .error })
         try TestFiles.write("[http]\nport = 9090\n", to: path)
         #expect(changes() == ["http.port: 8080 -> 9090 (needs a restart)"])
-        #expect(changes() == [], "it is in force now")
+    }
+
+    @Test("a setting needs a restart for as long as it differs from its running value")
+    func comparesWithRunningValues() throws {
+        func reload(port: Int) throws -> [String]? {
+            try TestFiles.write("[http]\nport = \(port)\n[log]\nlevel = \"debug\"\n", to: path)
+            return changes()
+        }
+        let pending = "http.port: 8080 -> 9090 (needs a restart)"
+        #expect(try reload(port: 9090) == [pending, "log.level: \"info\" -> \"debug\""])
+        #expect(try reload(port: 9090) == [pending])
+        #expect(try reload(port: 9091) == ["http.port: 8080 -> 9091 (needs a restart)"])
+        #expect(try reload(port: 8080) == [])
     }
 
     @Test("settings that need a restart keep their running values, and the others change")
