@@ -4,12 +4,40 @@
 enum GeneratedFiles {
     private static let fileHeader = """
         # The settings of this node and its cluster. You don't have to change anything: lines like `#port = 7373` show the default
-        # or an example. To change a setting, remove its "#" and edit the value. Use the same file on every card; only [node],
-        # [lights], [hooks], priority and the names of interfaces may differ.
+        # or an example. To change a setting, remove its "#" and edit the value. Use the same file on every card, except for
+        # the settings that describe one machine:
+        \(perNodeSettings(quote: "").map { "#   " + $0 }.joined(separator: "\n"))
         #
         # Then run `sudo systemctl restart bramble`, or unplug the Pi and plug it in again. `sudo bramble check` finds mistakes.
         # The lights and the node's page show them, too, and the node keeps using its last good settings.
         """
+
+    /// The start of the paragraph in `docs/configuration.md` that lists the settings that may differ between nodes.
+    static let perNodeHeader =
+        "**Use the same file on all nodes,** except for the settings that describe one machine:\n"
+
+    /// That paragraph, without the final newline.
+    static var perNodeParagraph: String {
+        perNodeHeader + perNodeSettings(quote: "`").map { "- " + $0 }.joined(separator: "\n")
+    }
+
+    /// The settings that may differ between nodes: a line with the whole sections, then one for each other section.
+    private static func perNodeSettings(quote: String) -> [String] {
+        var (wholeSections, lines): ([String], [String]) = ([], [])
+        var remaining = documented
+        while let section = remaining.first?.section {
+            let settings = remaining.filter { $0.section == section }
+            remaining.removeAll { $0.section == section }
+            let header = "\(quote)[\(section)]\(quote)"
+            let keys = settings.filter(\.mayDiffer).map { quote + $0.key + quote }
+            if keys.count == settings.count {
+                wholeSections.append(header)
+            } else if !keys.isEmpty {
+                lines.append("in \(header): \(keys.joined(separator: ", "))")
+            }
+        }
+        return ["everything in \(wholeSections.joined(separator: ", "))"] + lines
+    }
 
     /// The first lines of each table of settings in `docs/`.
     static let tableHeader = "| Setting | Default | What it does |\n|---|---|---|\n"

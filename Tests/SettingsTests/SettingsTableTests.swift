@@ -27,6 +27,10 @@ struct SettingsTableTests {
         let indices = paragraphs.indices.filter { paragraphs[$0].hasPrefix(GeneratedFiles.tableHeader) }
         try #require(indices.count == tables.count)
         for (index, table) in zip(indices, tables) { paragraphs[index] = table[...] }
+        if page == "configuration.md" {
+            let index = try #require(paragraphs.firstIndex { $0.hasPrefix(GeneratedFiles.perNodeHeader) })
+            paragraphs[index] = GeneratedFiles.perNodeParagraph[...]
+        }
         try expect(paragraphs.joined(separator: "\n\n"), at: path)
     }
 
@@ -58,6 +62,11 @@ struct SettingsTableTests {
             let isNode = sections.contains(setting.section) || paths.contains(setting.path)
             #expect(setting.scope == (isNode ? .node : .cluster), "\(setting.path)")
         }
+    }
+
+    @Test("a node's settings may differ between nodes, except for the cluster's key and port")
+    func mayDiffer() {
+        #expect(all.filter { $0.mayDiffer != ($0.scope == .node) }.map(\.path) == ["cluster.key", "cluster.port"])
     }
 
     @Test("secrets are marked, and neither listings nor problems show them")

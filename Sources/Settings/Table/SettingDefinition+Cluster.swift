@@ -5,7 +5,8 @@ extension SettingDefinition {
     /// `[cluster]`
     static let cluster: [Self] = [
         Self(
-            "cluster.key", .string, [.node, .secret, .reloadable], alternativeKey: "keys", listedAs: "cluster.keys",
+            "cluster.key", .string, [.node, .mustMatch, .secret, .reloadable], alternativeKey: "keys",
+            listedAs: "cluster.keys",
             read: { $0.readClusterKeys(&$1) },
             format: { TOMLNode.list($0.cluster.sealingKeys?.keys.map(\.fingerprint) ?? []) },
             example: "\"bramble-key-…\"",
@@ -21,7 +22,7 @@ extension SettingDefinition {
             comment: "Whether nodes without a key can join: automatically in the first few minutes, later with "
                 + "`bramble admit`."),
         Self(
-            "cluster.port", \.cluster.port, .port, [.node],
+            "cluster.port", \.cluster.port, .port, [.node, .mustMatch],
             help: "the UDP and TCP port that the nodes use to talk to each other. They copy the site to each other "
                 + "over the next TCP port. Must be the same on all",
             comment: "The port on which the nodes talk to each other, UDP and TCP."),

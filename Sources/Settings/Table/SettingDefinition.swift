@@ -9,7 +9,8 @@ public struct SettingDefinition: Sendable {
     }
 
     /// A flag of a setting. Without flags, a setting has cluster scope, isn't secret and needs a restart.
-    enum Trait { case node, secret, reloadable }
+    /// `mustMatch` marks a setting with node scope that is nevertheless the same on all nodes.
+    enum Trait { case node, mustMatch, secret, reloadable }
 
     /// The section and key, such as `floating.interval`; only the name for repeated sections, such as `app`.
     public let path: String
@@ -19,6 +20,8 @@ public struct SettingDefinition: Sendable {
     public let type: SettingType
     /// Whether the setting belongs to the node or to the cluster.
     public let scope: Scope
+    /// Whether the setting describes one machine, so that each node may have its own value.
+    public let mayDiffer: Bool
     /// Whether the value must never be displayed.
     public let isSecret: Bool
     /// Whether a change takes effect only after the daemon restarts.
@@ -75,6 +78,7 @@ public struct SettingDefinition: Sendable {
     ) {
         (self.path, self.alternativeKey, self.listedPath, self.type) = (path, alternativeKey, listedPath ?? path, type)
         scope = traits.contains(.node) ? .node : .cluster
+        mayDiffer = scope == .node && !traits.contains(.mustMatch)
         (isSecret, needsRestart) = (traits.contains(.secret), !traits.contains(.reloadable))
         (self.read, self.format) = (read, format)
         (self.defaultDescription, self.example, self.help, self.comment) = (defaultDescription, example, help, comment)
