@@ -19,7 +19,7 @@ struct NodeDrainTests {
     private func stoppingBench() -> Bench {
         var bench = runningBench()
         bench.call { node, now in node.reportApps([UpstreamReport(app: "book", load: 0)], at: now) }
-        bench.call { node, now in (node.startShutdownDrain(at: now) ?? []) + node.stop(at: now) }
+        bench.call { node, now in (node.prepareToStop(drainTimeout: .seconds(10), at: now) ?? []) + node.stop(at: now) }
         return bench
     }
 
@@ -71,12 +71,32 @@ struct NodeDrainTests {
         #expect(!successor.isBusy)
     }
 
-    @Test("a node that gets no connections from peers needs no shutdown drain")
+    @Test("a node that gets no connections from peers needs no shutdown drain, and has a second to stop")
     func noShutdownDrain() {
         let bench = runningBench()
         var node = bench.node
-        let actions = node.startShutdownDrain(at: bench.now)
-        #expect(actions == nil)
+        let actions = node.prepareToStop(drainTimeout: .seconds(10), at: bench.now)
+        #expect(actions == nil && node.stopDeadline == bench.now.advanced(by: .seconds(1)))
+    }
+
+    @Test("a stop times out 200 ms after the drain timeout")
+    func stopTimeout() {
+        let bench = stoppingBench()
+        #expect(!bench.node.hasStopTimedOut(at: bench.now.advanced(by: .milliseconds(10_199))))
+        #expect(bench.node.hasStopTimedOut(at: bench.now.advanced(by: .milliseconds(10_200))))
+    }
+
+    @Test("postponing extends a stop, but neither shortens nor starts one")
+    func postponing() {
+        let bench = stoppingBench()
+        var (stopping, running) = (bench.node, runningBench().node)
+        let later = bench.now.advanced(by: .seconds(20))
+        for deadline in [later, bench.now] {
+            stopping.postponeStop(until: deadline)
+            running.postponeStop(until: deadline)
+        }
+        #expect(stopping.stopDeadline == later)
+        #expect(running.stopDeadline == nil && !running.hasStopTimedOut(at: later))
     }
 
     @Test("a shutdown drain lasts at least 300 ms")

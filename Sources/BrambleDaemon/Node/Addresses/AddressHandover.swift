@@ -20,9 +20,6 @@ struct LingeringAddress {
     /// How long suppressing ARP and NDP may take. Two nodes replying is worse than a broken connection.
     static let suppressionTimeout = Duration.milliseconds(250)
     static let renewalInterval = Duration.milliseconds(250)
-    /// Extra time after the drain timeout, when the web server closes its remaining connections and still needs the
-    /// address.
-    static let closeMargin = Duration.milliseconds(200)
 }
 
 /// Moves a floating address between two running nodes without breaking a connection (`HandoverRules`). The successor
@@ -59,7 +56,7 @@ final class AddressHandover {
         guard setup.hasFloatingAddresses, setup.nodeConfiguration.mode == .sealed,
             !setup.configuration.floating.usesVirtualMAC
         else { return nil }
-        let maxDuration = setup.configuration.http.drainTimeout + LingeringAddress.closeMargin + .seconds(1)
+        let maxDuration = setup.configuration.http.drainTimeout + Node.drainCloseMargin + .seconds(1)
         return try? HandoverManager(
             port: setup.configuration.cluster.port, maxDuration: maxDuration, mailbox: setup.mailbox,
             daemonState: setup.daemonState,
@@ -121,14 +118,14 @@ final class AddressHandover {
             return driver.perform(driver.node.didRelinquish(address.ip))
         }
         let now = MonotonicClock.now()
-        let deadline = now.advanced(by: configuration.http.drainTimeout + LingeringAddress.closeMargin)
+        let deadline = now.advanced(by: configuration.http.drainTimeout + Node.drainCloseMargin)
         addresses.detach(address.ip)
         lingering[address.ip] = LingeringAddress(
             interface: interface, startedAt: now, deadline: deadline,
             suppressionDeadline: now.advanced(by: LingeringAddress.suppressionTimeout),
             renewAt: now.advanced(by: LingeringAddress.renewalInterval))
         manager.post(.suppressARP(address.ip, on: link))
-        drain.postponeStop(until: deadline)
+        driver.node.postponeStop(until: deadline)
     }
 
     /// Handles the result of suppressing ARP and NDP replies. If that failed, the address is released at once.

@@ -19,12 +19,9 @@ final class DrainController {
     private var isLingering = false
     /// The number of open connections to the floating addresses during shutdown; nil while unknown.
     private var connectionCount: Int?
-    /// When the loop exits even if the handover is incomplete; nil until a stop is requested.
-    private(set) var stopDeadline: Instant?
 
-    /// How long the node may take to hand over at shutdown. It asks three members one after another, one per
-    /// advertisement interval; fewer if the interval is long.
-    private static let handoverTimeout = Duration.seconds(1)
+    /// Whether a stop has been requested.
+    var isStopping: Bool { driver.withNode { $0.stopDeadline != nil } }
 
     init(_ setup: NodeSetup, driver: NodeDriver, sharing: LoadSharing) {
         (self.driver, self.sharing) = (driver, sharing)
@@ -58,21 +55,20 @@ final class DrainController {
 
     /// Makes the web server drain while the node is out of service or stopping, or while an address lingers.
     private func updateMode() {
-        let isOutOfService = driver.node.snapshot.isDraining || stopDeadline != nil
+        let isOutOfService = driver.node.snapshot.isDraining || isStopping
         drainSwitch.set(isOutOfService ? .bounded : isLingering ? .unbounded : .off)
     }
 
     /// Starts a graceful stop. `lingeringUntil` is the last deadline of the addresses that already linger.
     func stop(lingeringUntil: Instant?, at now: Instant) {
         drainSwitch.set(.bounded)
-        stopDeadline = max(now.advanced(by: Self.handoverTimeout), lingeringUntil ?? now)
-        startShutdownDrain(at: now)
+        let drainActions = driver.node.prepareToStop(drainTimeout: configuration.http.drainTimeout, at: now)
+        if let lingeringUntil { driver.node.postponeStop(until: lingeringUntil) }
+        if let drainActions {
+            driver.perform(drainActions)
+            if driver.node.isSharing { sharing.ruleManager?.startCountingConnections() } else { connectionCount = 0 }
+        }
         driver.perform(driver.node.stop(at: now))
-    }
-
-    /// Gives a stop in progress at least until `deadline`.
-    func postponeStop(until deadline: Instant) {
-        if let stopDeadline { self.stopDeadline = max(stopDeadline, deadline) }
     }
 
     /// Reports the counts from which the node decides whether a drain or a graceful stop is finished.
@@ -82,14 +78,6 @@ final class DrainController {
         let hasChanged = driver.node.reportRequestsInFlight(
             daemonState.snapshot.readTraffic?().requestsInFlight ?? 0, at: now)
         if hasChanged { sharing.update(at: now) }
-    }
-
-    /// Starts draining this node's connections before it stops, if the node has any to wait for.
-    private func startShutdownDrain(at now: Instant) {
-        guard let actions = driver.node.startShutdownDrain(at: now) else { return }
-        postponeStop(until: now.advanced(by: configuration.http.drainTimeout + LingeringAddress.closeMargin))
-        driver.perform(actions)
-        if driver.node.isSharing { sharing.ruleManager?.startCountingConnections() } else { connectionCount = 0 }
     }
 
     /// Records the number of open connections during shutdown; nil if it is unknown.

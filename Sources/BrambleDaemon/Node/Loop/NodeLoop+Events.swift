@@ -51,7 +51,7 @@ extension NodeLoop {
     /// Replaces the node with one that has the new identity.
     private func restartNode(_ identity: RenewedIdentity, at now: Instant) {
         // Don't restart during shutdown.
-        guard drain.stopDeadline == nil else { return }
+        guard !drain.isStopping else { return }
         let wasDraining = driver.node.snapshot.isDraining
         keys.renewPairingSecret(identity.pairingSecret)
         driver.node = setup.makeNode(identity, after: driver.node, at: now)

@@ -145,7 +145,7 @@ final class NodeLoop {
         drain.restoreState(at: MonotonicClock.now())
         network.refresh()
         // Nothing can be sent or received until the interfaces are known.
-        while !network.isInitialized, drain.stopDeadline == nil {
+        while !network.isInitialized, !drain.isStopping {
             _ = setup.mailbox.wakeUp.wait(until: Instant(nanoseconds: .max))
             for message in setup.mailbox.takeAll() { handleMessage(message) }
         }
@@ -181,8 +181,8 @@ final class NodeLoop {
 
     /// Whether a requested stop has completed or timed out.
     private var isDone: Bool {
-        guard let deadline = drain.stopDeadline else { return false }
-        return driver.node.isStopped && handover.isIdle || deadline <= MonotonicClock.now()
+        guard drain.isStopping else { return false }
+        return driver.node.isStopped && handover.isIdle || driver.node.hasStopTimedOut(at: MonotonicClock.now())
     }
 
     private var nextDeadline: Instant {
@@ -199,7 +199,7 @@ final class NodeLoop {
         consider(lifelines.nextDeadline)
         consider(portProbes.nextDeadline)
         consider(commands.nextDeadline)
-        consider(drain.stopDeadline)
+        consider(driver.withNode { $0.stopDeadline })
         return next
     }
 

@@ -1,7 +1,7 @@
 import NodeCore
 import Wire
 
-/// Reports a host's client counts to its node and enforces the stop deadline, as the daemon's `DrainController` does.
+/// Reports a host's client counts to its node and exits when a stop times out, as the daemon's `DrainController` does.
 ///
 /// An address that has moved doesn't linger on a simulated host.
 struct DrainReporter: Sendable {
@@ -15,35 +15,25 @@ struct DrainReporter: Sendable {
     }
 
     var load = Load()
-    /// When the process exits even if clients remain; nil until a stop is requested.
-    private(set) var stopDeadline: Instant?
     private let timeout: Duration
     private var lastIterationAt: Instant
 
-    // The daemon's values.
-    private static let handoverTimeout = Duration.seconds(1)
-    private static let closeMargin = Duration.milliseconds(200)
+    /// The daemon's value.
     private static let maxIterationInterval = Duration.milliseconds(500)
 
     init(timeout: Duration, at now: Instant) { (self.timeout, lastIterationAt) = (timeout, now) }
 
-    var nextDeadline: Instant {
-        let next = lastIterationAt.advanced(by: Self.maxIterationInterval)
-        return min(next, stopDeadline ?? next)
-    }
+    var nextDeadline: Instant { lastIterationAt.advanced(by: Self.maxIterationInterval) }
 
     /// Starts a graceful stop.
-    mutating func stop(_ node: inout Node, at now: Instant) -> [Action] {
-        let drainActions = node.startShutdownDrain(at: now)
-        let drainTime = drainActions == nil ? .zero : timeout + Self.closeMargin
-        stopDeadline = now.advanced(by: max(Self.handoverTimeout, drainTime))
-        return (drainActions ?? []) + node.stop(at: now)
+    func stop(_ node: inout Node, at now: Instant) -> [Action] {
+        (node.prepareToStop(drainTimeout: timeout, at: now) ?? []) + node.stop(at: now)
     }
 
     /// Reports the counts if they are due. Call it after each iteration of the event loop.
     mutating func report(to node: inout Node, sharing capability: ShareCapability, at now: Instant) -> [Action] {
         lastIterationAt = now
-        if let stopDeadline, stopDeadline <= now { return node.stopNow(at: now) }
+        if node.hasStopTimedOut(at: now) { return node.stopNow(at: now) }
         guard node.isDrainReportDue(at: now) else { return [] }
         let actions = node.reportOpenConnections(load.connections, tunnels: load.tunnels, at: now)
         guard node.reportRequestsInFlight(load.requests, at: now) else { return actions }

@@ -168,10 +168,11 @@ struct NodeHost: SimulatedHost {
     var snapshot: NodeSnapshot { node.snapshot }
 
     var nextDeadline: Instant? {
-        [node.nextDeadline, pendingKeys?.notifyAt, store.nextDeadline, drain?.nextDeadline].compactMap { $0 }.min()
+        [node.nextDeadline, node.stopDeadline, pendingKeys?.notifyAt, store.nextDeadline, drain?.nextDeadline]
+            .compactMap { $0 }.min()
     }
 
-    var isHealthy: Bool { health.isServing && !node.isDraining && !node.site.isBehind && drain?.stopDeadline == nil }
+    var isHealthy: Bool { health.isServing && !node.isDraining && !node.site.isBehind && node.stopDeadline == nil }
 
     var fingerprint: String {
         let snapshot = node.snapshot
