@@ -144,7 +144,8 @@ let tests: [Target] = [
         name: "CertificatesTests", dependencies: ["Certificates", "ClusterState", "Wire", crypto, x509],
         swiftSettings: tested),
     .testTarget(name: "SiteRulesTests", dependencies: ["SiteRules"], swiftSettings: tested),
-    .testTarget(name: "ReleasesTests", dependencies: ["Releases", "Wire", system], swiftSettings: tested),
+    .testTarget(
+        name: "ReleasesTests", dependencies: ["LinuxPlatform", "Releases", "Wire", system], swiftSettings: tested),
     .testTarget(
         name: "NodeCoreTests",
         dependencies: [
@@ -177,8 +178,8 @@ let tests: [Target] = [
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
-            "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "HTTPCore", "NodeCore",
-            "Membership", "DHCP", "Wire", logging,
+            "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "HTTPCore", "LinuxPlatform",
+            "NodeCore", "Membership", "DHCP", "Wire", logging,
         ],
         swiftSettings: tested),
     // What several of them use: files, the built program, sample reports.

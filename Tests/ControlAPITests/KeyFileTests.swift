@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Membership
 import NodeCore
 import Testing
@@ -24,7 +25,7 @@ struct KeyFileTests {
 
     @Test("keys are kept for nobody but their owner to read, and come back as they were")
     func keeps() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         #expect(try files.loadKeyRing() == nil)
         let ring = try Self.ring()
@@ -47,7 +48,7 @@ struct KeyFileTests {
 
     @Test("a damaged file is told as such", arguments: ["", "key 1 bramble-key-abc\n", "floor x\n", "floor 3\n"])
     func damaged(text: String) throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         try TestFiles.write(text, to: directory.file("keys"))
         let error = #expect(throws: NodeFilesError.self) { try NodeFiles(directory: directory.path).loadKeyRing() }
         #expect(error?.description.contains("bramble key show") == true)

@@ -19,7 +19,7 @@ struct ControlSocketTests {
 
     @Test("a question and its answer, line by line")
     func conversation() async throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let path = folder.path + "/control.sock"
         let listener = try UnixListener(path: path)
         let client = try NamedThread(name: "client") { () -> Result<[String?], any Error> in
@@ -44,7 +44,7 @@ struct ControlSocketTests {
 
     @Test("the socket has the mode that was asked for, whatever the umask", arguments: [UInt32(0o660), 0o600, 0o666])
     func mode(mode: UInt32) throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let listener = try UnixListener(path: folder.path + "/s", mode: mode)
         var found = stat()
         #expect(stat(folder.path + "/s", &found) == 0)
@@ -54,7 +54,7 @@ struct ControlSocketTests {
 
     @Test("the socket is its directory's group's where the directory says so", .enabled(if: geteuid() == 0))
     func group() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         chown(folder.path, 0, 2)
         chmod(folder.path, 0o2755)
         let listener = try UnixListener(path: folder.path + "/s")
@@ -72,7 +72,7 @@ struct ControlSocketTests {
 
     @Test("a socket that a dead process left is replaced, and ours goes with us")
     func stale() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let path = folder.path + "/s"
         do {
             let dead = Descriptor(owning: socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0))
@@ -89,7 +89,7 @@ struct ControlSocketTests {
 
     @Test("a living listener is left alone, and so is a file that is no socket")
     func alive() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let path = folder.path + "/s"
         let listener = try UnixListener(path: path)
         let error = #expect(throws: SystemError.self) { try UnixListener(path: path) }
@@ -104,7 +104,7 @@ struct ControlSocketTests {
 
     @Test("sockets that are made in one folder at the same time don't take each other for another daemon")
     func together() async throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let threads = try (0..<32).map { number in
             let path = folder.path + "/\(number)"
             return try NamedThread(name: "listener") { () -> Result<Bool, any Error> in
@@ -116,7 +116,7 @@ struct ControlSocketTests {
 
     @Test("a listener does not remove a path that another has taken since")
     func replaced() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let path = folder.path + "/s"
         do {
             let old = try UnixListener(path: path)
@@ -130,7 +130,7 @@ struct ControlSocketTests {
     @Test(
         "a path too long, or in no folder, is an error", arguments: [String(repeating: "x", count: 200), "no/such/s"])
     func badPaths(name: String) throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         #expect(throws: SystemError.self) { try UnixListener(path: folder.path + "/" + name) }
     }
 
@@ -170,7 +170,7 @@ struct ControlSocketTests {
 
     @Test("a client without a listener, or without an answer, says so")
     func clientErrors() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let missing = #expect(throws: SystemError.self) { try UnixClient(path: folder.path + "/none") }
         #expect(missing?.advice?.contains("Bramble isn't running here") == true)
         let listener = try UnixListener(path: folder.path + "/s")
@@ -185,7 +185,7 @@ struct ControlSocketTests {
 struct SystemdTests {
     @Test("what is told arrives at the notify socket in one message")
     func notifies() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let socket = Descriptor(owning: socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue), 0))
         #expect(bramble_bind_unix(socket.rawValue, folder.path + "/notify") == 0)
         setenv("NOTIFY_SOCKET", folder.path + "/notify", 1)

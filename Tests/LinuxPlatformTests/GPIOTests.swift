@@ -11,7 +11,7 @@ struct GPIOTests {
 
     /// Makes the device files and chips, and takes the chips away again when `body` is done.
     private func withChips(_ chips: [String: FakeGPIO.Chip], _ body: (String) throws -> Void) throws {
-        let devices = try TemporaryDirectory()
+        let devices = try TemporaryFolder()
         for name in chips.keys { try devices.make(name, "") }
         FakeGPIO.shared.withLock { gpio in
             gpio = FakeGPIO()

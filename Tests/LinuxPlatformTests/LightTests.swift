@@ -9,7 +9,7 @@ struct LightTests {
 
     @Test("the ACT light is taken, lit to its full brightness, and given back", arguments: ["ACT", "led0"])
     func activity(name: String) throws {
-        let leds = try TemporaryDirectory()
+        let leds = try TemporaryFolder()
         try leds.make("\(name)/trigger", Self.triggers)
         try leds.make("\(name)/brightness", "255")
         try leds.make("\(name)/max_brightness", "255\n")
@@ -29,7 +29,7 @@ struct LightTests {
 
     @Test("who is killed leaves a note, by which the light is given back, or taken over")
     func killed() throws {
-        let leds = try TemporaryDirectory()
+        let leds = try TemporaryFolder()
         for (file, text) in [("trigger", Self.triggers), ("brightness", "0"), ("max_brightness", "1")] {
             try leds.make("ACT/\(file)", text)
         }
@@ -63,7 +63,7 @@ struct LightTests {
 
     @Test("a light that showed nothing of the kernel's is dark after its process, however that ended")
     func dark() throws {
-        let leds = try TemporaryDirectory()
+        let leds = try TemporaryFolder()
         for (file, text) in [("trigger", "[none] mmc0 timer\n"), ("brightness", "0"), ("max_brightness", "1")] {
             try leds.make("ACT/\(file)", text)
         }
@@ -83,7 +83,7 @@ struct LightTests {
 
     @Test("the light is one process's at a time, and the others change nothing of it")
     func held() throws {
-        let leds = try TemporaryDirectory()
+        let leds = try TemporaryFolder()
         for (file, text) in [("trigger", Self.triggers), ("brightness", "0"), ("max_brightness", "1")] {
             try leds.make("ACT/\(file)", text)
         }
@@ -109,7 +109,7 @@ struct LightTests {
 
     @Test("a level that is as it was is not written again")
     func unchanged() throws {
-        let leds = try TemporaryDirectory()
+        let leds = try TemporaryFolder()
         for (file, text) in [("trigger", Self.triggers), ("brightness", "0"), ("max_brightness", "1")] {
             try leds.make("ACT/\(file)", text)
         }
@@ -122,7 +122,7 @@ struct LightTests {
 
     @Test("a machine without an ACT light says so")
     func noActivityLight() throws {
-        let leds = try TemporaryDirectory()
+        let leds = try TemporaryFolder()
         let error = #expect(throws: SystemError.self) { try ActivityLight(directory: leds.path) }
         #expect(error?.code == ENOENT)
     }

@@ -29,7 +29,7 @@ struct SystemErrorTests {
         "who may not ask the daemon is told that, and to use sudo",
         .enabled(if: FileCredentials.canImpersonate && FileCredentials.User("nobody") != nil))
     func forbiddenSocket() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         chmod(folder.path, 0o755)
         let path = folder.path + "/control.sock"
         let listener = try UnixListener(path: path)

@@ -7,7 +7,7 @@ import Testing
 struct UnixStreamTests {
     @Test("nothing behind the end is taken: it's for whoever gets the connection next")
     func end() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let listener = try UnixListener(path: folder.path + "/s")
         let stream = try UnixStream(path: folder.path + "/s")
         let connection = try #require(try listener.accept())
@@ -25,7 +25,7 @@ struct UnixStreamTests {
 
     @Test("who takes no more is no error, and neither is the end")
     func gone() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         let listener = try UnixListener(path: folder.path + "/s")
         let stream = try UnixStream(path: folder.path + "/s")
         do { _ = try #require(try listener.accept()) }
@@ -35,7 +35,7 @@ struct UnixStreamTests {
 
     @Test("without a listener, the error says which path it was")
     func missing() throws {
-        let folder = try TemporaryDirectory()
+        let folder = try TemporaryFolder()
         #expect(throws: SystemError.self) { _ = try UnixStream(path: folder.path + "/none") }
     }
 }

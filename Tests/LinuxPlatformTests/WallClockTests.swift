@@ -16,7 +16,7 @@ struct WallClockTests {
             (WallClock.minValidTime - 1, 1, true, false), (0, 1, nil, false),
         ] as [(Int, Int32, Bool?, Bool)])
     func isSet(time: Int, kernel: Int32, hasTimesyncSet: Bool?, isSet: Bool) throws {
-        let run = try TemporaryDirectory()
+        let run = try TemporaryFolder()
         let timesync = "\(run.path)/timesync"
         if let hasTimesyncSet { try run.make("timesync/\(hasTimesyncSet ? "synchronized" : "other")", "") }
         #expect(WallClock.isSynchronized(time, kernelStatus: kernel, timesyncDirectory: timesync) == isSet)

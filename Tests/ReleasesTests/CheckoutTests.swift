@@ -1,13 +1,14 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import Releases
 
 @Suite("A folder is brought up to date, and nothing that somebody has changed in it is lost")
 struct CheckoutTests {
-    private let directory: TemporaryDirectory
+    private let directory: TemporaryFolder
 
-    init() { directory = TemporaryDirectory() }
+    init() { directory = TemporaryFolder.make() }
 
     private static let none = FolderCheckout.Placeholder(indexPageHashes: [], files: [])
 

@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Testing
 
 @testable import Releases
@@ -7,8 +8,8 @@ struct CrashTests {
     private let old = ["index.html": "old", "same.css": "same", "gone.txt": "gone"]
     private let new = ["index.html": "new", "same.css": "same", "a.js": "a", "b.js": "b", "c.js": "c", "d.js": "d"]
 
-    private func site(_ files: [String: String]) -> TemporaryDirectory {
-        let directory = TemporaryDirectory()
+    private func site(_ files: [String: String]) -> TemporaryFolder {
+        let directory = TemporaryFolder.make()
         for (name, content) in files { directory.write(name, content) }
         return directory
     }
@@ -31,7 +32,7 @@ struct CrashTests {
 
     /// How many steps a publication from `old` to `new` takes.
     private func stepCount() throws -> Int {
-        let directory = TemporaryDirectory()
+        let directory = TemporaryFolder.make()
         let recorder = Recorder()
         let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         try publish(old, to: store)
@@ -46,7 +47,7 @@ struct CrashTests {
         #expect(steps > 40)
         var outcomes: Set<[String: String]> = []
         for step in 0..<steps {
-            let directory = TemporaryDirectory()
+            let directory = TemporaryFolder.make()
             let recorder = Recorder()
             do {
                 let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
@@ -67,18 +68,18 @@ struct CrashTests {
         #expect(outcomes == [old, new])
     }
 
-    private func servedAfterCrash(_ directory: TemporaryDirectory) throws -> [String: String] {
+    private func servedAfterCrash(_ directory: TemporaryFolder) throws -> [String: String] {
         try served(ObjectStore(directory: directory["store"]))
     }
 
     @Test("a stop at any step of making the store leaves one that can be opened")
     func makingTheStore() throws {
         let whole = Recorder()
-        let first = TemporaryDirectory()
+        let first = TemporaryFolder.make()
         _ = try ObjectStore(directory: first["store"], faultInjector: whole.fault)
         #expect(whole.steps.count > 5)
         for step in 0..<whole.steps.count {
-            let directory = TemporaryDirectory()
+            let directory = TemporaryFolder.make()
             let recorder = Recorder()
             recorder.crash(after: step)
             #expect(throws: StoreError.self) {
@@ -92,7 +93,7 @@ struct CrashTests {
 
     @Test("nothing is renamed before it is synced, nothing is active before all it names is durable")
     func order() throws {
-        let directory = TemporaryDirectory()
+        let directory = TemporaryFolder.make()
         let recorder = Recorder()
         let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         recorder.reset()

@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import SystemPackage
 import Testing
 
@@ -6,7 +7,7 @@ import Testing
 
 /// What an import knows of the one before it.
 struct ImportCacheTests {
-    let directory = TemporaryDirectory()
+    let directory = TemporaryFolder.make()
 
     /// Long after any file was written, so that each may be remembered.
     private var later: Int64 { SiteImporter.wallClockNanoseconds() + 60_000_000_000 }

@@ -1,10 +1,11 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import Releases
 
 struct ObjectStoreTests {
-    let directory = TemporaryDirectory()
+    let directory = TemporaryFolder.make()
 
     private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 
@@ -85,7 +86,7 @@ struct ObjectStoreTests {
         #expect(directory.list("store/tmp") == ["1-1"])
         withExtendedLifetime((first, second)) {}
         do {
-            let other = TemporaryDirectory()
+            let other = TemporaryFolder.make()
             other.write("store/tmp/1-1", "half")
             let store = try ObjectStore(directory: other["store"])
             #expect(other.list("store/tmp").isEmpty)

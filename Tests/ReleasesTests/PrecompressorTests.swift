@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Synchronization
 import Testing
 
@@ -5,7 +6,7 @@ import Testing
 
 @Suite("Compressed versions")
 struct PrecompressorTests {
-    private let directory = TemporaryDirectory()
+    private let directory = TemporaryFolder.make()
     private let page = Array(String(repeating: "<p>All work and no play makes Jack a dull boy.</p>\n", count: 200).utf8)
 
     private func publish(_ store: ObjectStore) throws -> Manifest {

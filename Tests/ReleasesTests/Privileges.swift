@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 
 /// What a test needs of the system beyond the ordinary. glibc has these calls, Swift's Glibc module does not.
 enum System {
@@ -42,7 +43,7 @@ enum System {
 
     /// Whether tests may mount: root may.
     static let canMount: Bool = {
-        let directory = TemporaryDirectory()
+        let directory = TemporaryFolder.make()
         guard mountMemory(at: directory.path, bytes: 4096) else { return false }
         unmount(directory.path)
         return true

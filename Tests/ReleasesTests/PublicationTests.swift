@@ -1,10 +1,11 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import Releases
 
 struct PublicationTests {
-    let directory = TemporaryDirectory()
+    let directory = TemporaryFolder.make()
 
     @Test("what can't be made ready to be served doesn't become the active release")
     func preparesFirst() throws {

@@ -1,11 +1,12 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import Releases
 
 @Suite("A folder whose files are handed over open")
 struct SiteAssemblerTests {
-    let directory = TemporaryDirectory()
+    let directory = TemporaryFolder.make()
 
     /// What becomes of the site's folder when somebody else opens the files.
     private func handOver(into store: ObjectStore) throws -> (site: ImportedSite, restarts: Int) {

@@ -1,10 +1,11 @@
+import LinuxPlatform
 import Testing
 
 @testable import Releases
 
 @Suite("A generator's sources are told from a built site")
 struct SiteGeneratorTests {
-    private let directory = TemporaryDirectory()
+    private let directory = TemporaryFolder.make()
 
     private func generator(_ files: String...) throws -> String? {
         SiteGenerator.detect(try site(files), in: try ObjectStore(directory: directory["store"]))?.name

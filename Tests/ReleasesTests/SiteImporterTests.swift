@@ -1,11 +1,12 @@
 import Glibc
+import LinuxPlatform
 import Synchronization
 import Testing
 
 @testable import Releases
 
 struct SiteImporterTests {
-    let directory = TemporaryDirectory()
+    let directory = TemporaryFolder.make()
 
     private func store(_ fault: StoreFaultInjector? = nil) throws -> ObjectStore {
         try ObjectStore(directory: directory["store"], faultInjector: fault)
@@ -42,7 +43,7 @@ struct SiteImporterTests {
 
     @Test("hidden files, special files and links out of the site are left out and reported; .well-known is not hidden")
     func skips() throws {
-        let secret = TemporaryDirectory()
+        let secret = TemporaryFolder.make()
         secret.write("secret.txt", "secret")
         for name in ["index.html", ".git/config", ".env", "a/.DS_Store", ".well-known/security.txt"] {
             directory.write("site/" + name, name)
@@ -218,7 +219,7 @@ struct SiteImporterTests {
 
     @Test("directories that are swapped for links while the import runs do not lead it out of the site")
     func swapped() throws {
-        let secret = TemporaryDirectory()
+        let secret = TemporaryFolder.make()
         for name in ["b.txt", "c.txt"] { secret.write(name, "secret") }
         let recorder = Recorder()
         let store = try store(recorder.fault)

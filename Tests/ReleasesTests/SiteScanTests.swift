@@ -1,11 +1,12 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import Releases
 
 /// A look at a directory without publishing it; and what attempts that failed leave behind.
 struct SiteScanTests {
-    let directory = TemporaryDirectory()
+    let directory = TemporaryFolder.make()
 
     @Test("a look finds what a publication would, and writes nothing")
     func finds() throws {

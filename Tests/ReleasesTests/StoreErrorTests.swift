@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import Releases
@@ -31,7 +32,7 @@ struct StoreErrorTests {
         ] as [(Int32, Kind, String, String)],
         [StoreOperation.create, .write, .sync, .rename, .syncDirectory, .makeDirectory])
     func names(error: (code: Int32, kind: Kind, what: String, remedy: String), step: StoreOperation) throws {
-        let directory = TemporaryDirectory()
+        let directory = TemporaryFolder.make()
         directory.write("site/index.html", "old")
         let recorder = Recorder()
         let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
@@ -57,7 +58,7 @@ struct StoreErrorTests {
         "a full disk keeps the active release, and nothing half-written takes up its space",
         .enabled(if: System.canMount, "only root may mount a tiny file system"))
     func fullDisk() throws {
-        let directory = TemporaryDirectory()
+        let directory = TemporaryFolder.make()
         directory.makeDirectory("disk")
         #expect(System.mountMemory(at: directory["disk"], bytes: 1 << 20))
         defer { System.unmount(directory["disk"]) }
@@ -83,7 +84,7 @@ struct StoreErrorTests {
         "a disk that became read-only is named, and what it holds can be read",
         .enabled(if: System.canMount, "only root may mount a tiny file system"))
     func readOnlyDisk() throws {
-        let directory = TemporaryDirectory()
+        let directory = TemporaryFolder.make()
         directory.makeDirectory("disk")
         #expect(System.mountMemory(at: directory["disk"], bytes: 1 << 20))
         defer { System.unmount(directory["disk"]) }
@@ -104,7 +105,7 @@ struct StoreErrorTests {
 
     @Test("a directory that may not be written is named")
     func notPermitted() throws {
-        let directory = TemporaryDirectory()
+        let directory = TemporaryFolder.make()
         chmod(directory.path, 0o555)
         defer { chmod(directory.path, 0o755) }
         _ = System.unprivileged {
@@ -116,7 +117,7 @@ struct StoreErrorTests {
 
     @Test("a file in the place of the store is named")
     func fileInPlace() {
-        let directory = TemporaryDirectory()
+        let directory = TemporaryFolder.make()
         directory.write("store", "x")
         #expect(throws: StoreError.system(operation: "open", path: directory["store"], code: ENOTDIR)) {
             try ObjectStore(directory: directory["store"])

@@ -1,10 +1,11 @@
+import LinuxPlatform
 import Testing
 
 @testable import Releases
 
 @Suite("Damage on the disk, and what releases take")
 struct StoreVerificationTests {
-    private let directory = TemporaryDirectory()
+    private let directory = TemporaryFolder.make()
 
     private func file(of id: ObjectID) -> String { "store/" + ObjectStore.relativePath(of: id) }
 

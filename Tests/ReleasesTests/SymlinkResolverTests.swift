@@ -1,11 +1,12 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import Releases
 
 /// Symbolic links in a site.
 struct SymlinkResolverTests {
-    let directory = TemporaryDirectory()
+    let directory = TemporaryFolder.make()
 
     /// Imports the site and answers the contents by path.
     private func imported() throws -> (files: [String: String], leftOut: SkipSummary) {

@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Testing
 import Wire
 
@@ -6,7 +7,7 @@ import Wire
 @testable import TestSupport
 
 struct ConfigurationFileTests {
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     @Test("without a file at the usual places the error says where they are")
     func namesUsualPlaces() throws {
@@ -54,7 +55,7 @@ struct ConfigurationFileTests {
 
 struct KeyInsertionTests {
     let key = try? ClusterKey(String(repeating: "ab", count: 32))
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     @Test(
         "the key goes under [cluster], and everything else stays as it is",

@@ -1,3 +1,4 @@
+import LinuxPlatform
 import NodeCore
 import Testing
 import Wire
@@ -16,7 +17,7 @@ struct KeyAdviceTests {
 
     @Test("the key for another card is the newest that the node has, in its file or since a rotation")
     func currentKey() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         var random = SeededGenerator(seed: 1)
         let (old, new) = (ClusterKey(using: &random), ClusterKey(using: &random))
         var configuration = Configuration(nodeName: "pi")

@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import Settings
@@ -6,10 +7,10 @@ import Testing
 
 @Suite("The configuration that was good last")
 struct LastConfigurationTests {
-    private let directory: TemporaryDirectory
+    private let directory: TemporaryFolder
     private var good: String { "[node]\ndata = \"\(directory.path)\"\n[http]\nport = 8080\n" }
 
-    init() throws { directory = try TemporaryDirectory() }
+    init() throws { directory = try TemporaryFolder() }
 
     private func reading(_ text: String) -> Configuration.LoadResult {
         Configuration.parse(text, file: "bramble.toml", hostName: "pi")

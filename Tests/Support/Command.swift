@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 
 /// Runs the built `bramble` executable.
 enum Command {
@@ -20,7 +21,7 @@ enum Command {
 
     /// Runs the program and waits for it to exit. Its output goes to files, because a full pipe would block it.
     static func run(_ arguments: [String], asUser user: String? = nil, program: String = path) throws -> Result {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let (output, errors) = (directory.file("out"), directory.file("err"))
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)

@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 
 /// File helpers for tests.
 enum TestFiles {
@@ -41,27 +42,9 @@ enum TestFiles {
     }
 }
 
-/// A temporary directory that is deleted when this object is deinitialized.
-final class TemporaryDirectory {
-    let path: String
-
-    init() throws {
-        var template = Array("/tmp/bramble-test-XXXXXX".utf8CString)
-        guard let createdPath = mkdtemp(&template) else { throw TestFiles.Failure(call: "make a directory") }
-        path = String(cString: createdPath)
-    }
-
-    deinit { Self.remove(path) }
-
-    func file(_ name: String) -> String { "\(path)/\(name)" }
-
-    private static func remove(_ path: String) {
-        for name in TestFiles.list(path) {
-            let child = "\(path)/\(name)"
-            if unlink(child) != 0 { remove(child) }
-        }
-        rmdir(path)
-    }
+extension TemporaryFolder {
+    /// Short for `filePath`.
+    func file(_ name: String) -> String { filePath(name) }
 }
 
 extension String {

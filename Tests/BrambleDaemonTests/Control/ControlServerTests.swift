@@ -45,7 +45,7 @@ struct ControlServerTests {
 
     @Test("answers keep the order of their requests on a connection, and others are answered meanwhile")
     func order() throws {
-        let place = try TemporaryDirectory()
+        let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
         var desk = try Desk(place.path)
         let (first, second) = (try UnixClient(path: desk.path), try UnixClient(path: desk.path))
@@ -65,7 +65,7 @@ struct ControlServerTests {
 
     @Test("who asks without end and reads nothing is not listened to, and holds nobody up")
     func stuck() throws {
-        let place = try TemporaryDirectory()
+        let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
         var desk = try Desk(place.path)
         let (stuck, other) = (try UnixClient(path: desk.path), try UnixClient(path: desk.path))
@@ -86,7 +86,7 @@ struct ControlServerTests {
 
     @Test("a request of somebody who has hung up is carried out, and costs nothing while it is")
     func hungUp() throws {
-        let place = try TemporaryDirectory()
+        let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
         var desk = try Desk(place.path)
         do {

@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Testing
 
 @testable import BrambleDaemon
@@ -6,7 +7,7 @@ import Testing
 @Suite("Notices of the system around the daemon")
 struct SystemNoticesTests {
     private func read(_ files: [String: String]) throws -> [String] {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         for (name, text) in files { try TestFiles.write(text, to: directory.file(name)) }
         return SystemNotices(directory: directory.path).read()
     }
@@ -19,7 +20,7 @@ struct SystemNoticesTests {
 
     @Test("that the node has lost its data is known by the name", arguments: [("data", true), ("data-size", false)])
     func lostData(_ name: String, _ isLost: Bool) throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         try TestFiles.write("Something.", to: directory.file(name))
         #expect(SystemNotices(directory: directory.path).reportsDataLoss == isLost)
     }

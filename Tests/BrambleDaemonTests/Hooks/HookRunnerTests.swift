@@ -13,9 +13,9 @@ import Wire
 
 /// Real programs, run as hooks.
 @Suite struct HookRunnerTests {
-    let directory: TemporaryDirectory
+    let directory: TemporaryFolder
 
-    init() throws { directory = try TemporaryDirectory() }
+    init() throws { directory = try TemporaryFolder() }
 
     private func script(_ body: String, mode: mode_t = 0o755, name: String = "hook") throws -> String {
         let path = directory.file(name)

@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Logging
 import Testing
 
@@ -8,13 +9,13 @@ import Testing
 
 @Suite("A bad file never takes a working configuration away")
 struct ConfigurationReloaderTests {
-    let directory: TemporaryDirectory
+    let directory: TemporaryFolder
     let path: String
     let reloader: ConfigurationReloader
 
     /// A reloader for a file that says `port = 8080`.
     init() throws {
-        directory = try TemporaryDirectory()
+        directory = try TemporaryFolder()
         path = directory.file("bramble.toml")
         try TestFiles.write("[http]\nport = 8080\n", to: path)
         let file = ConfigurationFile(path)

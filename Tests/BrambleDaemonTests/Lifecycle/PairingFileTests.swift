@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Logging
 import NodeCore
 import Synchronization
@@ -47,7 +48,7 @@ struct PairingFileTests {
 
     @Test("it is made once, and kept for nobody but its owner to read")
     func keeps() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         #expect(try files.loadPairing() == nil)
         let file = try files.loadOrCreatePairing()
@@ -70,7 +71,7 @@ struct PairingFileTests {
 
     @Test("a new identity has a new secret, and the same place in its group")
     func renewed() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         let (session, file) = (try files.startSession(), try files.loadOrCreatePairing())
         let renewed = try files.renewIdentity()
@@ -81,7 +82,7 @@ struct PairingFileTests {
 
     @Test("without pairing a new identity makes no file of it")
     func renewedWithoutPairing() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         _ = try files.renewIdentity()
         #expect(try files.loadPairing() == nil)
@@ -96,7 +97,7 @@ struct PairingFileTests {
 
     @Test("keys are written before the record that names them, and without them it is not")
     func order() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         let keeper = try NodeFileWriter(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let file = Self.sample()
@@ -120,7 +121,7 @@ struct PairingFileTests {
 
     @Test("what was kept for a former identity does not undo the new one")
     func renewsLast() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         let keeper = try NodeFileWriter(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let word = Word()

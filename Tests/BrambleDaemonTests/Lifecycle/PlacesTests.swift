@@ -33,7 +33,7 @@ struct PlacesTests {
 
     @Test("a start that finds its UDP port taken leaves nothing on the disk")
     func takenPort() throws {
-        let place = try TemporaryDirectory()
+        let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
         let directory = place.path
         let taken = try GossipSocket(port: 0)
@@ -46,7 +46,7 @@ struct PlacesTests {
 
     @Test("a start that finds its control socket taken leaves nothing on the disk")
     func takenSocket() throws {
-        let place = try TemporaryDirectory()
+        let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
         let directory = place.path
         let free = try GossipSocket(port: 0).port

@@ -1,3 +1,4 @@
+import LinuxPlatform
 import NodeCore
 import Testing
 import Wire
@@ -29,7 +30,7 @@ struct StartupKeysTests {
 
     @Test("a node that has paired, and whose cluster has rotated its key, keeps that when the pairing file is lost")
     func lostPairing() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         try files.save(Self.rotated())
         let keys = try Self.start(files, nil)
@@ -42,7 +43,7 @@ struct StartupKeysTests {
 
     @Test("a line that is missing for one start changes nothing, and people are told", arguments: [false, true])
     func lostLine(isRotated: Bool) throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         let paired = try files.loadOrCreatePairing()
         if isRotated { try files.save(Self.rotated()) }
@@ -61,7 +62,7 @@ struct StartupKeysTests {
         "a former group does not come back when the line is taken away, whether pairing was on or not",
         arguments: [true, false])
     func formerGroup(pairing: Bool) throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         let before = try files.loadOrCreatePairing().record.key
         _ = try Self.start(files, Self.old, pairing: pairing)
@@ -71,7 +72,7 @@ struct StartupKeysTests {
 
     @Test("a node that opened its cluster and lost the line gathers nobody by itself")
     func opened() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         var record = PairingRecord(configured: Self.old)
         record.state = .open
@@ -81,7 +82,7 @@ struct StartupKeysTests {
 
     @Test("a key of another cluster sets the ring aside; a damaged one is told of")
     func others() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         try files.save(Self.rotated())
         let moved = try Self.start(files, Self.foreign)
@@ -96,7 +97,7 @@ struct StartupKeysTests {
 
     @Test("what a card is given is the key in force, named or not, with the pairing file or without")
     func advice() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
         #expect(try files.effectiveKeys(configured: nil) == nil)
         let paired = try files.loadOrCreatePairing().record.key

@@ -1,4 +1,5 @@
 import Foundation
+import LinuxPlatform
 import Releases
 import Testing
 import Wire
@@ -8,11 +9,11 @@ import Wire
 
 @Suite("Watching the folder of a cluster without a site")
 struct FolderChangeDebouncerTests {
-    private let folder: TemporaryDirectory
+    private let folder: TemporaryFolder
     private var watch = FolderChangeDebouncer()
 
     init() throws {
-        folder = try TemporaryDirectory()
+        folder = try TemporaryFolder()
         try write("welcome", to: "index.html")
     }
 

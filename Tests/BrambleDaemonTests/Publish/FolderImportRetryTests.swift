@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Releases
 import Testing
 import Wire
@@ -14,7 +15,7 @@ struct FolderImportRetryTests {
     func changed() throws {
         let retry = FolderImportRetry(after: .missing(directory: "/site"), given: missing, earlier: nil, at: at(0))
         #expect(!retry.shouldRetry(given: missing, at: at(1)))
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let there = FolderImportRetry.Snapshot(scan: .success(try SiteScan(of: directory.path)), freeBytes: 1000)
         #expect(retry.shouldRetry(given: there, at: at(1)))
     }
@@ -37,7 +38,7 @@ struct FolderImportRetryTests {
 
     @Test("a file that never stops changing is tried after pauses that grow, though its folder looks new each time")
     func unfinished() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         var retry: FolderImportRetry?
         var now: Int64 = 0
         var pauses: [Int64] = []

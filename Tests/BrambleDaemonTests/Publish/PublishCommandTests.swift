@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Releases
 import Testing
 
@@ -9,10 +10,10 @@ import Testing
 /// `bramble publish`, as people run it.
 @Suite(.enabled(if: Command.isBuilt))
 struct PublishCommandTests {
-    private let directory: TemporaryDirectory
+    private let directory: TemporaryFolder
 
     init() throws {
-        directory = try TemporaryDirectory()
+        directory = try TemporaryFolder()
         mkdir(directory.file("public"), 0o755)
         try TestFiles.write("hello", to: directory.file("public/index.html"))
         try TestFiles.write("secret", to: directory.file("public/.env"))

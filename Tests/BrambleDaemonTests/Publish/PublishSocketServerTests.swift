@@ -12,11 +12,11 @@ import Wire
 
 @Suite("A folder that a command publishes")
 struct PublishSocketServerTests {
-    private let directory: TemporaryDirectory
+    private let directory: TemporaryFolder
     private let folder: String
 
     init() throws {
-        directory = try TemporaryDirectory()
+        directory = try TemporaryFolder()
         folder = directory.file("public")
         mkdir(folder, 0o755)
         mkdir(folder + "/css", 0o755)

@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Publishing
 import Releases
 import Testing
@@ -7,11 +8,11 @@ import Testing
 
 @Suite("What a node published before nodes shared their sites can be listed")
 struct LegacyReleasesTests {
-    private let directory: TemporaryDirectory
+    private let directory: TemporaryFolder
     private let store: ObjectStore
 
     init() throws {
-        directory = try TemporaryDirectory()
+        directory = try TemporaryFolder()
         store = try ObjectStore(directory: directory.path + "/store")
     }
 

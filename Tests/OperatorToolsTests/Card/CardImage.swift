@@ -18,7 +18,7 @@ struct CardImage {
     }
 
     /// An image with this `bramble.toml`, if any, and a filling of so many bytes.
-    init(in directory: TemporaryDirectory, settings: String?, filling: Int = 0) throws {
+    init(in directory: TemporaryFolder, settings: String?, filling: Int = 0) throws {
         let here = directory.path
         path = directory.file("card@@1.img")
         link = directory.file("link")

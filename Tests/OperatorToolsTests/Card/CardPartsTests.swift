@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Testing
 
 @testable import OperatorTools
@@ -163,7 +164,7 @@ struct TimeZoneRuleTests {
         "a file that is no zone, or has no rule, is none",
         arguments: ["TZif2\n\n", "TZif", "TZif\nA B\n", "x\nUTC0\n", ""])
     func refuses(text: String) throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         try TestFiles.write(text, to: directory.file("Zone"))
         #expect(throws: FileEditError.self) { try TimeZoneRule(name: "Zone", directory: directory.path) }
         try TestFiles.write("TZif2\n<-03>3\n", to: directory.file("Zone"))

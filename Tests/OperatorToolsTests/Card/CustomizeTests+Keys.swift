@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Testing
 import Wire
 

@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Testing
 import Wire
 

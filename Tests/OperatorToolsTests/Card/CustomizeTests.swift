@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Testing
 import Wire
 
@@ -10,12 +11,12 @@ import Wire
 /// `bramble image customize`, as people run it, on images that the image's own tools have made.
 @Suite(.enabled(if: Command.isBuilt && CardImage.isPossible))
 struct CustomizeTests {
-    let directory: TemporaryDirectory
+    let directory: TemporaryFolder
     let everything: [String]
     private static let key = "bramble-key-"
 
     init() throws {
-        directory = try TemporaryDirectory()
+        directory = try TemporaryFolder()
         try TestFiles.write("correct horse\n", to: directory.file("passphrase"))
         try TestFiles.write(AuthorizedKeysTests.ed25519 + "\n", to: directory.file("id.pub"))
         everything = [

@@ -44,7 +44,7 @@ struct EncodedTextTests {
 
     @Test("a file keeps its form and its line ends when a key is put into it", arguments: files)
     func keepsForm(bytes: [UInt8]) throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let path = directory.file("bramble.toml")
         try TestFiles.write(bytes, to: path)
         #expect(ConfigurationFile(path).read().configuration?.cluster.port == 7400)
@@ -60,7 +60,7 @@ struct EncodedTextTests {
 
     @Test("so does that of a card", arguments: files)
     func card(bytes: [UInt8]) async throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         let path = directory.file("bramble.toml")
         try TestFiles.write(bytes, to: path)
         var customization = CardCustomization()

@@ -1,5 +1,6 @@
 import Certificates
 import ClusterState
+import LinuxPlatform
 import Publishing
 import Testing
 import Wire
@@ -11,11 +12,11 @@ import Wire
 struct CertificateCheckTests {
     private static let start: Int64 = 1_800_000_000
     private static let day: Int64 = 86400
-    private let files: TemporaryDirectory
+    private let files: TemporaryFolder
     private let https: Configuration.HTTPS
 
     init() throws {
-        files = try TemporaryDirectory()
+        files = try TemporaryFolder()
         let issued = try CertificateAuthority(from: Self.start)
             .issue(for: ["home.example"], [], during: Self.start..<Self.start + 90 * Self.day)
         try TestFiles.write(issued.chain, to: files.file("chain.pem"))

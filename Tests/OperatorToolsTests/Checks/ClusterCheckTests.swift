@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Membership
 import Testing
 import Wire
@@ -23,7 +24,7 @@ struct ClusterCheckTests {
 
     @Test("without a daemon, the disk knows where they were heard last")
     func fromDisk() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         var configuration = Configuration(nodeName: "pi")
         configuration.node.dataDirectory = directory.path
         let place = SocketAddress(ip: address, port: 7373)

@@ -6,7 +6,7 @@ import Testing
 @testable import TestSupport
 
 struct DirectoryCheckTests {
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     @Test("a site with an index.html is good")
     func goodSite() throws {

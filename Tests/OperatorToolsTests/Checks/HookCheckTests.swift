@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import OperatorTools
@@ -6,9 +7,9 @@ import Testing
 @testable import TestSupport
 
 @Suite struct HookCheckTests {
-    let directory: TemporaryDirectory
+    let directory: TemporaryFolder
 
-    init() throws { directory = try TemporaryDirectory() }
+    init() throws { directory = try TemporaryFolder() }
 
     @Test("without hooks there is nothing to say")
     func none() { #expect(HookChecks.findings(Configuration.Hooks()).isEmpty) }

@@ -67,7 +67,7 @@ struct LeaseCheckTests {
 
     @Test("what is kept of a lease is read again, and a damaged file is as good as none")
     func files() throws {
-        let place = try TemporaryDirectory()
+        let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
         let files = NodeFiles(directory: place.path)
         #expect(files.loadLease() == nil)

@@ -138,7 +138,7 @@ struct LightCheckTests {
 }
 
 struct PreflightCheckTests {
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     private func report(_ text: String) throws -> CheckReport {
         let path = try #require(directory).file("bramble.toml")

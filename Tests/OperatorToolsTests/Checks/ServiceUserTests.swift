@@ -8,7 +8,7 @@ import Testing
 
 /// What root may read says nothing of what the daemon may.
 struct ServiceUserTests {
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     private func user(_ files: [(String, String)], canChange: Bool = true) throws -> ServiceUser {
         let directory = try #require(directory)

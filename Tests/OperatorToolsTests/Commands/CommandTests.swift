@@ -11,7 +11,7 @@ import Wire
 /// The command itself, as people run it.
 @Suite(.enabled(if: Command.isBuilt))
 struct CommandTests {
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     @Test("--version names the program and its version")
     func version() throws {

@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Testing
 
 @testable import ControlAPI
@@ -11,7 +12,7 @@ struct JSONFailureTests {
         var error: String?
     }
 
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     /// Runs a command against a daemon that always sends `reply`, and decodes the one line that it prints.
     private func run<Value: Decodable>(_ arguments: [String], reply: ControlReply, printing type: Value.Type)

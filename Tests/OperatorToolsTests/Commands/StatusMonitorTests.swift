@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 import Testing
 
 @testable import OperatorTools
@@ -6,7 +7,7 @@ import Testing
 
 @Suite(.enabled(if: Command.isBuilt), .timeLimit(.minutes(1)))
 struct StatusMonitorTests {
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     @Test(
         "a watch draws in the alternate screen and leaves the terminal as it was, whatever ends it",

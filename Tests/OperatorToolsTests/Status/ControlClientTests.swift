@@ -6,7 +6,7 @@ import Testing
 @testable import TestSupport
 
 struct ControlClientTests {
-    let directory = try? TemporaryDirectory()
+    let directory = try? TemporaryFolder()
 
     @Test("the report comes over the socket")
     func reports() async throws {

@@ -1,3 +1,4 @@
+import LinuxPlatform
 import Testing
 import Wire
 
@@ -68,7 +69,7 @@ struct StatusRendererTests {
 
     @Test("what is no terminal gets no colour")
     func noTerminal() throws {
-        let directory = try TemporaryDirectory()
+        let directory = try TemporaryFolder()
         try TestFiles.write("", to: directory.file("out"))
         #expect(TerminalInfo.detect(descriptor: -1) == TerminalInfo())
     }

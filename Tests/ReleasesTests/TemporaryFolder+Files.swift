@@ -1,24 +1,17 @@
 import Foundation
+import LinuxPlatform
 import SystemPackage
 
 @testable import Releases
 
-/// A directory that is there for one test only.
-final class TemporaryDirectory: Sendable {
-    let path: String
-
-    init() {
-        var template = Array("/tmp/bramble-releases-XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else { preconditionFailure("mkdtemp: \(errno)") }
-        path = String(decoding: template.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
-
-    deinit {
-        try? FileManager.default.removeItem(atPath: path)
+extension TemporaryFolder {
+    /// Creates a folder where an error can't be thrown, such as in a suite's property.
+    static func make() -> TemporaryFolder {
+        do { return try TemporaryFolder() } catch { preconditionFailure("\(error)") }
     }
 
     /// The path of `name` in this directory.
-    subscript(_ name: String) -> String { path + "/" + name }
+    subscript(_ name: String) -> String { filePath(name) }
 
     /// Writes a file and makes the directories above it. Relative to this directory.
     func write(_ name: String, _ content: String) { write(name, Array(content.utf8)) }

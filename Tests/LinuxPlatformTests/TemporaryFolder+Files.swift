@@ -2,18 +2,7 @@ import Glibc
 
 @testable import LinuxPlatform
 
-/// A directory that goes away with its owner, files and one level of folders included.
-final class TemporaryDirectory {
-    let path: String
-
-    init() throws {
-        var template = Array("/tmp/bramble-test-XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else { throw SetUpFailure(description: "mkdtemp: \(errno)") }
-        path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
-
-    deinit { try? shell("rm -rf '\(path)'") }
-
+extension TemporaryFolder {
     /// Makes a file, and the folder it is in.
     func make(_ name: String, _ text: String) throws {
         if let slash = name.lastIndex(of: "/") { mkdir("\(path)/\(name[..<slash])", 0o755) }
