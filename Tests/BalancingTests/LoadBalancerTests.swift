@@ -8,7 +8,7 @@ struct LoadBalancerTests {
     private static let start = Instant(nanoseconds: 0)
 
     /// Three copies that are well, and what each has to do. The first is the node's own.
-    private struct Desk {
+    private struct Fixture {
         var balancer: LoadBalancer
         var inFlight = [0, 0, 0]
         var turn = 0
@@ -19,9 +19,9 @@ struct LoadBalancerTests {
         }
 
         /// The number of the copy that gets the next request; nil if none does now.
-        mutating func next(for visitor: UInt64 = 1, besides tried: [NodeID] = []) -> Int? {
+        mutating func next(for client: UInt64 = 1, besides tried: [NodeID] = []) -> Int? {
             turn += 1
-            let choice = balancer.selectUpstream(for: visitor, rotation: turn, excluding: tried) { inFlight[$0] }
+            let choice = balancer.selectUpstream(for: client, rotation: turn, excluding: tried) { inFlight[$0] }
             guard case .upstream(let index) = choice else { return nil }
             inFlight[index] += 1
             return index
@@ -30,38 +30,39 @@ struct LoadBalancerTests {
 
     @Test("a node uses its own copy, and the others in turn when that is down or out of service")
     func nearest() {
-        var desk = Desk(.nearest)
-        #expect((1...5).map { _ in desk.next() } == [0, 0, 0, 0, 0])
-        desk.balancer.record(UpstreamReport(app: "a", isDraining: true), of: Self.nodes[0], at: Self.start)
-        let others = (1...4).compactMap { _ in desk.next() }
+        var fixture = Fixture(.nearest)
+        #expect((1...5).map { _ in fixture.next() } == [0, 0, 0, 0, 0])
+        fixture.balancer.record(UpstreamReport(app: "a", isDraining: true), of: Self.nodes[0], at: Self.start)
+        let others = (1...4).compactMap { _ in fixture.next() }
         #expect(others.filter { $0 == 1 }.count == 2 && others.filter { $0 == 2 }.count == 2)
         for node in Self.nodes[1...] {
-            desk.balancer.record(UpstreamReport(app: "a", problem: .connectionRefused), of: node, at: Self.start)
+            fixture.balancer.record(UpstreamReport(app: "a", problem: .connectionRefused), of: node, at: Self.start)
         }
-        #expect(desk.next() == 0, "out of service is better than nothing")
+        #expect(fixture.next() == 0, "out of service is better than nothing")
     }
 
     @Test("the least busy of the others is the one that has least to do in all, whoever gave it that")
     func leastBusy() {
-        var desk = Desk(.nearest)
-        desk.balancer.record(UpstreamReport(app: "a", problem: .connectionRefused), of: Self.nodes[0], at: Self.start)
-        desk.balancer.record(UpstreamReport(app: "a", load: 7), of: Self.nodes[1], at: Self.start)
-        #expect((1...7).map { _ in desk.next() } == Array(repeating: 2, count: 7))
-        desk.inFlight[2] -= 1
-        desk.balancer.record(UpstreamReport(app: "a", load: 3), of: Self.nodes[1], at: Self.start)
-        #expect(desk.next() == 1)
+        var fixture = Fixture(.nearest)
+        fixture.balancer.record(
+            UpstreamReport(app: "a", problem: .connectionRefused), of: Self.nodes[0], at: Self.start)
+        fixture.balancer.record(UpstreamReport(app: "a", load: 7), of: Self.nodes[1], at: Self.start)
+        #expect((1...7).map { _ in fixture.next() } == Array(repeating: 2, count: 7))
+        fixture.inFlight[2] -= 1
+        fixture.balancer.record(UpstreamReport(app: "a", load: 3), of: Self.nodes[1], at: Self.start)
+        #expect(fixture.next() == 1)
     }
 
     @Test("each gets as many requests as the others")
     func roundRobin() {
-        var desk = Desk(.roundRobin)
-        for _ in 0..<30 { _ = desk.next() }
-        #expect(desk.inFlight == [10, 10, 10])
+        var fixture = Fixture(.roundRobin)
+        for _ in 0..<30 { _ = fixture.next() }
+        #expect(fixture.inFlight == [10, 10, 10])
     }
 
     @Test("a visitor keeps to a copy, all nodes choose the same one, and only its visitors move when it is gone")
     func sticky() {
-        var (here, there) = (Desk(.sticky), Desk(.sticky, own: Self.nodes[2]))
+        var (here, there) = (Fixture(.sticky), Fixture(.sticky, own: Self.nodes[2]))
         let before = (0..<300).map { here.next(for: $0) }
         #expect(before == (0..<300).map { there.next(for: $0) })
         #expect(Set(before).count == 3)
@@ -72,19 +73,19 @@ struct LoadBalancerTests {
 
     @Test("a copy that has enough to do leaves requests to the others; when all have, the next one waits")
     func limit() {
-        var desk = Desk(.nearest, limit: 2)
-        #expect((1...6).compactMap { _ in desk.next() }.sorted() == [0, 0, 1, 1, 2, 2])
-        #expect(desk.balancer.selectUpstream(rotation: 1) { desk.inFlight[$0] } == .allBusy)
-        desk.inFlight[1] = 1
-        #expect(desk.next() == 1)
-        desk = Desk(.sticky, limit: 1)
-        let home = desk.next(for: 5)
-        #expect(home != nil && desk.next(for: 5) == nil, "it waits for its copy, although others are free")
+        var fixture = Fixture(.nearest, limit: 2)
+        #expect((1...6).compactMap { _ in fixture.next() }.sorted() == [0, 0, 1, 1, 2, 2])
+        #expect(fixture.balancer.selectUpstream(rotation: 1) { fixture.inFlight[$0] } == .allBusy)
+        fixture.inFlight[1] = 1
+        #expect(fixture.next() == 1)
+        fixture = Fixture(.sticky, limit: 1)
+        let home = fixture.next(for: 5)
+        #expect(home != nil && fixture.next(for: 5) == nil, "it waits for its copy, although others are free")
     }
 
     @Test("one that has failed gets nothing until it is found well; what its node says counts again after a while")
     func failures() {
-        var balancer = Desk(.roundRobin).balancer
+        var balancer = Fixture(.roundRobin).balancer
         balancer.markFailed(Self.nodes[1], .timedOut, at: Self.start)
         balancer.markFailed(Self.nodes[0], .connectionRefused, at: Self.start)
         let soon = Self.start.advanced(by: .milliseconds(500))

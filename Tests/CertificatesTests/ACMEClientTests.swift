@@ -33,7 +33,7 @@ private final class Script: Sendable {
         return answer ?? .json("", status: 404)
     }
 
-    func visit(address: String = "https://ca/me") async throws -> ACMEClient {
+    func client(address: String = "https://ca/me") async throws -> ACMEClient {
         let account = Issuance.Account(directoryURL: "https://ca/dir", key: ACMEClient.generateKey(), url: address)
         return try await ACMEClient(
             account, transport: { (request) throws(ACMEError) in try self.send(request) }, sleep: { _ in })
@@ -70,11 +70,11 @@ extension ACMEResponse {
 
 @Suite("A visit to an issuer")
 struct ACMEClientTests {
-    private static let wish = CertificateSpec(directoryURL: "https://ca/dir", names: ["a.example"])
+    private static let spec = CertificateSpec(directoryURL: "https://ca/dir", names: ["a.example"])
 
     private static func order(_ tokens: [String] = ["t0ken"]) -> Issuance.Order {
         Issuance.Order(
-            spec: wish, url: "https://ca/order/1", key: ACMEClient.generateKey(), tokens: tokens, thumbprint: "x")
+            spec: spec, url: "https://ca/order/1", key: ACMEClient.generateKey(), tokens: tokens, thumbprint: "x")
     }
 
     /// A certificate as an issuer makes it.
@@ -103,8 +103,8 @@ struct ACMEClientTests {
             "/auth": [.authorization("pending"), .authorization("valid")], "/page": [.json("{}")],
             "/finalize": [.order("processing")], "/chain": [.json(try Self.certificate(for: order.key, ["a.example"]))],
         ])
-        var visit = try await script.visit()
-        let issued = try await visit.completeOrder(order)
+        var client = try await script.client()
+        let issued = try await client.completeOrder(order)
         #expect(issued.validity == 1_800_000_000..<1_807_776_000 && issued.key == order.key)
         #expect(String(decoding: issued.chain, as: UTF8.self).hasPrefix("-----BEGIN CERTIFICATE-----"))
         #expect(
@@ -127,8 +127,8 @@ struct ACMEClientTests {
             "/auth": [.authorization("pending")], "/page": [.problem(type, detail, status: status)],
             "/chain": [.json(try Self.certificate(for: order.key, ["a.example"]))],
         ])
-        var visit = try await script.visit()
-        let issued = try? await visit.completeOrder(order)
+        var client = try await script.client()
+        let issued = try? await client.completeOrder(order)
         #expect((issued != nil) == isIssued)
         #expect(script.requests.withLock { $0.filter { $0 == "/page" } } == ["/page"])
     }
@@ -141,8 +141,8 @@ struct ACMEClientTests {
                 "/order/1": [.order("valid", #","certificate":"https://ca/chain""#)],
                 "/chain": [.json(try Self.certificate(for: key, names))],
             ])
-            var visit = try await script.visit()
-            let failure = await #expect(throws: ACMEError.self) { try await visit.completeOrder(order) }
+            var client = try await script.client()
+            let failure = await #expect(throws: ACMEError.self) { try await client.completeOrder(order) }
             #expect(failure?.invalidatesOrder == true)
         }
     }
@@ -153,8 +153,8 @@ struct ACMEClientTests {
         let script = Script([
             "/order/1": [.order("invalid")], "/auth": [.authorization("invalid", token: "t0ken", error)],
         ])
-        var visit = try await script.visit()
-        let failure = await #expect(throws: ACMEError.self) { try await visit.completeOrder(Self.order()) }
+        var client = try await script.client()
+        let failure = await #expect(throws: ACMEError.self) { try await client.completeOrder(Self.order()) }
         #expect(failure?.reason == .validationFailed && failure?.invalidatesOrder == true)
         #expect(failure?.detail == "a.example: no  [31mway")
     }
@@ -162,8 +162,8 @@ struct ACMEClientTests {
     @Test("an issuer that is asked too often can say when to come back, and the order stays")
     func limits() async throws {
         let script = Script(["/order": [.problem("rateLimited", "too many", status: 429, pause: 7200)]])
-        var visit = try await script.visit()
-        let failure = await #expect(throws: ACMEError.self) { try await visit.createOrder(Self.wish) }
+        var client = try await script.client()
+        let failure = await #expect(throws: ACMEError.self) { try await client.createOrder(Self.spec) }
         #expect(failure?.reason == .rateLimited && failure?.retryAfter == 7200 && failure?.invalidatesOrder == false)
     }
 
@@ -171,11 +171,11 @@ struct ACMEClientTests {
     func nonces() async throws {
         let bad = ACMEResponse.problem("badNonce", "old")
         let script = Script(["/account": [bad, bad, bad, .json("{}", status: 201, location: "https://ca/7")]])
-        var visit = try await script.visit(address: "")
-        try await visit.registerAccount()
-        #expect(visit.account.url == "https://ca/7")
+        var client = try await script.client(address: "")
+        try await client.registerAccount()
+        #expect(client.account.url == "https://ca/7")
         let stubborn = Script(["/account": [bad]])
-        var other = try await stubborn.visit(address: "")
+        var other = try await stubborn.client(address: "")
         await #expect(throws: ACMEError.self) { try await other.registerAccount() }
         #expect(stubborn.requests.withLock { $0.count { $0 == "/account" } } == 10)
     }
@@ -187,11 +187,11 @@ struct ACMEClientTests {
             "/auth": [.authorization("pending")],
             "/account": [.json("{}", status: 201, location: "https://ca/8")],
         ])
-        var visit = try await script.visit()
-        let key = visit.account.key
-        let order = try await visit.createOrder(Self.wish)
-        #expect(visit.account.url == "https://ca/8" && visit.account.key == key)
-        #expect(order.tokens == ["t0ken"] && order.url == "https://ca/order/1" && order.spec == Self.wish)
+        var client = try await script.client()
+        let key = client.account.key
+        let order = try await client.createOrder(Self.spec)
+        #expect(client.account.url == "https://ca/8" && client.account.key == key)
+        #expect(order.tokens == ["t0ken"] && order.url == "https://ca/order/1" && order.spec == Self.spec)
         #expect(order.thumbprint.utf8.count == 43)
     }
 
@@ -200,8 +200,8 @@ struct ACMEClientTests {
         arguments: ["", "../x", "a b", "<script>", "ä", String(repeating: "a", count: 201)])
     func hostileTokens(token: String) async throws {
         let script = Script(["/order": [.order("pending")], "/auth": [.authorization("pending", token: token)]])
-        var visit = try await script.visit()
-        await #expect(throws: ACMEError.self) { try await visit.createOrder(Self.wish) }
+        var client = try await script.client()
+        await #expect(throws: ACMEError.self) { try await client.createOrder(Self.spec) }
     }
 
     @Test("an issuer can't send nodes to addresses without HTTPS")
@@ -213,8 +213,8 @@ struct ACMEClientTests {
                     location: "https://ca/1")
             ]
         ])
-        var visit = try await script.visit()
-        await #expect(throws: ACMEError.self) { try await visit.createOrder(Self.wish) }
+        var client = try await script.client()
+        await #expect(throws: ACMEError.self) { try await client.createOrder(Self.spec) }
         #expect(!script.requests.withLock { $0.contains { $0.contains("10.0.0.1") } })
     }
 

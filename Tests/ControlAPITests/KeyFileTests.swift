@@ -55,7 +55,7 @@ struct KeyFileTests {
     }
 
     @Test("what the keys in a file are to those on the disk", arguments: [false, true])
-    func standing(isDropped: Bool) throws {
+    func fileStatus(isDropped: Bool) throws {
         let ring = try Self.ring(isDropped: isDropped)
         #expect(KeyStatus.fileStatus(of: SealingKeys(Self.new), in: ring) == "current")
         #expect(KeyStatus.fileStatus(of: SealingKeys(Self.old), in: ring) == (isDropped ? "dropped" : "behind"))

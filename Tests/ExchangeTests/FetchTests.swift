@@ -52,16 +52,16 @@ struct FetchTests {
             changed["0/0.bin"] = nil
             let new = try publisher.publish(changed)
             let before = publisher.exchange.sentBytes
-            let most = Mutex(0)
+            let maxMissing = Mutex(0)
             // A damaged list of an earlier release is no help, and no hindrance.
             let damaged = try reader.store.save(Manifest(entries: []))
             try publisher.store.save(Manifest(entries: []))
             try Data([1]).write(to: URL(fileURLWithPath: reader.store.path + "/releases/\(damaged)"))
             try await reader.fetch(new.id, from: [source], known: [damaged, old.id]) { progress in
-                most.withLock { $0 = max($0, progress.missingFiles) }
+                maxMissing.withLock { $0 = max($0, progress.missingFiles) }
             }
             try reader.expectWhole(new)
-            #expect(most.withLock { $0 } == 2)
+            #expect(maxMissing.withLock { $0 } == 2)
             #expect(publisher.exchange.sentBytes - before < 2000)
         }
     }

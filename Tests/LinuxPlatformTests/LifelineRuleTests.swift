@@ -29,9 +29,9 @@ struct LifelineRuleTests {
     func closeAttempts() {
         var schedule = LifelineBackoff()
         #expect(schedule.handleDisconnect(connectedAt: start, at: at(60_000)) == .connect(until: at(60_004)))
-        for patience in [8, 16, 32, 64] {
+        for timeout in [8, 16, 32, 64] {
             #expect(schedule.isFastRetrying)
-            #expect(schedule.handleTimeout(at: at(61_000)) == .connect(until: at(61_000 + patience)))
+            #expect(schedule.handleTimeout(at: at(61_000)) == .connect(until: at(61_000 + timeout)))
         }
         #expect(schedule.handleTimeout(at: at(62_000)) == .wait(until: at(62_100)))
         #expect(!schedule.isFastRetrying)

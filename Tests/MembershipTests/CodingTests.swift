@@ -121,7 +121,7 @@ struct CodingTests {
     }
 
     @Test("the longest record fits its length and the smallest payload limit")
-    func longestRecord() {
+    func maxRecordLength() {
         var record = Self.record(
             .suspect, accusers: (0..<8).map { NodeID(high: 0, low: $0) },
             address: SocketAddress("[2001:db8::1]:7373", defaultPort: 0), name: String(repeating: "ü", count: 200))

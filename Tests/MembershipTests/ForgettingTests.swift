@@ -14,14 +14,14 @@ struct ForgettingTests {
     }
 
     /// A node that has seen member 2, called `name`, come and die, with member 1 as its witness.
-    private func bereaved(of name: String = "oak") -> RuleTests.Desk {
-        var desk = RuleTests.Desk(members: 1...1)
-        _ = desk.hear(.gossip, [Self.record(2, named: name)], from: RuleTests.session(1))
-        desk.now = desk.now.advanced(by: .seconds(1))
-        _ = desk.hear(.gossip, [Self.record(2, .dead, named: name)], from: RuleTests.session(1))
-        #expect(desk.member(2)?.state == .dead)
-        desk.now = desk.now.advanced(by: .seconds(1))
-        return desk
+    private func bereaved(of name: String = "oak") -> RuleTests.Fixture {
+        var fixture = RuleTests.Fixture(members: 1...1)
+        _ = fixture.hear(.gossip, [Self.record(2, named: name)], from: RuleTests.session(1))
+        fixture.now = fixture.now.advanced(by: .seconds(1))
+        _ = fixture.hear(.gossip, [Self.record(2, .dead, named: name)], from: RuleTests.session(1))
+        #expect(fixture.member(2)?.state == .dead)
+        fixture.now = fixture.now.advanced(by: .seconds(1))
+        return fixture
     }
 
     private func forgotten(_ actions: [SWIM.Action]) -> [UInt64] {
@@ -32,11 +32,11 @@ struct ForgettingTests {
 
     @Test("a member whose name comes back on another node after its end has been replaced, and everybody is told")
     func replaced() throws {
-        var desk = bereaved()
-        let actions = desk.hear(.hello, [Self.record(3, named: "oak")], from: RuleTests.session(3))
+        var fixture = bereaved()
+        let actions = fixture.hear(.hello, [Self.record(3, named: "oak")], from: RuleTests.session(3))
         #expect(forgotten(actions) == [2])
-        #expect(desk.member(2) == nil && desk.member(3)?.state == .alive)
-        let told = RuleTests.messages(desk.wait(.seconds(1))).flatMap { $0.message.records }
+        #expect(fixture.member(2) == nil && fixture.member(3)?.state == .alive)
+        let told = RuleTests.messages(fixture.wait(.seconds(1))).flatMap { $0.message.records }
             .first { $0.node.low == 2 }
         #expect(told?.state == .left, "an earlier version takes it for one that has left")
         #expect(told?.isForgotten == true)
@@ -44,67 +44,70 @@ struct ForgettingTests {
 
     @Test("a card that was changed while the death was still only suspected is told apart, too")
     func replacedQuickly() {
-        var desk = RuleTests.Desk(members: 1...1)
-        _ = desk.hear(.gossip, [Self.record(2, named: "oak")], from: RuleTests.session(1))
+        var fixture = RuleTests.Fixture(members: 1...1)
+        _ = fixture.hear(.gossip, [Self.record(2, named: "oak")], from: RuleTests.session(1))
         let suspect = Self.record(2, .suspect, named: "oak")
-        _ = desk.hear(.gossip, [suspect], from: RuleTests.session(1))
-        desk.now = desk.now.advanced(by: .milliseconds(100))
-        _ = desk.hear(.hello, [Self.record(3, named: "oak")], from: RuleTests.session(3))
-        #expect(desk.member(2)?.state == .suspect)
-        #expect(forgotten(desk.hear(.gossip, [Self.record(2, .dead, named: "oak")], from: RuleTests.session(1))) == [2])
+        _ = fixture.hear(.gossip, [suspect], from: RuleTests.session(1))
+        fixture.now = fixture.now.advanced(by: .milliseconds(100))
+        _ = fixture.hear(.hello, [Self.record(3, named: "oak")], from: RuleTests.session(3))
+        #expect(fixture.member(2)?.state == .suspect)
+        #expect(
+            forgotten(fixture.hear(.gossip, [Self.record(2, .dead, named: "oak")], from: RuleTests.session(1))) == [2])
     }
 
     @Test("a name that two had at once says nothing, whoever of them is gone")
     func sharedName() {
-        var desk = RuleTests.Desk(members: 1...1)
+        var fixture = RuleTests.Fixture(members: 1...1)
         for low in [2, 3] as [UInt64] {
-            _ = desk.hear(.gossip, [Self.record(low, named: "raspberrypi")], from: RuleTests.session(1))
+            _ = fixture.hear(.gossip, [Self.record(low, named: "raspberrypi")], from: RuleTests.session(1))
         }
-        desk.now = desk.now.advanced(by: .seconds(1))
-        _ = desk.hear(.gossip, [Self.record(2, .dead, named: "raspberrypi")], from: RuleTests.session(1))
-        desk.now = desk.now.advanced(by: .seconds(1))
-        _ = desk.hear(.hello, [Self.record(4, named: "raspberrypi")], from: RuleTests.session(4))
-        #expect(desk.member(2)?.state == .dead && desk.member(3)?.state == .alive && desk.member(4)?.state == .alive)
+        fixture.now = fixture.now.advanced(by: .seconds(1))
+        _ = fixture.hear(.gossip, [Self.record(2, .dead, named: "raspberrypi")], from: RuleTests.session(1))
+        fixture.now = fixture.now.advanced(by: .seconds(1))
+        _ = fixture.hear(.hello, [Self.record(4, named: "raspberrypi")], from: RuleTests.session(4))
+        #expect(
+            fixture.member(2)?.state == .dead && fixture.member(3)?.state == .alive
+                && fixture.member(4)?.state == .alive)
     }
 
     @Test("neither does our own name, nor none", arguments: ["own", ""])
     func ownName(name: String) {
-        var desk = bereaved(of: name)
-        _ = desk.hear(.hello, [Self.record(3, named: name)], from: RuleTests.session(3))
-        #expect(desk.member(2)?.state == .dead)
+        var fixture = bereaved(of: name)
+        _ = fixture.hear(.hello, [Self.record(3, named: name)], from: RuleTests.session(3))
+        #expect(fixture.member(2)?.state == .dead)
     }
 
     @Test(
         "who began to run later does not take one that was there before for an heir",
         arguments: [(1, false), (70, true)] as [(Int64, Bool)])
     func hearsay(seconds: Int64, isReplaced: Bool) {
-        var desk = RuleTests.Desk(members: 1...1)
-        _ = desk.hear(.sync(wantsReply: false), [Self.record(2, .dead, named: "oak")], from: RuleTests.session(1))
-        desk.now = desk.now.advanced(by: .seconds(seconds))
-        _ = desk.hear(.hello, [Self.record(3, named: "oak")], from: RuleTests.session(3))
-        #expect((desk.member(2) == nil) == isReplaced)
+        var fixture = RuleTests.Fixture(members: 1...1)
+        _ = fixture.hear(.sync(wantsReply: false), [Self.record(2, .dead, named: "oak")], from: RuleTests.session(1))
+        fixture.now = fixture.now.advanced(by: .seconds(seconds))
+        _ = fixture.hear(.hello, [Self.record(3, named: "oak")], from: RuleTests.session(3))
+        #expect((fixture.member(2) == nil) == isReplaced)
     }
 
     @Test("one card after the other: each takes the place of the one before")
     func chain() {
-        var desk = bereaved()
+        var fixture = bereaved()
         for low in [3, 4] as [UInt64] {
-            _ = desk.hear(.hello, [Self.record(low, named: "oak")], from: RuleTests.session(low))
-            desk.now = desk.now.advanced(by: .seconds(1))
-            _ = desk.hear(.gossip, [Self.record(low, .dead, named: "oak")], from: RuleTests.session(1))
-            desk.now = desk.now.advanced(by: .seconds(1))
+            _ = fixture.hear(.hello, [Self.record(low, named: "oak")], from: RuleTests.session(low))
+            fixture.now = fixture.now.advanced(by: .seconds(1))
+            _ = fixture.hear(.gossip, [Self.record(low, .dead, named: "oak")], from: RuleTests.session(1))
+            fixture.now = fixture.now.advanced(by: .seconds(1))
         }
-        #expect(desk.swim.members.map(\.id.low) == [1, 4, 100])
+        #expect(fixture.swim.members.map(\.id.low) == [1, 4, 100])
     }
 
     @Test("only one that is gone can be forgotten, and only once")
     func refusals() {
-        var desk = bereaved()
-        #expect(desk.swim.forget(RuleTests.session(1).node, at: desk.now) == nil, "it is alive")
-        #expect(desk.swim.forget(RuleTests.own.node, at: desk.now) == nil)
-        #expect(desk.swim.forget(RuleTests.session(9).node, at: desk.now) == nil, "nobody knows it")
-        #expect(forgotten(desk.swim.forget(RuleTests.session(2).node, at: desk.now) ?? []) == [2])
-        #expect(desk.swim.forget(RuleTests.session(2).node, at: desk.now) == nil)
+        var fixture = bereaved()
+        #expect(fixture.swim.forget(RuleTests.session(1).node, at: fixture.now) == nil, "it is alive")
+        #expect(fixture.swim.forget(RuleTests.own.node, at: fixture.now) == nil)
+        #expect(fixture.swim.forget(RuleTests.session(9).node, at: fixture.now) == nil, "nobody knows it")
+        #expect(forgotten(fixture.swim.forget(RuleTests.session(2).node, at: fixture.now) ?? []) == [2])
+        #expect(fixture.swim.forget(RuleTests.session(2).node, at: fixture.now) == nil)
     }
 
     @Test(
@@ -112,40 +115,41 @@ struct ForgettingTests {
         arguments: [(Member.State.suspect, 0, false), (.dead, 0, false), (.left, 0, false), (.alive, 1, true)]
             as [(Member.State, UInt32, Bool)])
     func comesBack(state: Member.State, counter: UInt32, isBack: Bool) {
-        var desk = bereaved()
-        _ = desk.swim.forget(RuleTests.session(2).node, at: desk.now)
+        var fixture = bereaved()
+        _ = fixture.swim.forget(RuleTests.session(2).node, at: fixture.now)
         let reported = Self.record(2, state, named: "oak", counter: counter)
-        _ = desk.hear(.sync(wantsReply: false), [reported], from: RuleTests.session(1))
-        #expect((desk.member(2)?.state == .alive) == isBack)
-        #expect((desk.member(2) == nil) == !isBack)
+        _ = fixture.hear(.sync(wantsReply: false), [reported], from: RuleTests.session(1))
+        #expect((fixture.member(2)?.state == .alive) == isBack)
+        #expect((fixture.member(2) == nil) == !isBack)
     }
 
     @Test("one that lives, and was forgotten beyond a split, hears of it as soon as it calls")
     func calls() {
-        var desk = bereaved()
-        _ = desk.swim.forget(RuleTests.session(2).node, at: desk.now)
-        let answer = RuleTests.messages(desk.hear(.hello, [Self.record(2, named: "oak")], from: RuleTests.session(2)))
+        var fixture = bereaved()
+        _ = fixture.swim.forget(RuleTests.session(2).node, at: fixture.now)
+        let answer = RuleTests.messages(
+            fixture.hear(.hello, [Self.record(2, named: "oak")], from: RuleTests.session(2)))
         #expect(answer.contains { $0.to == RuleTests.address(2) && $0.message.records.contains { $0.node.low == 2 } })
     }
 
     @Test("a member that is well here is only suspected when the other side of a split has forgotten it")
     func beyondSplit() {
-        var desk = RuleTests.Desk(members: 1...2)
-        desk.now = desk.now.advanced(by: .seconds(5))
+        var fixture = RuleTests.Fixture(members: 1...2)
+        fixture.now = fixture.now.advanced(by: .seconds(5))
         var record = Self.record(2, .left, named: "n2")
         record.info.isForgotten = true
-        _ = desk.hear(.gossip, [record], from: RuleTests.session(1))
-        #expect(desk.member(2)?.state == .suspect && desk.member(2)?.info.isForgotten == false)
+        _ = fixture.hear(.gossip, [record], from: RuleTests.session(1))
+        #expect(fixture.member(2)?.state == .suspect && fixture.member(2)?.info.isForgotten == false)
     }
 
     @Test("what is forgotten is kept on the disk, and stays so after a start")
     func kept() throws {
-        var desk = bereaved()
-        _ = desk.swim.forget(RuleTests.session(2).node, at: desk.now)
-        let lists = desk.wait(.seconds(70)).compactMap { if case .store(let peers) = $0 { peers } else { nil } }
+        var fixture = bereaved()
+        _ = fixture.swim.forget(RuleTests.session(2).node, at: fixture.now)
+        let lists = fixture.wait(.seconds(70)).compactMap { if case .store(let peers) = $0 { peers } else { nil } }
         let lines = try #require(lists.last).map(\.line)
         #expect(lines.count == 2 && lines[1].hasPrefix("forgotten 1.1.0 "))
-        var next = RuleTests.Desk(known: lines.compactMap { KnownPeer(line: $0) })
+        var next = RuleTests.Fixture(known: lines.compactMap { KnownPeer(line: $0) })
         #expect(next.swim.unseenPeers.map(\.id.low) == [1])
         let called = RuleTests.messages(next.wait(.seconds(1))).compactMap { $0.to }
         #expect(Set(called) == [RuleTests.address(1)], "nobody calls it any more")
@@ -156,11 +160,11 @@ struct ForgettingTests {
     @Test("a peer of an earlier run that nobody has heard since can be forgotten")
     func unseen() {
         let peer = KnownPeer(id: RuleTests.session(5).node, lastAddress: RuleTests.address(5), name: "old")
-        var desk = RuleTests.Desk(members: 1...1, known: [peer])
-        #expect(desk.swim.unseenPeers == [peer])
-        #expect(desk.swim.forget(peer.id, at: desk.now) != nil)
-        #expect(desk.swim.unseenPeers.isEmpty && desk.member(5) == nil)
-        _ = desk.hear(.hello, [Self.record(5, named: "old")], from: RuleTests.session(5))
-        #expect(desk.member(5)?.state == .alive)
+        var fixture = RuleTests.Fixture(members: 1...1, known: [peer])
+        #expect(fixture.swim.unseenPeers == [peer])
+        #expect(fixture.swim.forget(peer.id, at: fixture.now) != nil)
+        #expect(fixture.swim.unseenPeers.isEmpty && fixture.member(5) == nil)
+        _ = fixture.hear(.hello, [Self.record(5, named: "old")], from: RuleTests.session(5))
+        #expect(fixture.member(5)?.state == .alive)
     }
 }

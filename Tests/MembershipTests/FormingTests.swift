@@ -58,17 +58,18 @@ struct FormingTests {
 
     @Test("who meets a crowd exchanges everything with some of them at a time, and with each not twice in a row")
     func crowd() {
-        var desk = RuleTests.Desk(members: 101...119)
-        _ = desk.wait(.milliseconds(300))
+        var fixture = RuleTests.Fixture(members: 101...119)
+        _ = fixture.wait(.milliseconds(300))
         func met(_ low: UInt64) -> Bool {
             let stranger = RuleTests.session(low)
-            return !desk.swim.handleVerifiedPeer(stranger, from: RuleTests.address(UInt32(low)), at: desk.now).isEmpty
+            return !fixture.swim.handleVerifiedPeer(stranger, from: RuleTests.address(UInt32(low)), at: fixture.now)
+                .isEmpty
         }
         // Twenty records in each.
         #expect((1...30).count { met($0) } == 5)
-        _ = desk.wait(.milliseconds(50))
+        _ = fixture.wait(.milliseconds(50))
         #expect(!met(1))
-        _ = desk.wait(SWIM.Configuration.lan.probeInterval)
+        _ = fixture.wait(SWIM.Configuration.lan.probeInterval)
         #expect(met(30) && !met(30))
         #expect((1...30).count { met($0) } == 4)
     }

@@ -8,14 +8,14 @@ struct VersionTests {
     private typealias Rules = RuleTests
 
     /// A node of versions 2 to 4 that knows member 1, which speaks these.
-    private static func desk(with versions: ClosedRange<UInt8>) -> Rules.Desk {
-        var desk = Rules.Desk(versions: 2...4)
+    private static func fixture(with versions: ClosedRange<UInt8>) -> Rules.Fixture {
+        var fixture = Rules.Fixture(versions: 2...4)
         var record = Rules.record(1)
         record.info.versions = versions
         var packet = PacketBuilder(.hello, version: 2, maxSize: 1100)
         _ = packet.add(record.encoded)
-        _ = desk.swim.receive(packet.bytes, from: Rules.address(1), sender: record.session, at: desk.now)
-        return desk
+        _ = fixture.swim.receive(packet.bytes, from: Rules.address(1), sender: record.session, at: fixture.now)
+        return fixture
     }
 
     /// The second byte of all payloads that went to member 1, and to everybody.
@@ -34,18 +34,18 @@ struct VersionTests {
         arguments: [(1...2, 2), (1...3, 3), (2...4, 4), (3...9, 4), (1...1, 2), (5...6, 2)]
             as [(ClosedRange<UInt8>, UInt8)])
     func spoken(_ versions: ClosedRange<UInt8>, _ expected: UInt8) {
-        var desk = Self.desk(with: versions)
-        let known = Self.versions(of: desk.converse(for: .seconds(40)))
-        #expect(desk.member(1)?.state == .alive)
+        var fixture = Self.fixture(with: versions)
+        let known = Self.versions(of: fixture.converse(for: .seconds(40)))
+        #expect(fixture.member(1)?.state == .alive)
         #expect(known.member == [expected] && known.everybody == [2])
     }
 
     @Test("a member that has gone is called in the lowest version: it may come back as an older one")
     func gone() {
-        var desk = Self.desk(with: 2...4)
-        _ = desk.wait(.seconds(5))
-        #expect(desk.member(1)?.state == .dead)
-        let called = Self.versions(of: desk.wait(.seconds(60)))
+        var fixture = Self.fixture(with: 2...4)
+        _ = fixture.wait(.seconds(5))
+        #expect(fixture.member(1)?.state == .dead)
+        let called = Self.versions(of: fixture.wait(.seconds(60)))
         #expect(called.member == [2])
     }
 
@@ -83,26 +83,26 @@ struct VersionTests {
 
     @Test("messages of other versions are ignored, and it is known whose they were: each node's last, of eight nodes")
     func otherVersions() throws {
-        var desk = Rules.Desk(members: 1...2)
+        var fixture = Rules.Fixture(members: 1...2)
         func hear(_ version: UInt8, from low: UInt64) -> [SWIM.Action] {
-            desk.swim.receive(
-                [0x14, version, 0, 0], from: Rules.address(UInt32(low)), sender: Rules.session(low), at: desk.now)
+            fixture.swim.receive(
+                [0x14, version, 0, 0], from: Rules.address(UInt32(low)), sender: Rules.session(low), at: fixture.now)
         }
-        #expect(desk.swim.versionMismatches.isEmpty)
+        #expect(fixture.swim.versionMismatches.isEmpty)
         #expect(hear(7, from: 2) == [.ignored(.protocolVersion)])
-        let other = try #require(desk.swim.versionMismatches.last)
+        let other = try #require(fixture.swim.versionMismatches.last)
         #expect(other.version == 7 && other.isNewer && other.sender == Rules.session(2))
-        #expect(other.source == Rules.address(2) && other.receivedAt == desk.now)
+        #expect(other.source == Rules.address(2) && other.receivedAt == fixture.now)
         _ = hear(0, from: 1)
         _ = hear(6, from: 2)
-        #expect(desk.swim.versionMismatches.map(\.version) == [0, 6])
-        #expect(desk.swim.versionMismatches.map(\.isNewer) == [false, true])
+        #expect(fixture.swim.versionMismatches.map(\.version) == [0, 6])
+        #expect(fixture.swim.versionMismatches.map(\.isNewer) == [false, true])
         for low in 3...20 { _ = hear(9, from: UInt64(low)) }
-        #expect(desk.swim.versionMismatches.map(\.sender.node.low) == Array(13...20))
+        #expect(fixture.swim.versionMismatches.map(\.sender.node.low) == Array(13...20))
     }
 }
 
-extension RuleTests.Desk {
+extension RuleTests.Fixture {
     /// What it does in this time while member 1 acknowledges what it is asked, and asks for everything once.
     fileprivate mutating func converse(for duration: Duration) -> [SWIM.Action] {
         var actions = hear(.sync(wantsReply: true))

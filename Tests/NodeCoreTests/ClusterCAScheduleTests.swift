@@ -12,9 +12,9 @@ struct ClusterCAScheduleTests {
 
     /// What a node does at each of these looks, one after the other.
     private func steps(_ looks: Look...) -> [ClusterCASchedule.Step?] {
-        var care = ClusterCASchedule()
+        var schedule = ClusterCASchedule()
         return looks.map { look in
-            care.advance(
+            schedule.advance(
                 look.authority, isResponsible: look.isInCharge, at: Instant.zero.advanced(by: .seconds(look.second)))
         }
     }

@@ -109,8 +109,8 @@ struct NodeElectionTests {
             FloatingRouter.makeRouters(
                 for: configuration.floatingAddresses, configuration: configuration, node: Bench.session.node
             ).first)
-        let company = MembershipView(of: Bench.session.node, among: members)
-        #expect(router.rank(of: Bench.session.node, in: company) == (own > others ? 0 : 5))
+        let view = MembershipView(of: Bench.session.node, among: members)
+        #expect(router.rank(of: Bench.session.node, in: view) == (own > others ? 0 : 5))
     }
 
     @Test("for each virtual router the nodes stand in another order")

@@ -13,8 +13,8 @@ struct NodeLifeTests {
         _ = bench.take()
         bench.call { node, now in node.stop(at: now) }
         bench.run(for: .milliseconds(200))  // nobody takes over
-        let farewell = bench.take()
-        #expect(farewell.releases == 1 && bench.history.last?.reason == .stopping)
+        let shutdown = bench.take()
+        #expect(shutdown.releases == 1 && bench.history.last?.reason == .stopping)
         #expect(bench.peers[0].advertisements.last?[3] == 0, "the last advertisement has priority 0")
         #expect(bench.peers[0].swim.members.first { $0.id == Bench.session.node }?.state == .left)
 
@@ -68,7 +68,7 @@ struct NodeLifeTests {
             case 3: bench.call { node, now in node.update(health: Health([.noSite("none")]), release: 0, at: now) }
             case 4: bench.call { node, now in node.identify(nil, at: now)?.actions ?? [] }
             case 5: try bench.advertise(UInt8.random(in: 0...200, using: &random), from: index)
-            default: bench.meetDouble(boot: 1)
+            default: bench.receiveDuplicateNodeID(boot: 1)
             }
         }
     }

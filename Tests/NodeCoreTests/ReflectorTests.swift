@@ -66,7 +66,7 @@ struct ReflectorTests {
     /// At its `best` the attack has only what is answered and is shortest: it gets the most for each byte.
     private static func attack(
         seed: UInt64, datagrams: Int, best: Bool, flaw: Flaw? = nil
-    ) throws -> (ledger: Ledger, others: [String], undisturbed: [String]) {
+    ) throws -> (ledger: Ledger, others: [String], baseline: [String]) {
         var random = SeededGenerator(seed: seed)
         var (bench, heard) = try scene()
         if best {
@@ -111,11 +111,11 @@ struct ReflectorTests {
         twin.run(for: .seconds(5))
         note(bench.take())
         for answer in late where answer.at <= bench.now { ledger.went[answer.to, default: 0] += answer.bytes.count }
-        var undisturbed: [String] = []
+        var baseline: [String] = []
         for case .send(let bytes, let destination) in twin.take() {
-            undisturbed.append("\(destination) \(bytes.count)")
+            baseline.append("\(destination) \(bytes.count)")
         }
-        return (ledger, others, undisturbed)
+        return (ledger, others, baseline)
     }
 
     /// A recorded datagram as it was, or cut, drawn out, changed; or noise.
@@ -139,11 +139,11 @@ struct ReflectorTests {
         "bytes out to an address that has proven nothing never exceed bytes in, whatever comes from there",
         arguments: [1, 2] as [UInt64], [true, false])
     func reflects(seed: UInt64, best: Bool) throws {
-        let (ledger, others, undisturbed) = try Self.attack(seed: seed, datagrams: 500, best: best)
+        let (ledger, others, baseline) = try Self.attack(seed: seed, datagrams: 500, best: best)
         #expect(ledger.amplified.isEmpty, "\(ledger)")
         #expect(
             Self.victims.allSatisfy { ledger.went[$0, default: 0] > 1000 }, "nothing was answered: nothing was tested")
-        #expect(others == undisturbed, "a stranger's datagrams make the node say something to others")
+        #expect(others == baseline, "a stranger's datagrams make the node say something to others")
     }
 
     @Test("a node that answers twice, at greater length or once more is found out", arguments: Flaw.allCases)
@@ -155,21 +155,21 @@ struct ReflectorTests {
     // MARK: - Pairing
 
     /// How a node stands that is thrown datagrams of pairing.
-    enum Standing: CaseIterable { case open, alone, closed, reopened, asking }
+    enum PairingPhase: CaseIterable { case open, alone, closed, reopened, asking }
 
     /// Throws every kind of pairing datagram at a node, from addresses that have proven nothing, while a person admits
     /// whoever asks. At its `best` the attack has only what is answered, and nobody is admitted.
     private static func pairingAttack(
-        seed: UInt64, on standing: Standing, rounds: Int, pause: Duration, best: Bool = false, flaw: Flaw? = nil
+        seed: UInt64, on phase: PairingPhase, rounds: Int, pause: Duration, best: Bool = false, flaw: Flaw? = nil
     ) throws -> (ledger: Ledger, kinds: Set<UInt8>) {
         var random = SeededGenerator(seed: seed)
         var network = try PairingNetwork(2, seed: seed, starting: false)
         network.start(0)
-        if standing == .closed || standing == .reopened || standing == .asking { network.start(1) }
-        network.run(for: .seconds(standing == .open ? 6 : 250))
-        if standing == .reopened { network.perform(0) { $0.reopen(at: $1) } }
+        if phase == .closed || phase == .reopened || phase == .asking { network.start(1) }
+        network.run(for: .seconds(phase == .open ? 6 : 250))
+        if phase == .reopened { network.perform(0) { $0.reopen(at: $1) } }
         var stranger = try Stranger(seed: seed + 1)
-        if standing == .asking {
+        if phase == .asking {
             let hoped = stranger.key.fingerprint
             network.perform(0) { $0.requestAdmission(by: hoped, at: $1) }
         }
@@ -215,7 +215,7 @@ struct ReflectorTests {
                         requestsAdmission: flags & 4 != 0,
                         name: "x"))
             }
-            if round % 7 == 0, standing != .asking { stranger = try Stranger(seed: seed + 2 + UInt64(round)) }
+            if round % 7 == 0, phase != .asking { stranger = try Stranger(seed: seed + 2 + UInt64(round)) }
             let actions = pairing.receive(datagram, from: victim, at: now)
             let isAnswered = actions.contains {
                 switch $0 {
@@ -240,17 +240,17 @@ struct ReflectorTests {
 
     @Test(
         "of pairing neither, whatever is said and whatever a person wants, nor in a flood",
-        arguments: Standing.allCases,
+        arguments: PairingPhase.allCases,
         [.milliseconds(1), .milliseconds(600)] as [Duration])
-    func pairs(standing: Standing, pause: Duration) throws {
+    func pairs(phase: PairingPhase, pause: Duration) throws {
         var kinds: Set<UInt8> = []
         for seed in 1...5 as ClosedRange<UInt64> {
-            let (ledger, sent) = try Self.pairingAttack(seed: seed, on: standing, rounds: 300, pause: pause)
+            let (ledger, sent) = try Self.pairingAttack(seed: seed, on: phase, rounds: 300, pause: pause)
             #expect(ledger.amplified.isEmpty, "\(ledger)")
             kinds.formUnion(sent)
         }
-        #expect(kinds.contains(2) || standing == .asking, "nothing was answered: nothing was tested")
-        #expect(kinds.contains(3) || [.closed, .reopened].contains(standing))
+        #expect(kinds.contains(2) || phase == .asking, "nothing was answered: nothing was tested")
+        #expect(kinds.contains(3) || [.closed, .reopened].contains(phase))
     }
 
     @Test("one that is admitted again and again is sent one offer for each time that it has announced itself")

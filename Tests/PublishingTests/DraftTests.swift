@@ -7,7 +7,7 @@ import Wire
 @Suite("Drafts")
 struct DraftTests {
     private func draft(
-        _ number: UInt8, on node: UInt64, of network: inout AgreementNetwork, knowingTime: Bool = true
+        _ number: UInt8, on node: UInt64, of network: inout ReplicationNetwork, knowingTime: Bool = true
     ) {
         network.tell(node) {
             let edition = Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: release(number))
@@ -20,8 +20,8 @@ struct DraftTests {
         network.run(for: .seconds(1))
     }
 
-    private func withDraft() -> AgreementNetwork {
-        var network = AgreementNetwork(2)
+    private func withDraft() -> ReplicationNetwork {
+        var network = ReplicationNetwork(2)
         network.publish(release(1), on: 1)
         draft(7, on: 1, of: &network)
         return network
@@ -32,7 +32,7 @@ struct DraftTests {
         var network = withDraft()
         #expect(network.drafts[node(1)]?.map(\.isOnDisk) == [true])
         #expect(network.drafts[node(2)]?.map(\.isOnDisk) == [false])
-        #expect(network.wishes[node(2)]?.release == release(7))
+        #expect(network.prefetches[node(2)]?.release == release(7))
         network.bring(to: 2)
         #expect(network.drafts[node(2)]?.map(\.isOnDisk) == [true])
         #expect(network.drafts[node(2)]?.first?.release.draftKey == DraftKey(7))
@@ -43,14 +43,14 @@ struct DraftTests {
     func publishing() throws {
         var network = withDraft()
         network.bring(to: 2)
-        network.tell(2) { agreement, now in
-            guard let draft = agreement.releaseList.releases.first(where: \.isDraft) else { return [] }
-            return agreement.rollBack(to: draft, at: now).actions
+        network.tell(2) { replication, now in
+            guard let draft = replication.releaseList.releases.first(where: \.isDraft) else { return [] }
+            return replication.rollBack(to: draft, at: now).actions
         }
         network.run(for: .seconds(1))
-        for agreement in network.nodes.values {
-            #expect(agreement.served?.release == release(7) && agreement.served?.number == 2)
-            #expect(agreement.releaseList.releases.map(\.edition.number) == [2, 1])
+        for replication in network.nodes.values {
+            #expect(replication.served?.release == release(7) && replication.served?.number == 2)
+            #expect(replication.releaseList.releases.map(\.edition.number) == [2, 1])
         }
         let shown = network.drafts.values.joined()
         #expect(shown.isEmpty)
@@ -60,8 +60,8 @@ struct DraftTests {
     func few() {
         var network = withDraft()
         for number in 8...12 as ClosedRange<UInt8> { draft(number, on: 1, of: &network) }
-        for agreement in network.nodes.values {
-            let drafts = agreement.releaseList.releases.filter(\.isDraft).map(\.edition.release)
+        for replication in network.nodes.values {
+            let drafts = replication.releaseList.releases.filter(\.isDraft).map(\.edition.release)
             #expect(drafts == [release(12), release(11), release(10)])
         }
         network.tell(2) { $0.remove(release(12), at: $1) ?? [] }
@@ -80,15 +80,15 @@ struct DraftTests {
 
     @Test("a draft goes before older releases")
     func urgency() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         for number in 1...3 as ClosedRange<UInt8> { network.publish(release(number), on: 1) }
         network.add(3, holding: [])
         network.run(for: .seconds(5))
-        #expect(network.wishes[node(3)]?.release == release(2))
+        #expect(network.prefetches[node(3)]?.release == release(2))
         draft(7, on: 1, of: &network)
-        #expect(network.wishes[node(3)]?.release == release(7))
+        #expect(network.prefetches[node(3)]?.release == release(7))
         draft(8, on: 1, of: &network)
-        #expect(network.wishes[node(3)]?.release == release(7), "one after the other")
+        #expect(network.prefetches[node(3)]?.release == release(7), "one after the other")
     }
 
     @Test("a key is 32 digits, whatever it is")

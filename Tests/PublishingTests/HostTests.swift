@@ -10,8 +10,9 @@ struct HostTests {
 
     init() throws { blog = try #require(HostName("blog.example.org")) }
 
-    private func launch(_ number: UInt8, on node: UInt64, of network: inout AgreementNetwork, as host: HostName? = nil)
-    {
+    private func launch(
+        _ number: UInt8, on node: UInt64, of network: inout ReplicationNetwork, as host: HostName? = nil
+    ) {
         network.tell(node) {
             _ = $0.prefetchCompleted(release(number), at: $1)
             var new = PublishedRelease(
@@ -23,17 +24,18 @@ struct HostTests {
     }
 
     /// What visitors of the blog get from each node, as the first byte of the release.
-    private func served(by network: AgreementNetwork) -> [NodeID: ReleaseID] {
+    private func served(by network: ReplicationNetwork) -> [NodeID: ReleaseID] {
         network.hosts.compactMapValues { sites in sites.first { $0.host == blog }?.release?.edition.release }
     }
 
     @Test("all nodes change over when all have it, and the main site stays")
     func publishing() {
-        var network = AgreementNetwork(3)
+        var network = ReplicationNetwork(3)
         network.publish(release(1), on: 1)
         launch(7, on: 1, of: &network)
         #expect(served(by: network).isEmpty, "two nodes lack it")
-        #expect(network.wishes[node(2)]?.release == release(7) && network.wishes[node(3)]?.release == release(7))
+        #expect(
+            network.prefetches[node(2)]?.release == release(7) && network.prefetches[node(3)]?.release == release(7))
         network.bring(to: 2)
         #expect(served(by: network).isEmpty, "one node lacks it")
         network.bring(to: 3)
@@ -45,7 +47,7 @@ struct HostTests {
 
     @Test("a node that gets no further is left behind, and catches up")
     func late() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         launch(7, on: 1, of: &network)
         network.run(for: .seconds(40))
         #expect(served(by: network)[node(1)] == release(7))
@@ -56,7 +58,7 @@ struct HostTests {
 
     @Test("after a split, the site with the higher number is there on both sides")
     func split() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         launch(7, on: 1, of: &network)
         network.bring(to: 2)
         network.separate()
@@ -74,7 +76,7 @@ struct HostTests {
 
     @Test("without others, the latest release that is here counts")
     func alone() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         launch(7, on: 1, of: &network)
         network.bring(to: 2)
         launch(8, on: 1, of: &network)
@@ -86,7 +88,7 @@ struct HostTests {
 
     @Test("an old release can be the current one again, and a site can go")
     func goingBack() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         for number in 7...12 as ClosedRange<UInt8> {
             launch(number, on: 1, of: &network)
             network.bring(to: 2)
@@ -109,7 +111,7 @@ struct HostTests {
 
     @Test("the leader must have it, however long that takes")
     func leader() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         network.introduce(leader: 2)
         launch(7, on: 1, of: &network)
         network.run(for: .seconds(300))
@@ -121,7 +123,7 @@ struct HostTests {
 
     @Test("a node that was off doesn't bring back a site that was removed")
     func removal() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         launch(7, on: 1, of: &network)
         network.bring(to: 2)
         network.separate()
@@ -137,7 +139,7 @@ struct HostTests {
 
     @Test("what was removed on its way is not published")
     func calledOff() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         launch(7, on: 1, of: &network)
         network.tell(2) { $0.removeSite(of: blog, at: $1) ?? [] }
         network.run(for: .seconds(60))
@@ -146,7 +148,7 @@ struct HostTests {
 
     @Test("one more than fit is refused, and what a node says of all of them fits into a datagram")
     func many() throws {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         network.publish(release(1), on: 1)
         for number in 0..<HostedSites.maxSites {
             let host = try #require(HostName("s\(number).example.org"))
@@ -155,11 +157,11 @@ struct HostTests {
                 network.bring(to: 2)
             }
         }
-        let agreement = try #require(network.nodes[node(2)])
+        let replication = try #require(network.nodes[node(2)])
         let known = try #require(HostName("s3.example.org"))
-        #expect(!agreement.report.hasCapacity(for: blog) && agreement.report.hasCapacity(for: known))
+        #expect(!replication.report.hasCapacity(for: blog) && replication.report.hasCapacity(for: known))
         #expect(network.hosts[node(2)]?.count == HostedSites.maxSites)
-        let message = SiteMessage.status(agreement.localStatus, sequence: 1, ack: 1, wantsAck: true)
+        let message = SiteMessage.status(replication.localStatus, sequence: 1, ack: 1, wantsAck: true)
         #expect(message.encoded.count < 800)
     }
 }

@@ -33,7 +33,7 @@ struct RecordTests {
 
 @Suite("What is kept and sent of a site")
 struct SiteCodingTests {
-    private var standing: ReplicaStatus {
+    private var status: ReplicaStatus {
         let edition = Edition(number: 7, publisher: node(3), release: release(1))
         var summary = RecordSummary()
         summary.lineage.establishOrigin(from: 5)
@@ -47,8 +47,8 @@ struct SiteCodingTests {
     }
 
     @Test("a word is read as it was written, and every cut of it is refused")
-    func standings() throws {
-        let message = SiteMessage.status(standing, sequence: 4, ack: 3, wantsAck: true)
+    func statuses() throws {
+        let message = SiteMessage.status(status, sequence: 4, ack: 3, wantsAck: true)
         let bytes = message.encoded
         #expect(try SiteMessage(decoding: bytes[...]) == message)
         #expect(bytes.count < 1100)
@@ -57,7 +57,7 @@ struct SiteCodingTests {
         for count in 0..<bytes.count - 8 where !older.contains(count) {
             #expect(throws: DecodeError.self) { try SiteMessage(decoding: bytes[..<count]) }
         }
-        var short = standing
+        var short = status
         short.records.tombstoneHorizon = nil
         let withoutHorizon = SiteMessage.status(short, sequence: 4, ack: 3, wantsAck: true)
         #expect(try SiteMessage(decoding: bytes.dropLast(8)) == withoutHorizon)
@@ -92,7 +92,7 @@ struct SiteCodingTests {
     @Test("a file that was damaged anywhere counts as none")
     func kept() throws {
         var state = PersistedSiteState()
-        (state.served, state.target, state.folderRelease) = (standing.served, standing.target, release(2))
+        (state.served, state.target, state.folderRelease) = (status.served, status.target, release(2))
         _ = state.records.set("token a", to: [1], by: node(1))
         let file = state.encoded
         #expect(PersistedSiteState(decoding: file) == state)

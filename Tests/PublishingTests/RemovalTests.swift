@@ -12,30 +12,30 @@ struct RemovalTests {
     }
 
     /// Publishes so many releases, and removes each one's predecessor.
-    private static func churn(_ numbers: ClosedRange<Int>, in network: inout AgreementNetwork) {
+    private static func churn(_ numbers: ClosedRange<Int>, in network: inout ReplicationNetwork) {
         for number in numbers {
             network.publish(release(number), on: 1)
             network.tell(1) { $0.remove(release(number - 1), at: $1) ?? [] }
         }
     }
 
-    private static func listed(on number: UInt64, _ network: AgreementNetwork) -> [ReleaseID] {
+    private static func listed(on number: UInt64, _ network: ReplicationNetwork) -> [ReleaseID] {
         network.nodes[node(number)]?.releaseList.releases.map(\.edition.release) ?? []
     }
 
     @Test("their number is bounded, and all nodes forget the same ones")
     func bounded() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         Self.churn(1...Tombstones.limit + 20, in: &network)
-        for agreement in network.nodes.values {
-            #expect(agreement.records.count == Tombstones.limit + 1 && !agreement.replica.hasUnsyncedPeers)
+        for replication in network.nodes.values {
+            #expect(replication.records.count == Tombstones.limit + 1 && !replication.replica.hasUnsyncedPeers)
         }
         #expect(Self.listed(on: 2, network) == [Self.release(Tombstones.limit + 20)])
     }
 
     @Test("a node that has missed forgotten removals brings back no older release and no draft")
     func absent() {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         var random = SeededGenerator(seed: 1)
         let draft = PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(900)))
         network.publish(Self.release(901), on: 1)
@@ -55,7 +55,7 @@ struct RemovalTests {
 
     @Test("nor does it bring back a host's site that was removed")
     func site() throws {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         let host = try #require(HostName("blog.example.org"))
         var site = PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(900)))
         site.site = host
@@ -79,10 +79,10 @@ struct RemovalTests {
             if let record = SharedRecord(name, .init(count: 2, node: node(1)), nil) { kept.records.merge(record) }
         }
         let session = Session(node: node(1), bootCounter: 1, salt: 1)
-        var agreement = SiteReplication(session, keyFingerprints: [7], persisted: kept.encoded, active: nil)
-        _ = agreement.setStoredReleases([], at: .zero)
-        _ = agreement.importReleases(
+        var replication = SiteReplication(session, keyFingerprints: [7], persisted: kept.encoded, active: nil)
+        _ = replication.setStoredReleases([], at: .zero)
+        _ = replication.importReleases(
             [PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(3000)))], at: .zero)
-        #expect(agreement.releaseList.releases.count == 1 && agreement.records.count == Tombstones.limit + 1)
+        #expect(replication.releaseList.releases.count == 1 && replication.records.count == Tombstones.limit + 1)
     }
 }

@@ -106,10 +106,10 @@ struct ManifestTests {
 
     @Test("a path of 1024 bytes is the longest")
     func pathLength() throws {
-        let longest = String(repeating: "a", count: 1024)
-        #expect(try Manifest(decoding: Manifest(entries: [entry(longest)]).encoded).entries.count == 1)
+        let maxLengthName = String(repeating: "a", count: 1024)
+        #expect(try Manifest(decoding: Manifest(entries: [entry(maxLengthName)]).encoded).entries.count == 1)
         #expect(throws: ManifestError(line: 2, reason: .pathTooLong)) {
-            try Manifest(entries: [entry(longest + "a")])
+            try Manifest(entries: [entry(maxLengthName + "a")])
         }
     }
 

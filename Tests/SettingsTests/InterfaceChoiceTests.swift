@@ -64,12 +64,12 @@ import Wire
             (["eth0"], UInt8(0), false, UInt8(0)), (["wlan0"], 0, true, 0), (["wlan0"], 20, false, 20),
             (["wlan0", "ppp0", "eth1"], 20, false, 40), (["wlan0", "ppp0"], 200, false, 255), ([], 20, false, 0),
         ] as [([String], UInt8, Bool, UInt8)])
-    func tracking(names: [String], weight: UInt8, isObstacle: Bool, loss: UInt8) {
+    func tracking(names: [String], weight: UInt8, isFault: Bool, loss: UInt8) {
         let choice = Self.choice {
             $0.floating.trackInterfaces = names
             $0.floating.trackWeight = weight
         }
-        #expect((choice.floatingAddressFault(Self.lan) != nil) == isObstacle)
+        #expect((choice.floatingAddressFault(Self.lan) != nil) == isFault)
         #expect(choice.priorityPenalty(Self.lan) == loss)
         #expect(choice.warnings(Self.lan).isEmpty == (loss == 0))
     }

@@ -56,7 +56,7 @@ enum Fixture {
     }
 
     /// Active since `start`, with patience for nearly ten seconds; it may have been late, and asked.
-    static func patient(askedAt: Instant? = nil) -> VirtualRouter {
+    static func stallTolerant(askedAt: Instant? = nil) -> VirtualRouter {
         var router = initialize(stallTolerance: .milliseconds(9900))
         _ = router.startup(at: start.advanced(by: .zero - activeDown))
         _ = router.deadlineReached(at: start)

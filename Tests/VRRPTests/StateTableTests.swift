@@ -217,20 +217,21 @@ private let beyondRows: [Row] = [
         does: [.releaseGracefully, .transition(from: .active, to: .backup, reason: .handedOver)], then: .backup,
         until: now + down),
     Row(
-        31, "a deadline reached somewhat late", Fixture.patient(), { $0.deadlineReached(at: start + down) },
+        31, "a deadline reached somewhat late", Fixture.stallTolerant(), { $0.deadlineReached(at: start + down) },
         does: [question, .announce], then: .active, until: start + down + .seconds(1)),
     Row(
-        32, "a rival in the socket of one that is late", Fixture.patient(), hears(1, at: start + down),
+        32, "a rival in the socket of one that is late", Fixture.stallTolerant(), hears(1, at: start + down),
         does: [.release, .transition(from: .active, to: .backup, reason: .stalled(down))], then: .backup,
         until: start + down + down),
     Row(
-        32, "a rival's answer", Fixture.patient(askedAt: start + down), hears(1, at: start + down + .milliseconds(1)),
+        32, "a rival's answer", Fixture.stallTolerant(askedAt: start + down),
+        hears(1, at: start + down + .milliseconds(1)),
         does: [
             .release, .transition(from: .active, to: .backup, reason: .stalled(.milliseconds(1))),
         ],
         then: .backup, until: start + down + .milliseconds(1) + down),
     Row(
-        20, "a very long sleep of one with patience", Fixture.patient(),
+        20, "a very long sleep of one with patience", Fixture.stallTolerant(),
         { $0.deadlineReached(at: start + .seconds(10)) },
         does: gaveWay(0, because: .stalled(.seconds(10))), then: .backup, until: start + .seconds(10) + down),
     Row(

@@ -187,7 +187,7 @@ struct VirtualRouterTests {
     @Test("after an interval without an answer a late Active router is sure again")
     func sureAgain() {
         let late = start + Fixture.activeDown
-        var router = Fixture.patient(askedAt: late)
+        var router = Fixture.stallTolerant(askedAt: late)
         #expect(router.isConfirmingLeadership)
         while let deadline = router.nextDeadline, deadline < late + .seconds(1) {
             #expect(!router.deadlineReached(at: deadline).contains(own100))
@@ -197,10 +197,10 @@ struct VirtualRouterTests {
     }
 
     @Test("who doubts does not put a lost address back")
-    func lostInDoubt() {
+    func addressLostWhileQuerying() {
         var sure = Fixture.active()
         #expect(sure.handleAddressesLost(at: start).isEmpty && sure.state == .active)
-        var router = Fixture.patient(askedAt: start + Fixture.activeDown)
+        var router = Fixture.stallTolerant(askedAt: start + Fixture.activeDown)
         #expect(router.handleAddressesLost(at: start + Fixture.activeDown).first == .release)
         #expect(router.state == .backup)
     }

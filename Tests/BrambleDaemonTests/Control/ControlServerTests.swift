@@ -9,7 +9,7 @@ import Wire
 @Suite("The control socket's connections", .timeLimit(.minutes(1)))
 struct ControlServerTests {
     /// A server whose questions are answered when the test says so.
-    private struct Desk {
+    private struct Fixture {
         let path: String
         let poller: Poller
         var server: ControlServer
@@ -47,18 +47,18 @@ struct ControlServerTests {
     func order() throws {
         let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
-        var desk = try Desk(place.path)
-        let (first, second) = (try UnixClient(path: desk.path), try UnixClient(path: desk.path))
+        var fixture = try Fixture(place.path)
+        let (first, second) = (try UnixClient(path: fixture.path), try UnixClient(path: fixture.path))
         try first.send(line: "slow\nquick")
-        try desk.listen(until: 1)
+        try fixture.listen(until: 1)
         try second.send(line: "other")
-        try desk.listen(until: 2)
-        #expect(desk.asked.map(\.line) == ["slow", "other"], "one question of each at a time")
-        desk.answer(desk.asked[1], "to the other")
+        try fixture.listen(until: 2)
+        #expect(fixture.asked.map(\.line) == ["slow", "other"], "one question of each at a time")
+        fixture.answer(fixture.asked[1], "to the other")
         #expect(try second.receiveLine() == "to the other")
-        desk.answer(desk.asked[0], "to the slow one")
-        #expect(desk.asked.map(\.line) == ["slow", "other", "quick"])
-        desk.answer(desk.asked[2], "to the quick one")
+        fixture.answer(fixture.asked[0], "to the slow one")
+        #expect(fixture.asked.map(\.line) == ["slow", "other", "quick"])
+        fixture.answer(fixture.asked[2], "to the quick one")
         #expect(try first.receiveLine() == "to the slow one")
         #expect(try first.receiveLine() == "to the quick one")
     }
@@ -67,19 +67,19 @@ struct ControlServerTests {
     func stuck() throws {
         let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
-        var desk = try Desk(place.path)
-        let (stuck, other) = (try UnixClient(path: desk.path), try UnixClient(path: desk.path))
+        var fixture = try Fixture(place.path)
+        let (stuck, other) = (try UnixClient(path: fixture.path), try UnixClient(path: fixture.path))
         try stuck.send(line: Array(repeating: "more", count: 1000).joined(separator: "\n"))
-        try desk.listen(until: 1)
+        try fixture.listen(until: 1)
         // Longer than what the kernel keeps for who does not read.
         let answer = String(repeating: "x", count: 900_000)
-        desk.answer(desk.asked[0], answer)
-        for _ in 0..<100 { try desk.look() }
-        #expect(desk.asked.count == 1)
+        fixture.answer(fixture.asked[0], answer)
+        for _ in 0..<100 { try fixture.look() }
+        #expect(fixture.asked.count == 1)
         try other.send(line: "status")
-        try desk.listen(until: 2)
-        #expect(desk.asked[1].line == "status")
-        desk.answer(desk.asked[1], "here")
+        try fixture.listen(until: 2)
+        #expect(fixture.asked[1].line == "status")
+        fixture.answer(fixture.asked[1], "here")
         #expect(try other.receiveLine() == "here")
         withExtendedLifetime(stuck) {}
     }
@@ -88,15 +88,15 @@ struct ControlServerTests {
     func hungUp() throws {
         let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
-        var desk = try Desk(place.path)
+        var fixture = try Fixture(place.path)
         do {
-            let client = try UnixClient(path: desk.path)
+            let client = try UnixClient(path: fixture.path)
             try client.send(line: "drain")
         }
-        try desk.listen(until: 1)
-        #expect(desk.asked.map(\.line) == ["drain"])
-        #expect(try desk.poller.wait(until: .zero).isEmpty, "the poller has nothing to say of it")
-        desk.answer(desk.asked[0], "done")
-        #expect(try desk.poller.wait(until: .zero).isEmpty)
+        try fixture.listen(until: 1)
+        #expect(fixture.asked.map(\.line) == ["drain"])
+        #expect(try fixture.poller.wait(until: .zero).isEmpty, "the poller has nothing to say of it")
+        fixture.answer(fixture.asked[0], "done")
+        #expect(try fixture.poller.wait(until: .zero).isEmpty)
     }
 }

@@ -6,23 +6,23 @@ import WebServer
 struct DaemonStateTests {
     /// Asks for the facts when it is freed, which nobody can do who holds their lock.
     private final class Witness: Sendable {
-        let facts: DaemonState
+        let daemonState: DaemonState
 
-        init(_ facts: DaemonState) {
-            self.facts = facts
+        init(_ daemonState: DaemonState) {
+            self.daemonState = daemonState
         }
 
-        deinit { _ = facts.snapshot }
+        deinit { _ = daemonState.snapshot }
     }
 
     @Test("what was known before is freed outside of the lock")
     func frees() {
-        let facts = DaemonState()
+        let daemonState = DaemonState()
         do {
-            let witness = Witness(facts)
-            facts.update { $0.readTraffic = { withExtendedLifetime(witness) { HTTPServer.TrafficStatistics() } } }
+            let witness = Witness(daemonState)
+            daemonState.update { $0.readTraffic = { withExtendedLifetime(witness) { HTTPServer.TrafficStatistics() } } }
         }
-        facts.update { $0.readTraffic = nil }
-        #expect(facts.snapshot.readTraffic == nil)
+        daemonState.update { $0.readTraffic = nil }
+        #expect(daemonState.snapshot.readTraffic == nil)
     }
 }

@@ -30,9 +30,10 @@ import Wire
         _ transitions: [(RouterState, RouterState, TransitionReason)] = [(.backup, .active, .activeSilent)],
         refusal: SystemError? = nil
     ) async throws -> HookStats {
-        let facts = DaemonState()
+        let daemonState = DaemonState()
         let runner = try HookRunner(
-            hooks, nodeName: "pi", daemonState: facts, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
+            hooks, nodeName: "pi", daemonState: daemonState,
+            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
             dropPrivileges: { refusal ?? Capabilities.dropAll() })
         let address = FloatingAddress(ip: .v4(0x0A00_00FA), virtualRouterID: 51)
         var random = SystemRandomNumberGenerator()
@@ -45,7 +46,7 @@ import Wire
             group.addTask { try? await runner.run() }
             group.cancelAll()
         }
-        return facts.snapshot.hooks
+        return daemonState.snapshot.hooks
     }
 
     private func hooks(_ command: [String], deadline: Duration = .seconds(20)) -> Configuration.Hooks {
@@ -60,10 +61,10 @@ import Wire
         let out = directory.file("out")
         let path = try script("#!/bin/sh\necho run >\"\(out)\"\n")
         let refusal = SystemError(operation: "give up the thread's capabilities", code: EPERM, advice: "Allow it.")
-        let facts = try await run(hooks([path]), refusal: refusal)
+        let hookState = try await run(hooks([path]), refusal: refusal)
         #expect(access(out, F_OK) != 0)
-        guard case .notStarted(let why) = facts.lastResults[.leader]?.outcome else {
-            Issue.record("\(String(describing: facts.lastResults[.leader]))")
+        guard case .notStarted(let why) = hookState.lastResults[.leader]?.outcome else {
+            Issue.record("\(String(describing: hookState.lastResults[.leader]))")
             return
         }
         #expect(why.contains("bramble's privileges") && why.contains("Allow it."))
@@ -89,8 +90,8 @@ import Wire
         // A descriptor that forgot to close itself.
         let leak = open("/dev/zero", O_RDONLY)
         defer { close(leak) }
-        let facts = try await run(hooks([path, "$HOME", "a b"]))
-        #expect(facts.lastResults[.leader]?.outcome == .succeeded)
+        let hookState = try await run(hooks([path, "$HOME", "a b"]))
+        #expect(hookState.lastResults[.leader]?.outcome == .succeeded)
         let text = try TestFiles.read(out)
         #expect(text.contains("arguments 2:$HOME:a b\n"))
         #expect(text.contains("BRAMBLE_ADDRESS=10.0.0.250\n") && text.contains("BRAMBLE_STATE=leader\n"))
@@ -118,15 +119,15 @@ import Wire
             ("no program", 0o755, .notExecutable("Exec format error")),
         ])
     func failures(body: String, mode: mode_t, outcome: HookResult.Outcome) async throws {
-        let facts = try await run(hooks([try script(body, mode: mode)]))
-        #expect(facts.lastResults[.leader]?.outcome == outcome)
-        #expect(facts.counts[.leader] == [outcome.name: 1])
+        let hookState = try await run(hooks([try script(body, mode: mode)]))
+        #expect(hookState.lastResults[.leader]?.outcome == outcome)
+        #expect(hookState.counts[.leader] == [outcome.name: 1])
     }
 
     @Test("a program that is not there is said to be missing")
     func missing() async throws {
-        let facts = try await run(hooks([directory.file("none")]))
-        #expect(facts.lastResults[.leader]?.outcome == .notFound)
+        let hookState = try await run(hooks([directory.file("none")]))
+        #expect(hookState.lastResults[.leader]?.outcome == .notFound)
     }
 
     @Test("one that takes too long is ended with all that it has started, also when it does not listen")
@@ -141,8 +142,8 @@ import Wire
             while :; do sleep 60 & wait; done
             """)
         // Time enough for both to begin on a busy machine.
-        let facts = try await run(hooks([path], deadline: .seconds(5)))
-        let result = try #require(facts.lastResults[.leader])
+        let hookState = try await run(hooks([path], deadline: .seconds(5)))
+        let result = try #require(hookState.lastResults[.leader])
         #expect(result.outcome == .timedOut)
         #expect(result.message(command: [path], timeout: .seconds(5)).contains("deadline"))
         let numbers = try TestFiles.read(pids).split(separator: "\n").compactMap { pid_t($0) }
@@ -164,17 +165,17 @@ import Wire
     func leavesProgram() async throws {
         let pid = directory.file("pid")
         let path = try script("#!/bin/sh\nsleep 30 &\necho $! >'\(pid)'\n")
-        let facts = try await run(hooks([path]))
-        #expect(facts.lastResults[.leader]?.outcome == .succeeded)
+        let hookState = try await run(hooks([path]))
+        #expect(hookState.lastResults[.leader]?.outcome == .succeeded)
         let number = try #require(pid_t(try TestFiles.read(pid).dropLast()))
         #expect(kill(number, SIGKILL) == 0)
     }
 
     @Test("one that prints without end is read on, and ends at its deadline")
     func prints() async throws {
-        let facts = try await run(
+        let hookState = try await run(
             hooks([try script("#!/bin/sh\nexec yes\n")], deadline: .milliseconds(300)))
-        #expect(facts.lastResults[.leader]?.outcome == .timedOut)
+        #expect(hookState.lastResults[.leader]?.outcome == .timedOut)
     }
 
     @Test("each change has its own hook, and what is not configured is not run")
@@ -182,9 +183,9 @@ import Wire
         let out = directory.file("out")
         var hooks = hooks([try script("#!/bin/sh\necho $BRAMBLE_STATE >>'\(out)'\n")])
         hooks.onFault = hooks.onLeader
-        let facts = try await run(
+        let hookState = try await run(
             hooks, [(.backup, .active, .activeSilent), (.active, .backup, .higherTieBreaker)])
         #expect(try TestFiles.read(out) == "leader\n")
-        #expect(facts.lastResults[.backup] == nil)
+        #expect(hookState.lastResults[.backup] == nil)
     }
 }

@@ -20,9 +20,9 @@ struct PairingFileTests {
     @Test(
         "it comes back from its text as it was", arguments: PairingRecord.State.allCases,
         [(false, false, false), (true, false, false), (true, true, false), (false, false, true)])
-    func text(standing: PairingRecord.State, flags: (isEstablished: Bool, isConfigured: Bool, hasMetOthers: Bool)) {
+    func text(state: PairingRecord.State, flags: (isEstablished: Bool, isConfigured: Bool, hasMetOthers: Bool)) {
         var record = Self.sample().record
-        record.state = standing
+        record.state = state
         record.isEstablished = flags.isEstablished
         record.isConfigured = flags.isConfigured
         record.hasMetOthers = flags.hasMetOthers
@@ -99,16 +99,16 @@ struct PairingFileTests {
     func order() throws {
         let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
-        let keeper = try NodeFileWriter(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+        let writer = try NodeFileWriter(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let file = Self.sample()
         let ring = try #require(KeyRing([.init(file.record.key, generation: 1)], dropGeneration: 0))
         // A directory in its place: it cannot be replaced by a file.
         #expect(mkdir(directory.file("keys"), 0o700) == 0)
         let word = Word()
         func keep() {
-            keeper.save(file) { word.say("pairing \($0)") }
-            keeper.save(ring) { word.say("keys \($0)") }
-            _ = keeper.flush()
+            writer.save(file) { word.say("pairing \($0)") }
+            writer.save(ring) { word.say("keys \($0)") }
+            _ = writer.flush()
         }
         keep()
         #expect(word.all == ["keys false", "pairing false"])
@@ -123,11 +123,11 @@ struct PairingFileTests {
     func renewsLast() throws {
         let directory = try TemporaryFolder()
         let files = NodeFiles(directory: directory.path)
-        let keeper = try NodeFileWriter(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+        let writer = try NodeFileWriter(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let word = Word()
-        keeper.renewIdentity { word.say("\($0.pairingSecret)") }
-        keeper.save(Self.sample()) { _ in }
-        #expect(!keeper.flush())
+        writer.renewIdentity { word.say("\($0.pairingSecret)") }
+        writer.save(Self.sample()) { _ in }
+        #expect(!writer.flush())
         let kept = try #require(try files.loadPairing())
         #expect(word.all == ["\(kept.secret)"] && kept.secret != Self.sample().secret)
     }

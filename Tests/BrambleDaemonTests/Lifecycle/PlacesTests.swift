@@ -21,7 +21,7 @@ struct PlacesTests {
         return ConfigurationFile(path)
     }
 
-    private static func obstacle(_ file: ConfigurationFile) -> StartupError? {
+    private static func startupError(_ file: ConfigurationFile) -> StartupError? {
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         do throws(StartupError) {
             _ = try Bootstrap(file, threshold: LogThreshold(), logger: logger)
@@ -38,9 +38,9 @@ struct PlacesTests {
         let directory = place.path
         let taken = try GossipSocket(port: 0)
         let file = try Self.write(directory, port: taken.port)
-        let obstacle = try #require(Self.obstacle(file))
-        #expect(obstacle.problems.contains { $0.contains("UDP port \(taken.port)") })
-        #expect(obstacle.readResult == file.read())
+        let startupError = try #require(Self.startupError(file))
+        #expect(startupError.problems.contains { $0.contains("UDP port \(taken.port)") })
+        #expect(startupError.readResult == file.read())
         #expect(TestFiles.list(directory) == ["bramble.toml"])
     }
 
@@ -52,8 +52,8 @@ struct PlacesTests {
         let free = try GossipSocket(port: 0).port
         let file = try Self.write(directory, port: free)
         let taken = try UnixListener(path: directory + "/control.sock")
-        let obstacle = try #require(Self.obstacle(file))
-        #expect(obstacle.problems.contains { $0.contains("control.sock") })
+        let startupError = try #require(Self.startupError(file))
+        #expect(startupError.problems.contains { $0.contains("control.sock") })
         #expect(TestFiles.list(directory) == ["bramble.toml", "control.sock"])
         withExtendedLifetime(taken) {}
     }

@@ -17,7 +17,7 @@ struct MDNSStateMachineTests {
     @Test("the holder publishes the address and the website, once it has looked for strangers")
     func publishes() {
         var bench = MDNSTestDriver(held: "10.0.0.250")
-        #expect(bench.published.isEmpty && bench.keeper.status == .starting)
+        #expect(bench.published.isEmpty && bench.stateMachine.status == .starting)
         bench.search()
         #expect(
             Set(bench.published.values) == [
@@ -25,15 +25,15 @@ struct MDNSStateMachineTests {
                 .address(IPAddress.v4(0x0A00_00FA).mapped, interface: MDNSTestDriver.eth0),
                 .httpService(interface: MDNSTestDriver.eth0),
             ])
-        #expect(bench.keeper.status == .published([.v4(0x0A00_00FA)]))
+        #expect(bench.stateMachine.status == .published([.v4(0x0A00_00FA)]))
     }
 
     @Test("who holds nothing publishes nothing, and publishes at once when it takes over")
     func takesOver() {
         var bench = Self.joined()
-        #expect(bench.published.isEmpty && bench.keeper.status == .watching([]))
+        #expect(bench.published.isEmpty && bench.stateMachine.status == .watching([]))
         bench.hear(.recordAdded(MDNSTestDriver.record("10.0.0.250")))
-        #expect(bench.keeper.status == .watching([.v4(0x0A00_00FA)]))
+        #expect(bench.stateMachine.status == .watching([.v4(0x0A00_00FA)]))
         bench.want(["10.0.0.250"])
         #expect(bench.addresses == ["10.0.0.250"])
         bench.want([])
@@ -87,10 +87,10 @@ struct MDNSStateMachineTests {
         bench.hear(.recordAdded(stranger))
         bench.search()
         bench.pass(.seconds(3600))
-        #expect(bench.published.isEmpty && bench.keeper.status == .conflict(with: [.v4(0x0A00_0063)]))
+        #expect(bench.published.isEmpty && bench.stateMachine.status == .conflict(with: [.v4(0x0A00_0063)]))
         #expect(bench.steps == [.connect])
         bench.hear(.recordRemoved(stranger))
-        #expect(bench.published.isEmpty && bench.keeper.status == .starting)
+        #expect(bench.published.isEmpty && bench.stateMachine.status == .starting)
         bench.pass(.seconds(2))
         #expect(bench.addresses == ["10.0.0.250"])
     }
@@ -110,8 +110,8 @@ struct MDNSStateMachineTests {
         bench.search()
         bench.hear(.recordRemoved(stranger))
         let looked = bench.now
-        #expect(bench.keeper.nextStep(at: looked) == nil)
-        #expect(bench.keeper.nextDeadline(after: looked).map { $0 > looked } == true)
+        #expect(bench.stateMachine.nextStep(at: looked) == nil)
+        #expect(bench.stateMachine.nextDeadline(after: looked).map { $0 > looked } == true)
     }
 
     @Test("who says thousands of addresses for the name is remembered with a few, and has it")
@@ -119,7 +119,7 @@ struct MDNSStateMachineTests {
         var bench = MDNSTestDriver(held: "10.0.0.250")
         let records = (0..<5000).map { MDNSTestDriver.record("10.1.\($0 / 250).\($0 % 250)") }
         for record in records { bench.hear(.recordAdded(record)) }
-        guard case .conflict(let addresses) = bench.keeper.status else {
+        guard case .conflict(let addresses) = bench.stateMachine.status else {
             Issue.record("the name is taken")
             return
         }
@@ -149,7 +149,7 @@ struct MDNSStateMachineTests {
         var pauses: [Duration] = []
         for _ in 0..<12 {
             bench.hear(.recordAdded(stranger))
-            #expect(bench.published.isEmpty && bench.keeper.status == .conflict(with: [.v4(0x0A00_0063)]))
+            #expect(bench.published.isEmpty && bench.stateMachine.status == .conflict(with: [.v4(0x0A00_0063)]))
             bench.hear(.recordRemoved(stranger))
             let began = bench.now
             while bench.published.isEmpty { bench.pass(.milliseconds(100)) }
@@ -169,7 +169,7 @@ struct MDNSStateMachineTests {
             MDNSTestDriver(held: "10.0.0.250"), MDNSTestDriver(held: "10.0.0.251", floating: ["10.0.0.251"]),
         ]
         for index in benches.indices {
-            benches[index].keeper = MDNSStateMachine(
+            benches[index].stateMachine = MDNSStateMachine(
                 label: "bramble", port: 80, random: SeededGenerator(seed: seed &* 2 &+ UInt64(index)))
             benches[index].want(["10.0.0.25\(index)"], floating: ["10.0.0.25\(index)"])
             benches[index].search()
@@ -196,12 +196,12 @@ struct MDNSStateMachineTests {
     @Test("without Avahi it tries again, ever more seldom, and at once when Avahi appears")
     func absent() {
         var bench = MDNSTestDriver()
-        bench.keeper.handle(.daemonStopped, at: bench.now)
+        bench.stateMachine.handle(.daemonStopped, at: bench.now)
         bench.state = nil
         bench.want(["10.0.0.250"])
         bench.steps = []
         bench.pass(.seconds(3600))
-        #expect(bench.keeper.status == .unavailable(.avahiNotRunning))
+        #expect(bench.stateMachine.status == .unavailable(.avahiNotRunning))
         #expect((30...70).contains(bench.steps.count))
         bench.state = .running
         bench.hear(.daemonStarted)
@@ -214,9 +214,9 @@ struct MDNSStateMachineTests {
         var bench = Self.joined("10.0.0.250")
         for _ in 0..<20 {
             (bench.state, bench.trouble, bench.published) = (nil, .noBus("gone"), [:])
-            bench.keeper.connectionFailed(bench.trouble, at: bench.now)
+            bench.stateMachine.connectionFailed(bench.trouble, at: bench.now)
             bench.pass(.seconds(60))
-            #expect(bench.keeper.status == .unavailable(.noBus("gone")))
+            #expect(bench.stateMachine.status == .unavailable(.noBus("gone")))
             bench.state = .running
             bench.pass(.seconds(4))
             bench.search()
@@ -230,7 +230,7 @@ struct MDNSStateMachineTests {
         var bench = Self.joined("10.0.0.250")
         bench.state = nil
         bench.hear(.daemonStopped)
-        #expect(bench.keeper.status == .unavailable(.avahiNotRunning))
+        #expect(bench.stateMachine.status == .unavailable(.avahiNotRunning))
         bench.published = [:]
         bench.state = .registering
         bench.hear(.daemonStarted)
@@ -259,8 +259,8 @@ struct MDNSStateMachineTests {
         var bench = Self.joined("10.0.0.250")
         bench.published = [:]
         bench.hear(news)
-        guard case .unavailable(.failed) = bench.keeper.status else {
-            Issue.record("\(bench.keeper.status)")
+        guard case .unavailable(.failed) = bench.stateMachine.status else {
+            Issue.record("\(bench.stateMachine.status)")
             return
         }
         bench.pass(.seconds(2))
@@ -275,7 +275,7 @@ struct MDNSStateMachineTests {
             bench.published.first { $0.value != .httpService(interface: MDNSTestDriver.eth0) }?.key)
         bench.hear(.withdrawn(address))
         #expect(bench.published.isEmpty)
-        #expect(bench.keeper.status == .unavailable(.failed("avahi-daemon has withdrawn the name")))
+        #expect(bench.stateMachine.status == .unavailable(.failed("avahi-daemon has withdrawn the name")))
         bench.pass(.seconds(3))
         #expect(bench.allAddresses.count == 2 && bench.published.count == 3)
         let website = try #require(

@@ -7,7 +7,7 @@ import Wire
 /// A keeper in virtual time, with an Avahi that does as it is told.
 struct MDNSTestDriver {
     static let eth0: UInt32 = 2
-    var keeper = MDNSStateMachine(label: "bramble", port: 80, random: SeededGenerator(seed: 1))
+    var stateMachine = MDNSStateMachine(label: "bramble", port: 80, random: SeededGenerator(seed: 1))
     var now = Instant.zero
     /// What is published, by handle.
     var published: [AvahiClient.EntryGroup: MDNSStateMachine.RecordGroup] = [:]
@@ -20,7 +20,7 @@ struct MDNSTestDriver {
     init(held: String..., floating: [String] = ["10.0.0.250"]) { want(held, floating: floating) }
 
     mutating func want(_ held: [String], floating: [String] = ["10.0.0.250"], withIPv6: Set<UInt32> = []) {
-        keeper.setDesiredState(
+        stateMachine.setDesiredState(
             MDNSDesiredState(
                 held: held.compactMap(IPAddress.init).map { .init(ip: $0, interface: Self.eth0) },
                 floating: Set(floating.compactMap(IPAddress.init)), interfaces: [Self.eth0],
@@ -30,33 +30,37 @@ struct MDNSTestDriver {
 
     /// Does each step until there is none.
     mutating func run() {
-        while let step = keeper.nextStep(at: now) {
+        while let step = stateMachine.nextStep(at: now) {
             steps.append(step)
             switch step {
             case .connect:
-                if let state { keeper.didConnect(state, at: now) } else { keeper.connectionFailed(trouble, at: now) }
+                if let state {
+                    stateMachine.didConnect(state, at: now)
+                } else {
+                    stateMachine.connectionFailed(trouble, at: now)
+                }
             case .publish(let publication):
                 count += 1
                 let handle = AvahiClient.EntryGroup(path: "/\(count)")
                 published[handle] = publication
-                keeper.didPublish(publication, as: handle, at: now)
+                stateMachine.didPublish(publication, as: handle, at: now)
             case .withdraw(let handle):
                 published[handle] = nil
-                keeper.didWithdraw(handle)
+                stateMachine.didWithdraw(handle)
             }
         }
     }
 
     mutating func hear(_ news: AvahiClient.Event...) {
-        for item in news { keeper.handle(item, at: now) }
+        for item in news { stateMachine.handle(item, at: now) }
         run()
     }
 
-    mutating func search() { for key in keeper.watchedKeys { hear(.browseCompleted(key)) } }
+    mutating func search() { for key in stateMachine.watchedKeys { hear(.browseCompleted(key)) } }
 
     mutating func pass(_ duration: Duration) {
         let end = now.advanced(by: duration)
-        while let next = keeper.nextDeadline(after: now), next <= end {
+        while let next = stateMachine.nextDeadline(after: now), next <= end {
             now = max(now.advanced(by: .nanoseconds(1)), next)
             run()
         }

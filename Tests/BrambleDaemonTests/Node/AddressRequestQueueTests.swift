@@ -13,60 +13,60 @@ struct AddressRequestQueueTests {
         .init(requestedAt: Instant.zero.advanced(by: .seconds(seconds)), needsConfirmation: isAwaited)
     }
 
-    private func all(_ wishes: AddressRequestQueue) -> [AddressRequestQueue.Step] {
-        var wishes = wishes
+    private func all(_ queue: AddressRequestQueue) -> [AddressRequestQueue.Step] {
+        var queue = queue
         var steps: [AddressRequestQueue.Step] = []
-        while let step = wishes.next() { steps.append(step) }
+        while let step = queue.next() { steps.append(step) }
         return steps
     }
 
     @Test("an address is announced when it is there, however often its lease was to be renewed meanwhile")
     func renewals() {
-        var wishes = AddressRequestQueue()
-        wishes.claim(here, claim(at: 1, isAwaited: true))
-        wishes.announce(here, on: interface)
-        for second in 2...9 { wishes.claim(here, claim(at: Int64(second))) }
-        #expect(all(wishes) == [.claim(here, claim(at: 9, isAwaited: true)), .announce(here, on: interface)])
+        var queue = AddressRequestQueue()
+        queue.claim(here, claim(at: 1, isAwaited: true))
+        queue.announce(here, on: interface)
+        for second in 2...9 { queue.claim(here, claim(at: Int64(second))) }
+        #expect(all(queue) == [.claim(here, claim(at: 9, isAwaited: true)), .announce(here, on: interface)])
     }
 
     @Test("a release takes back what waits, and is done all the same, for an earlier claim may have been granted")
     func release() {
-        var wishes = AddressRequestQueue()
-        wishes.claim(here, claim(at: 1))
-        wishes.announce(here, on: interface)
-        wishes.release(here)
-        wishes.announce(here, on: interface)
-        #expect(all(wishes) == [.release(here)])
+        var queue = AddressRequestQueue()
+        queue.claim(here, claim(at: 1))
+        queue.announce(here, on: interface)
+        queue.release(here)
+        queue.announce(here, on: interface)
+        #expect(all(queue) == [.release(here)])
     }
 
     @Test("an address that is let go while the kernel puts it there is not announced any more")
     func overtaken() {
-        var wishes = AddressRequestQueue()
-        wishes.claim(here, claim(at: 1))
-        wishes.announce(here, on: interface)
-        #expect(wishes.next() == .claim(here, claim(at: 1)))
-        #expect(!wishes.isPending(here), "nobody has wanted it again")
-        wishes.release(here)
-        #expect(wishes.isPending(here))
-        #expect(all(wishes) == [.release(here)])
+        var queue = AddressRequestQueue()
+        queue.claim(here, claim(at: 1))
+        queue.announce(here, on: interface)
+        #expect(queue.next() == .claim(here, claim(at: 1)))
+        #expect(!queue.isPending(here), "nobody has wanted it again")
+        queue.release(here)
+        #expect(queue.isPending(here))
+        #expect(all(queue) == [.release(here)])
     }
 
     @Test("an address that is wanted again before it was let go just stays")
     func again() {
-        var wishes = AddressRequestQueue()
-        wishes.release(here)
-        wishes.claim(here, claim(at: 2, isAwaited: true))
-        #expect(all(wishes) == [.claim(here, claim(at: 2, isAwaited: true))])
+        var queue = AddressRequestQueue()
+        queue.release(here)
+        queue.claim(here, claim(at: 2, isAwaited: true))
+        #expect(all(queue) == [.claim(here, claim(at: 2, isAwaited: true))])
     }
 
     @Test("an address that moves leaves its first interface before it comes to the next; others are not concerned")
     func elsewhere() {
         let (there, other) = (AddressBinding(ip: .v4(1), interface: 3), AddressBinding(ip: .v4(9), interface: 2))
-        var wishes = AddressRequestQueue()
-        wishes.claim(other, claim(at: 1))
-        wishes.claim(here, claim(at: 1))
-        wishes.release(here)
-        wishes.claim(there, claim(at: 2))
-        #expect(all(wishes) == [.claim(other, claim(at: 1)), .release(here), .claim(there, claim(at: 2))])
+        var queue = AddressRequestQueue()
+        queue.claim(other, claim(at: 1))
+        queue.claim(here, claim(at: 1))
+        queue.release(here)
+        queue.claim(there, claim(at: 2))
+        #expect(all(queue) == [.claim(other, claim(at: 1)), .release(here), .claim(there, claim(at: 2))])
     }
 }

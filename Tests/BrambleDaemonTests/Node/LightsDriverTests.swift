@@ -41,16 +41,16 @@ struct LightsDriverTests {
 
     @Test("lights that fail are told of, and are not said to be dark by schedule")
     func failing() throws {
-        let facts = DaemonState()
+        let daemonState = DaemonState()
         let quiet = try #require(QuietHours(start: 0, end: 1439))
-        var lights = LightsDriver(quiet: quiet, daemonState: facts, logger: Self.quietLog) {
+        var lights = LightsDriver(quiet: quiet, daemonState: daemonState, logger: Self.quietLog) {
             LightOutputs([.init("gpio") { Broken() }], at: MonotonicClock.now())
         }
         wait { lights.isAvailable }
         lights.update(at: MonotonicClock.now())
-        wait { facts.snapshot.lightsProblem != nil }
+        wait { daemonState.snapshot.lightsProblem != nil }
         #expect(!lights.isAvailable && lights.nextDeadline == nil)
-        let contents = facts.snapshot
+        let contents = daemonState.snapshot
         #expect(contents.lightOutputNames == "gpio" && contents.lightsProblem?.contains("set the GPIO line") == true)
         // In these hours, or while nobody knows the hour, another one would have been told.
         #expect(contents.quietHours.status == .lit && contents.quietHours.hours == nil)
@@ -58,60 +58,60 @@ struct LightsDriverTests {
 
     @Test("while a light hangs nobody waits for it, people are told, and only what is wanted last is shown then")
     func hanging() throws {
-        let (facts, lamp) = (DaemonState(), Lamp())
-        let keeper = try LightsWriter(daemonState: facts, logger: Self.quietLog) {
+        let (daemonState, lamp) = (DaemonState(), Lamp())
+        let writer = try LightsWriter(daemonState: daemonState, logger: Self.quietLog) {
             LightOutputs([.init("gpio") { lamp }], at: MonotonicClock.now())
         }
-        wait { keeper.isAvailable }
+        wait { writer.isAvailable }
         lamp.isHanging.withLock { $0 = true }
-        keeper.show(levels(green: true))
+        writer.show(levels(green: true))
         wait { lamp.shown.withLock { $0 == [true] } }
-        for number in 0..<1000 { keeper.show(levels(green: number % 2 == 0)) }
+        for number in 0..<1000 { writer.show(levels(green: number % 2 == 0)) }
         #expect(lamp.shown.withLock { $0 } == [true])
-        keeper.reportIfStalled(at: MonotonicClock.now())
-        #expect(facts.snapshot.lightsProblem == nil, "it may just be slow")
-        keeper.reportIfStalled(at: MonotonicClock.now().advanced(by: LightsWriter.timeout))
-        #expect(facts.snapshot.lightsProblem?.contains("they don't react") == true)
+        writer.reportIfStalled(at: MonotonicClock.now())
+        #expect(daemonState.snapshot.lightsProblem == nil, "it may just be slow")
+        writer.reportIfStalled(at: MonotonicClock.now().advanced(by: LightsWriter.timeout))
+        #expect(daemonState.snapshot.lightsProblem?.contains("they don't react") == true)
         lamp.isHanging.withLock { $0 = false }
         wait { lamp.shown.withLock { $0.count == 2 } }
         #expect(lamp.shown.withLock { $0 } == [true, false])
-        wait { facts.snapshot.lightsProblem == nil }
-        keeper.stop()
+        wait { daemonState.snapshot.lightsProblem == nil }
+        writer.stop()
         #expect(lamp.shown.withLock { $0 } == [true, false, false])
     }
 
     @Test("the end does not wait for a light that hangs for ever")
     func hangingAtTheEnd() throws {
         let lamp = Lamp()
-        let keeper = try LightsWriter(daemonState: DaemonState(), logger: Self.quietLog) {
+        let writer = try LightsWriter(daemonState: DaemonState(), logger: Self.quietLog) {
             LightOutputs([.init("gpio") { lamp }], at: MonotonicClock.now())
         }
         lamp.isHanging.withLock { $0 = true }
         defer { lamp.isHanging.withLock { $0 = false } }
-        keeper.show(levels(green: true))
+        writer.show(levels(green: true))
         wait { lamp.shown.withLock { $0 == [true] } }
-        keeper.stop()
+        writer.stop()
         #expect(lamp.shown.withLock { $0 } == [true])
     }
 
     @Test("a light that appears after the start is taken, and shows what the others show")
     func late() throws {
-        let (facts, first, second, isThere) = (DaemonState(), Lamp(), Lamp(), Flag())
-        let keeper = try LightsWriter(daemonState: facts, logger: Self.quietLog) {
+        let (daemonState, first, second, isThere) = (DaemonState(), Lamp(), Lamp(), Flag())
+        let writer = try LightsWriter(daemonState: daemonState, logger: Self.quietLog) {
             let late = LightOutputs.Slot("act") { () throws(SystemError) in
                 guard isThere.isSet else { throw SystemError(operation: "find the light", code: 2) }
                 return second
             }
             return LightOutputs([.init("gpio") { first }, late], at: MonotonicClock.now())
         }
-        wait { keeper.isAvailable }
-        #expect(facts.snapshot.lightOutputNames == "gpio")
-        keeper.show(levels(green: true))
+        wait { writer.isAvailable }
+        #expect(daemonState.snapshot.lightOutputNames == "gpio")
+        writer.show(levels(green: true))
         wait { first.shown.withLock { $0 == [true] } }
         isThere.isSet = true
         wait { second.shown.withLock { $0 == [true] } }
-        #expect(facts.snapshot.lightOutputNames == "gpio, act")
-        keeper.stop()
+        #expect(daemonState.snapshot.lightOutputNames == "gpio, act")
+        writer.stop()
         #expect([first, second].allSatisfy { lamp in lamp.shown.withLock { $0.last == false } })
     }
 

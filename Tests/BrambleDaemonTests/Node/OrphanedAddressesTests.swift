@@ -10,7 +10,7 @@ struct OrphanedAddressesTests {
     private func instant(_ milliseconds: Int) -> Instant { Instant.zero.advanced(by: .milliseconds(milliseconds)) }
 
     @Test("stays for two seconds, and not for two more when it is looked at again")
-    func patience() {
+    func gracePeriod() {
         var homeless = OrphanedAddresses()
         homeless.update(Self.ip, hasNetwork: false, at: instant(0))
         #expect(homeless.isInGracePeriod(Self.ip))

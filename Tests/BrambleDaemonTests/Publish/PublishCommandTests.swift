@@ -25,7 +25,7 @@ struct PublishCommandTests {
 
     @Test("a folder is live, and what it does without is said")
     func folder() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         let result = try run(directory.file("public"))
         #expect(
             result
@@ -35,7 +35,7 @@ struct PublishCommandTests {
         let report = try JSONCoding.decode(
             PublishReport.self, from: try run("--json", "--force", directory.file("public")).output.utf8)
         #expect(report.files == 1 && report.outcome.number == 7)
-        #expect(desk.receivedOptions.map(\.isForced) == [false, true])
+        #expect(publishServer.receivedOptions.map(\.isForced) == [false, true])
     }
 
     private func script(_ text: String) throws -> Command.Result {
@@ -52,12 +52,12 @@ struct PublishCommandTests {
             "publish <(tar c public)",
         ])
     func archive(command: String) throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         let result = try script(command)
         #expect(result.status == 0 && result.errors.isEmpty)
         #expect(result.output.hasPrefix("Release 7 is live on 1 node (1 file, 5 bytes).\nLeft out: "))
-        #expect(desk.sites.first?.manifest.files.map(\.path) == ["index.html"])
-        #expect(desk.receivedOptions.first?.origin.contains(ConfigurationFile.hostName) == true)
+        #expect(publishServer.sites.first?.manifest.files.map(\.path) == ["index.html"])
+        #expect(publishServer.receivedOptions.first?.origin.contains(ConfigurationFile.hostName) == true)
     }
 
     @Test(
@@ -70,19 +70,19 @@ struct PublishCommandTests {
             ("script -qec 'COMMAND -' /dev/null </dev/null", "from another command"),
         ])
     func noArchive(command: String, words: String) throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         let whole = "\(Command.path) publish --socket \(directory.file("control.sock"))"
         let result = try script(command.replacing("COMMAND", with: whole))
         #expect(result.status == 1)
         #expect(
             (result.output + result.errors).split(whereSeparator: \.isWhitespace).joined(separator: " ").contains(words)
         )
-        #expect(desk.sites.isEmpty)
+        #expect(publishServer.sites.isEmpty)
     }
 
     @Test("a command that is ended while it waits for the archive publishes nothing")
     func interrupted() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         // The end of tar comes when nobody is there any more.
         let result = try script(
             """
@@ -91,29 +91,29 @@ struct PublishCommandTests {
             kill $!; wait $!; echo $?; tar c public | tail -c +3001 >&3; exec 3>&-; sleep 0.5
             """)
         #expect(result.output == "143\n")
-        #expect(desk.sites.isEmpty)
+        #expect(publishServer.sites.isEmpty)
     }
 
     @Test("the exit status tells a refusal from a daemon that is not there")
     func failures() throws {
         let missing = try run(directory.file("public"))
         #expect(missing.status == 2 && missing.errors.contains("Bramble isn't running here"))
-        let desk = try TestPublishServer(in: directory.path) { _, _, _ in .rejected("Not today.") }
+        let publishServer = try TestPublishServer(in: directory.path) { _, _, _ in .rejected("Not today.") }
         #expect(
             try run(directory.file("public")) == Command.Result(status: 1, output: "", errors: "bramble: Not today.\n"))
         let nothing = try run(directory.file("nothing"))
         #expect(nothing.status == 1 && nothing.errors.contains("nothing doesn't exist"))
-        #expect(desk.sites.count == 1)
+        #expect(publishServer.sites.count == 1)
     }
 
     @Test("who may not ask the daemon is told to use sudo", .enabled(if: geteuid() == 0))
     func permission() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         chmod(directory.path, 0o755)
         // The user has no rights of root's, but its group.
         chmod(directory.file("publish.sock"), 0o600)
         let result = try run(directory.file("public"), asUser: "nobody")
         #expect(result.status == 2 && result.errors.contains("Use sudo"))
-        #expect(desk.sites.isEmpty)
+        #expect(publishServer.sites.isEmpty)
     }
 }

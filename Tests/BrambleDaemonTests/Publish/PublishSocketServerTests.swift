@@ -27,57 +27,59 @@ struct PublishSocketServerTests {
         for name in names { try TestFiles.write(name, to: folder + "/" + name) }
     }
 
-    private func publish(_ desk: TestPublishServer, isForced: Bool = false) throws -> PublishReport {
-        try desk.client.publish(folder, PublishOptions(isForced: isForced, origin: "a test")) { _ in }
+    private func publish(_ publishServer: TestPublishServer, isForced: Bool = false) throws -> PublishReport {
+        try publishServer.client.publish(folder, PublishOptions(isForced: isForced, origin: "a test")) { _ in }
     }
 
     private func paths(_ site: ImportedSite?) -> [String]? { site?.manifest.files.map(\.path) }
 
     @Test("gets into the daemon's store, and is handed on with the wish")
     func whole() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         let odd = "a\\n\nb\r.html"
         try write([odd, ".env"])
         let steps = Mutex<[PublishProgress]>([])
-        let report = try desk.client.publish(
+        let report = try publishServer.client.publish(
             folder, PublishOptions(isForced: true, origin: PublishOrigin.describe(folder))
         ) { step in steps.withLock { $0.append(step) } }
         #expect(report.outcome.number == 7 && report.outcome.rejectionReason == nil)
         #expect(report.files == 3 && report.bytes == UInt64(odd.utf8.count + 22))
         #expect(report.skippedFiles?.ignored.files.map(\.path) == [".env"])
-        let site = try #require(desk.sites.first)
+        let site = try #require(publishServer.sites.first)
         #expect(report.outcome.release == site.manifest.id.description)
         #expect(paths(site) == [odd, "css/site.css", "index.html"])
-        for entry in site.manifest.files { #expect(try desk.store.read(entry.object) == Array(entry.path.utf8)) }
-        #expect(desk.receivedOptions.first?.isForced == true)
-        #expect(desk.receivedOptions.first?.origin.hasPrefix("folder public on ") == true)
+        for entry in site.manifest.files {
+            #expect(try publishServer.store.read(entry.object) == Array(entry.path.utf8))
+        }
+        #expect(publishServer.receivedOptions.first?.isForced == true)
+        #expect(publishServer.receivedOptions.first?.origin.hasPrefix("folder public on ") == true)
         #expect(steps.withLock { $0 } == [1, 2, 3].map { .reading(files: $0) } + [.live(nodes: 1, of: 1)])
     }
 
     @Test("is not read again where it has not changed, be it of a thousand files")
     func unchanged() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         try write((0..<1000).map { "\($0).html" })
-        #expect(try publish(desk).files == 1002)
+        #expect(try publish(publishServer).files == 1002)
         // Files as young as these may change without a new time, so the first import relies on none of them.
         sleep(3)
-        #expect(try publish(desk).files == 1002)
+        #expect(try publish(publishServer).files == 1002)
         try TestFiles.write("new", to: folder + "/7.html")
-        #expect(try publish(desk).files == 1002)
-        #expect(desk.sites.map(\.filesRead) == [1002, 1002, 1])
+        #expect(try publish(publishServer).files == 1002)
+        #expect(publishServer.sites.map(\.filesRead) == [1002, 1002, 1])
     }
 
     @Test("needs to be readable for the person only")
     func permissions() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         chmod(folder, 0o700)
         chmod(folder + "/index.html", 0o600)
-        #expect(try publish(desk).files == 2)
+        #expect(try publish(publishServer).files == 2)
     }
 
     @Test("is not published when the command ends before all has come", arguments: [false, true])
     func interrupted(isLate: Bool) throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         do {
             let channel = try UnixChannel(path: directory.file("publish.sock"))
             let opening = PublishRequest(source: .folder, name: "public", options: PublishOptions(origin: ""))
@@ -89,57 +91,59 @@ struct PublishSocketServerTests {
             channel.close()
         }
         // The next one goes through, so the first is over by then.
-        #expect(try publish(desk).files == 2)
-        #expect(desk.sites.count == 1)
+        #expect(try publish(publishServer).files == 2)
+        #expect(publishServer.sites.count == 1)
     }
 
     @Test("a folder without a first page is refused before any of it is copied")
     func noFirstPage() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         unlink(folder + "/index.html")
-        let report = try desk.client.publish(folder, PublishOptions(origin: "")) { _ in }
+        let report = try publishServer.client.publish(folder, PublishOptions(origin: "")) { _ in }
         #expect(report.outcome.rejectionReason?.contains("no index.html") == true)
-        #expect(desk.sites.isEmpty)
-        #expect(try desk.store.releases.isEmpty)
-        let forced = try desk.client.publish(folder, PublishOptions(isForced: true, origin: "")) { _ in }
+        #expect(publishServer.sites.isEmpty)
+        #expect(try publishServer.store.releases.isEmpty)
+        let forced = try publishServer.client.publish(folder, PublishOptions(isForced: true, origin: "")) { _ in }
         #expect(forced.outcome.rejectionReason == nil)
     }
 
     @Test("without files is refused, and so is one that is not there")
     func nothing() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         unlink(folder + "/index.html")
         unlink(folder + "/css/site.css")
         try write([".hidden"])
-        let refusal = try #require(try publish(desk).outcome.rejectionReason)
+        let refusal = try #require(try publish(publishServer).outcome.rejectionReason)
         #expect(refusal.contains("no file to serve") && refusal.hasSuffix("Nothing was published."))
         let error = #expect(throws: PublishClient.Failure.self) {
-            try desk.client.publish(folder + "/no", PublishOptions(origin: "")) { _ in }
+            try publishServer.client.publish(folder + "/no", PublishOptions(origin: "")) { _ in }
         }
         #expect(error?.description.contains("public/no doesn't exist") == true)
-        #expect(desk.sites.isEmpty)
+        #expect(publishServer.sites.isEmpty)
     }
 
     @Test("may not silently lose a page that people can read")
     func unreadable() throws {
-        let desk = try TestPublishServer(in: directory.path)
-        #expect(try publish(desk).files == 2)
-        let site = try #require(desk.sites.first)
-        try desk.store.activate(try desk.store.save(site.manifest))
-        let report = try handOver(desk, leavingOut: "css/site.css", isForced: false)
+        let publishServer = try TestPublishServer(in: directory.path)
+        #expect(try publish(publishServer).files == 2)
+        let site = try #require(publishServer.sites.first)
+        try publishServer.store.activate(try publishServer.store.save(site.manifest))
+        let report = try handOver(publishServer, leavingOut: "css/site.css", isForced: false)
         #expect(report.outcome.rejectionReason?.contains("css/site.css can't be read") == true)
-        let forced = try handOver(desk, leavingOut: "css/site.css", isForced: true)
+        let forced = try handOver(publishServer, leavingOut: "css/site.css", isForced: true)
         #expect(
             forced.outcome.rejectionReason == nil && forced.skippedFiles?.problems.files.map(\.path) == ["css/site.css"]
         )
     }
 
-    private func handOver(_ desk: TestPublishServer, leavingOut path: String, isForced: Bool) throws -> PublishReport {
+    private func handOver(_ publishServer: TestPublishServer, leavingOut path: String, isForced: Bool) throws
+        -> PublishReport
+    {
         let channel = try UnixChannel(path: directory.file("publish.sock"))
-        let wish = PublishOptions(isForced: isForced, origin: "")
+        let options = PublishOptions(isForced: isForced, origin: "")
         let root = Descriptor(owning: open(folder, O_RDONLY))
         try channel.send(
-            line: try JSONCoding.string(PublishRequest(source: .folder, name: "public", options: wish)),
+            line: try JSONCoding.string(PublishRequest(source: .folder, name: "public", options: options)),
             with: root.rawValue)
         let file = Descriptor(owning: open(folder + "/index.html", O_RDONLY))
         // The daemon may have refused it by now.
@@ -154,7 +158,7 @@ struct PublishSocketServerTests {
 
     @Test("what is no file, or has no site's path, does no harm", arguments: ["../up.html", "/etc/passwd", "a//b", ""])
     func oddPaths(path: String) throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         let channel = try UnixChannel(path: directory.file("publish.sock"))
         let root = Descriptor(owning: open(folder, O_RDONLY))
         let opening = PublishRequest(source: .folder, name: "public", options: PublishOptions(origin: ""))
@@ -163,12 +167,12 @@ struct PublishSocketServerTests {
         try channel.send(line: try FolderUploadLine.file(path: path).text, with: file.rawValue)
         let answer = try #require(try channel.receiveLine(until: MonotonicClock.now().advanced(by: .seconds(10))))
         #expect(answer.contains("refusal"))
-        #expect(desk.sites.isEmpty)
+        #expect(publishServer.sites.isEmpty)
     }
 
     @Test("junk is answered, and one too many is told to wait")
     func junk() throws {
-        let desk = try TestPublishServer(in: directory.path)
+        let publishServer = try TestPublishServer(in: directory.path)
         let deadline = MonotonicClock.now().advanced(by: .seconds(10))
         let first = try UnixChannel(path: directory.file("publish.sock"))
         try first.send(line: "GET / HTTP/1.1")
@@ -177,12 +181,12 @@ struct PublishSocketServerTests {
         let silent = try (0..<PublishSocketServer.maxSessions).map { _ in
             try UnixChannel(path: directory.file("publish.sock"))
         }
-        #expect(try publish(desk).outcome.rejectionReason?.contains("Too many sites") == true)
+        #expect(try publish(publishServer).outcome.rejectionReason?.contains("Too many sites") == true)
         for channel in silent { channel.close() }
-        var report = try publish(desk)
+        var report = try publish(publishServer)
         for _ in 0..<100 where report.outcome.rejectionReason != nil {
             usleep(10_000)
-            report = try publish(desk)
+            report = try publish(publishServer)
         }
         #expect(report.files == 2)
     }
@@ -191,14 +195,14 @@ struct PublishSocketServerTests {
     func collection() throws {
         let found = Mutex<[Bool]>([])
         let store = try ObjectStore(directory: directory.path + "/store")
-        let desk = try TestPublishServer(in: directory.path, store: store) { site, _, _ in
+        let publishServer = try TestPublishServer(in: directory.path, store: store) { site, _, _ in
             _ = try? store.removeUnreferenced(keeping: [])
             found.withLock { all in
                 for entry in site.manifest.files { all.append((try? store.contains(entry.object)) == true) }
             }
             return .rejected("Not today.")
         }
-        #expect(try publish(desk).outcome.rejectionReason == "Not today.")
+        #expect(try publish(publishServer).outcome.rejectionReason == "Not today.")
         #expect(found.withLock { $0 } == [true, true])
         #expect(try store.removeUnreferenced(keeping: []).objects == 2)
     }
@@ -209,5 +213,5 @@ struct PublishSocketServerTests {
             ("/run/bramble/control.sock", "/run/bramble/publish.sock"), ("/tmp/a/socket", "/tmp/a/socket.publish"),
             ("control.sock", "publish.sock"),
         ])
-    func place(control: String, desk: String) { #expect(PublishSocket.path(forControlSocket: control) == desk) }
+    func place(control: String, expected: String) { #expect(PublishSocket.path(forControlSocket: control) == expected) }
 }

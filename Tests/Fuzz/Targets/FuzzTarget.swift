@@ -31,7 +31,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         datagram, conversation, gossip, membership, advertisement, sealedAdvertisement, arp, neighbour, dhcpMessage,
         dhcpFrame, dhcpClient, messages, node, manifest, configuration, request, texts, control, rawPacket, pairing,
         body, frames, headerBlocks, certificateFile, listLine,
-        siteMessage, keptSite, siteAgreement, exchange, sitePaths, redirects, headers,
+        siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers,
         appRequest, appAnswer, requestFraming, answerFraming, copyReports, appNotes,
     ]
 }

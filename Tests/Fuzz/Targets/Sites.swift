@@ -63,7 +63,7 @@ extension FuzzTarget {
 
     /// The replication state machine. Each opcode receives a message, advances the clock, publishes, or completes an
     /// I/O operation.
-    static let siteAgreement = FuzzTarget("site-agreement", maxLength: 4000) {
+    static let siteReplication = FuzzTarget("site-agreement", maxLength: 4000) {
         var steps: [UInt8] = []
         for message in publisherOutput().messages {
             steps.append(0)

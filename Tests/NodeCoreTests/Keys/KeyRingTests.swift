@@ -86,10 +86,10 @@ struct KeyRingTests {
             // Not first, so not new: dropped so long ago that nobody remembers.
             ([2, 9], .current, [2]), ([1, 9], .behind, [2]), ([1, 2], .behind, [2]),
         ] as [([UInt64], KeyRing.FileStatus, [UInt64])])
-    func file(keys: [UInt64], standing: KeyRing.FileStatus, result: [UInt64]) throws {
+    func file(keys: [UInt64], status: KeyRing.FileStatus, result: [UInt64]) throws {
         let dropped = try #require(try ring([(2, 1), (1, 0)]).droppingOldKeys())
         let found = dropped.applying(file: try SealingKeys(newestFirst: keys.map { key($0) }))
-        #expect(found.status == standing && found.ring.entries.map(\.key) == result.map { key($0) })
+        #expect(found.status == status && found.ring.entries.map(\.key) == result.map { key($0) })
     }
 
     @Test("a file without keys leaves the ring as it is")

@@ -129,7 +129,7 @@ struct KeyRotationTests {
     }
 
     @Test("the ring is handed out again and again, ever more slowly, until nobody lacks it")
-    func patience() throws {
+    func backoff() throws {
         var rotation = KeyRotation(try ring([(2, 1), (1, 0)]))
         rotation.update([Self.member(1, Self.old)], localNode: Self.own, at: Self.now)
         var times: [Int64] = []

@@ -28,9 +28,9 @@ struct NodeIdentifyTests {
     private func identify(_ bench: inout Bench, _ node: NodeID?, seconds: UInt16 = 30) -> UInt32? {
         var number: UInt32?
         bench.call { node_, now in
-            let wish = node_.identify(node, seconds: seconds, at: now)
-            number = wish?.number
-            return wish?.actions ?? []
+            let request = node_.identify(node, seconds: seconds, at: now)
+            number = request?.number
+            return request?.actions ?? []
         }
         return number
     }

@@ -114,7 +114,7 @@ struct NodeSignalTests {
         var bench = Bench()
         bench.run(for: .seconds(2))
         _ = bench.take()
-        bench.meetDouble(boot: 4)
+        bench.receiveDuplicateNodeID(boot: 4)
         #expect(bench.signal == .duplicateIdentity)
         let events = bench.take().events
         #expect(events.contains { if case .duplicateIdentity(_, keepsIdentity: true) = $0 { true } else { false } })
@@ -135,7 +135,7 @@ struct NodeSignalTests {
         var bench = Bench()
         bench.run(for: .seconds(2))
         _ = bench.take()
-        bench.meetDouble(boot: boot)
+        bench.receiveDuplicateNodeID(boot: boot)
         let actions = bench.take()
         #expect(actions.releases == 1)
         #expect(actions.contains { if case .restartWithNewID = $0 { true } else { false } })
@@ -156,13 +156,13 @@ extension Bench {
     /// The peer at `index` says good-bye.
     mutating func leave(_ index: Int) {
         let time = now
-        let farewell = peers[index].swim.leave(at: time)
-        for case .send(let payload, to: Self.ownAddress) in farewell { try? say(payload, from: index) }
+        let leaveActions = peers[index].swim.leave(at: time)
+        for case .send(let payload, to: Self.ownAddress) in leaveActions { try? say(payload, from: index) }
         peers[index].isSilent = true
     }
 
     /// Another machine with the node's ID proves that it runs.
-    mutating func meetDouble(boot: UInt64) {
+    mutating func receiveDuplicateNodeID(boot: UInt64) {
         let address = SocketAddress(ip: .v4(0x0A00_0063), port: 7373)
         var double = SealedLink(
             session: Session(node: Self.session.node, bootCounter: boot, salt: 6), sealingKeys: SealingKeys(Self.key),

@@ -249,7 +249,7 @@ struct PairingTests {
 
     @Test(
         "one that restarts while it gathers is complete with its company when that is there", arguments: [false, true])
-    func restartsWithCompany(isLate: Bool) throws {
+    func restartsWithGroup(isLate: Bool) throws {
         var network = try PairingNetwork(2, seed: 4)
         network.run(for: .seconds(20))
         network.stop(0)

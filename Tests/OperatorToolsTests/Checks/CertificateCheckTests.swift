@@ -61,19 +61,19 @@ struct CertificateCheckTests {
     @Test("for public names, it says what the nodes know of their certificate")
     func publicNames() {
         let https = Configuration.HTTPS(names: ["b.example", "a.example"], acmeDirectoryURL: "https://ca.example/dir")
-        let wish = CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
+        let spec = CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
         var site = SiteReplication(
             Session(node: NodeID(high: 1, low: 1), bootCounter: 1, salt: 1), keyFingerprints: [7], persisted: nil,
             active: nil)
         let none = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
         #expect(none?.severity == .good && none?.message.hasPrefix("none yet for a.example and b.example") == true)
-        let failed = IssuanceHistory(spec: wish).recordingFailure(
+        let failed = IssuanceHistory(spec: spec).recordingFailure(
             .validationFailed, "", retryAfter: nil, at: Self.start)
         _ = site.updateRecords(at: .zero) { $0.recordAttempt(failed, issued: nil, endsOrder: true) }
         let finding = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
         #expect(finding?.severity == .warning && finding?.advice?.contains("Port 80") == true)
         let issued = Issuance.IssuedCertificate(
-            spec: wish, validity: Self.start..<Self.start + 90 * Self.day, chain: [], key: [])
+            spec: spec, validity: Self.start..<Self.start + 90 * Self.day, chain: [], key: [])
         _ = site.updateRecords(at: .zero) {
             $0.recordAttempt(failed.recordingSuccess(at: Self.start), issued: issued, endsOrder: true)
         }

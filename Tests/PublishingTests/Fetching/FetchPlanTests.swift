@@ -8,7 +8,7 @@ struct FetchPlanTests {
     private let nodes = (1...4).map { NodeID(high: $0, low: $0) }
     private let first = NodeID(high: 90, low: 0)
     private let second = NodeID(high: 91, low: 0)
-    private let most = UInt64.max
+    private let unlimited = UInt64.max
 
     /// So many objects of 10,000 bytes, in order, and one of 95,000 that travels in ten pieces.
     private func items(_ count: Int) -> [ReleaseTransfer.MissingObject] {
@@ -36,14 +36,14 @@ struct FetchPlanTests {
         var taken: [Int] = []
         for own in nodes.indices {
             var plan = plan(1000, own: own)
-            let share = plan.startRequest(to: first, budget: most, at: .zero)
+            let share = plan.startRequest(to: first, budget: unlimited, at: .zero)
             #expect(share.count > 180 && share.count < 330)
             taken += share
             for other in nodes.indices where other != own {
                 var theirs = self.plan(1000, own: other)
                 #expect(
-                    plan.startRequest(to: nodes[other], budget: most, at: .zero)
-                        == theirs.startRequest(to: first, budget: most, at: .zero))
+                    plan.startRequest(to: nodes[other], budget: unlimited, at: .zero)
+                        == theirs.startRequest(to: first, budget: unlimited, at: .zero))
             }
         }
         #expect(taken.sorted() == Array(0..<1010))
@@ -62,51 +62,51 @@ struct FetchPlanTests {
     @Test("little is fetched from the sources without sharing")
     func little() {
         var plan = plan(10)
-        #expect(plan.startRequest(to: first, budget: most, at: .zero).count == 20)
+        #expect(plan.startRequest(to: first, budget: unlimited, at: .zero).count == 20)
     }
 
     @Test("what others don't pass on in time comes from the sources, the last pieces first")
     func late() {
         var plan = plan(1000)
-        for piece in plan.startRequest(to: first, budget: most, at: .zero) { _ = plan.markReceived(piece) }
+        for piece in plan.startRequest(to: first, budget: unlimited, at: .zero) { _ = plan.markReceived(piece) }
         plan.finishRequest(first)
-        let theirs = plan.startRequest(to: nodes[1], budget: most, at: .zero)
-        #expect(plan.startRequest(to: first, budget: most, at: after(.milliseconds(10))).isEmpty)
-        let late = plan.startRequest(to: first, budget: most, at: after(.milliseconds(400)))
+        let theirs = plan.startRequest(to: nodes[1], budget: unlimited, at: .zero)
+        #expect(plan.startRequest(to: first, budget: unlimited, at: after(.milliseconds(10))).isEmpty)
+        let late = plan.startRequest(to: first, budget: unlimited, at: after(.milliseconds(400)))
         #expect(late == late.sorted(by: >))
         #expect(Set(late).isSuperset(of: theirs))
         // What two were asked for is asked of nobody else.
-        #expect(plan.startRequest(to: nodes[1], budget: most, at: after(.seconds(9))).isEmpty)
+        #expect(plan.startRequest(to: nodes[1], budget: unlimited, at: after(.seconds(9))).isEmpty)
     }
 
     @Test("the share of a node that is gone falls to the sources at once")
     func gone() {
         var plan = plan(1000)
-        let own = plan.startRequest(to: first, budget: most, at: .zero)
+        let own = plan.startRequest(to: first, budget: unlimited, at: .zero)
         plan.finishRequest(first)
-        let theirs = plan.startRequest(to: nodes[2], budget: most, at: .zero)
+        let theirs = plan.startRequest(to: nodes[2], budget: unlimited, at: .zero)
         plan.removePeer(nodes[2])
-        #expect(plan.startRequest(to: first, budget: most, at: .zero) == (own + theirs).sorted())
+        #expect(plan.startRequest(to: first, budget: unlimited, at: .zero) == (own + theirs).sorted())
     }
 
     @Test("when the last source is gone, others are asked for whatever they have")
     func orphaned() {
         var plan = plan(1000)
-        let own = plan.startRequest(to: first, budget: most, at: .zero)
+        let own = plan.startRequest(to: first, budget: unlimited, at: .zero)
         plan.removePeer(first)
         #expect(!plan.hasSources)
-        #expect(Set(plan.startRequest(to: nodes[1], budget: most, at: .zero)).isSuperset(of: own))
+        #expect(Set(plan.startRequest(to: nodes[1], budget: unlimited, at: .zero)).isSuperset(of: own))
     }
 
     @Test("who is still sending is not passed over")
     func slow() {
         var plan = plan(1000)
-        for piece in plan.startRequest(to: first, budget: most, at: .zero) { _ = plan.markReceived(piece) }
+        for piece in plan.startRequest(to: first, budget: unlimited, at: .zero) { _ = plan.markReceived(piece) }
         plan.finishRequest(first)
-        let theirs = plan.startRequest(to: nodes[1], budget: most, at: .zero)
+        let theirs = plan.startRequest(to: nodes[1], budget: unlimited, at: .zero)
         #expect(plan.startRequest(to: first, budget: 0, at: .zero).isEmpty)
         plan.recordActivity(from: nodes[1], at: after(.milliseconds(350)))
-        let late = plan.startRequest(to: first, budget: most, at: after(.milliseconds(400)))
+        let late = plan.startRequest(to: first, budget: unlimited, at: after(.milliseconds(400)))
         #expect(!late.isEmpty && Set(late).isDisjoint(with: theirs))
     }
 
@@ -126,7 +126,7 @@ struct FetchPlanTests {
         var plan = plan(100, sources: [first, second], alone: true)
         plan.markFailed(7, by: first)
         #expect(plan.unavailableObject == nil)
-        #expect(!plan.startRequest(to: first, budget: most, at: .zero).contains(7))
+        #expect(!plan.startRequest(to: first, budget: unlimited, at: .zero).contains(7))
         plan.removePeer(second)
         #expect(plan.unavailableObject == plan.chunks[7].object)
     }
@@ -141,9 +141,9 @@ struct FetchPlanTests {
             plan.reject(objectOf: large[4])
             #expect(plan.missingBytes == total)
             let other = source == first ? second : first
-            #expect(Set(plan.startRequest(to: other, budget: most, at: .zero)).isDisjoint(with: large))
+            #expect(Set(plan.startRequest(to: other, budget: unlimited, at: .zero)).isDisjoint(with: large))
             plan.finishRequest(other)
-            #expect(Set(plan.startRequest(to: source, budget: most, at: .zero)).isSuperset(of: large))
+            #expect(Set(plan.startRequest(to: source, budget: unlimited, at: .zero)).isSuperset(of: large))
             plan.finishRequest(source)
             #expect(plan.unavailableObject == nil)
         }

@@ -22,7 +22,7 @@ struct CampaignReport {
         let hours = Double(tally.nodeTime.wholeSeconds) / 3600
         lines.append("")
         let settling = tally.settling
-        lines.append("came to rest after \(settling.median.text), \(settling.longest.text) at most")
+        lines.append("came to rest after \(settling.median.text), \(settling.max.text) at most")
         lines.append(
             String(
                 format: "%d seeds, %.1f node-hours, %d datagrams in %d s: %d passed, %d failed", tally.runs, hours,
@@ -53,7 +53,7 @@ struct CampaignReport {
             let report = Report(
                 seeds: tally.runs, passed: tally.runs - tally.failed.count, nodeSeconds: tally.nodeTime.wholeSeconds,
                 datagrams: tally.datagrams, seconds: elapsed.wholeSeconds,
-                settlingMilliseconds: [tally.settling.median, tally.settling.longest].map(\.wholeMilliseconds),
+                settlingMilliseconds: [tally.settling.median, tally.settling.max].map(\.wholeMilliseconds),
                 happened: Dictionary(counts, uniquingKeysWith: +), unseen: missingKinds.map(\.rawValue),
                 failed: tally.failed.map { run in
                     Failed(

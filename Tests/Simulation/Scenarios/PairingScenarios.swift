@@ -22,7 +22,7 @@ extension SimulatedNetwork where Host == NodeHost {
         Set(hosts.filter { processState(of: $0) == .running }.compactMap { snapshot(of: $0)?.keyRing.newest.key })
     }
 
-    fileprivate func standing(of id: HostID) -> PairingRecord.State? { snapshot(of: id)?.pairing?.state }
+    fileprivate func pairingState(of id: HostID) -> PairingRecord.State? { snapshot(of: id)?.pairing?.state }
 
     /// A person runs a command about pairing on this host.
     fileprivate mutating func pair(
@@ -58,7 +58,7 @@ struct PairingScenarios {
         network.apply(.conditions(.lan))
         network.runUntilSettled(for: StoredPairing.window)
         network.expectOneCluster()
-        for id in network.hosts { #expect(network.standing(of: id) == .closed, network.report) }
+        for id in network.hosts { #expect(network.pairingState(of: id) == .closed, network.report) }
         // The key is on the disks.
         for id in network.hosts { network.apply(.powerOff(id)) }
         for id in network.hosts { network.apply(.start(id, keepingDisk: true)) }
@@ -110,7 +110,7 @@ struct PairingScenarios {
         for id in network.hosts { #expect(network.snapshot(of: id)?.pairing?.groupSize == 4, network.report) }
         network.pair(on: HostID(Int(seed) % 4)) { (node, now) throws(PairingError) in try node.closePairing(at: now) }
         network.run(for: .seconds(3))
-        for id in network.hosts { #expect(network.standing(of: id) == .closed, network.report) }
+        for id in network.hosts { #expect(network.pairingState(of: id) == .closed, network.report) }
     }
 
     @Test("one that was off when its cluster was complete gathers nobody when it is back")
@@ -122,10 +122,10 @@ struct PairingScenarios {
         network.run(for: .seconds(6))
         network.apply(.powerOff(HostID(1)))
         network.run(for: StoredPairing.window * 5 / 4)
-        #expect(network.standing(of: HostID(0)) == .closed)
+        #expect(network.pairingState(of: HostID(0)) == .closed)
         network.apply(.start(HostID(1), keepingDisk: true))
         network.run(for: .seconds(6))
-        #expect(network.standing(of: HostID(1)) == .closed, network.report)
+        #expect(network.pairingState(of: HostID(1)) == .closed, network.report)
         network.apply(.start(HostID(2), keepingDisk: true))
         network.run(for: StoredPairing.window * 5 / 4)
         #expect(network.keysThatSeal.count == 2, "the newcomer is let in by nobody\n\(network.report)")
@@ -139,10 +139,10 @@ struct PairingScenarios {
         network.apply(.start(HostID(0), keepingDisk: true))
         network.apply(.start(HostID(1), keepingDisk: true))
         network.run(for: StoredPairing.window * 5 / 4)
-        #expect(network.standing(of: HostID(0)) == .closed)
+        #expect(network.pairingState(of: HostID(0)) == .closed)
         network.apply(.start(late, keepingDisk: true))
         network.run(for: StoredPairing.window * 5 / 4)
-        #expect(network.keysThatSeal.count == 2 && network.standing(of: late) == .alone, network.report)
+        #expect(network.keysThatSeal.count == 2 && network.pairingState(of: late) == .alone, network.report)
         #expect(network.lights(of: late) == "awaitingAdmission", network.report)
         #expect(network.snapshot(of: HostID(0))?.pairing?.awaitingAdmission.count == 1, network.report)
         network.admit(late, on: HostID(0))

@@ -35,9 +35,9 @@ struct ConnectionTests {
             let requests = content.indices.map { Self.request("/file", "Range: bytes=\($0)-\($0)\r\n") }.joined()
             // Nothing is read yet: this ends when the server does not take any more.
             async let sent: Void = Client.blocking { client.send(requests) }
-            var most = 0
+            var maxOpen = 0
             for _ in 0..<100 {
-                most = max(most, openDescriptors(below: server.store.path + "/objects"))
+                maxOpen = max(maxOpen, openDescriptors(below: server.store.path + "/objects"))
                 try await Task.sleep(for: .milliseconds(5))
             }
             let isInOrder = try await Client.blocking { () throws -> Bool in
@@ -49,7 +49,7 @@ struct ConnectionTests {
             }
             try await sent
             // The list of descriptors is no snapshot: while it is read, one may be closed and the next one opened.
-            #expect(most <= 2)
+            #expect(maxOpen <= 2)
             #expect(isInOrder)
         }
     }

@@ -30,7 +30,7 @@ package struct CampaignTally: Sendable {
     package func count(of kind: FaultKind) -> Int { faultCounts[kind] ?? 0 }
 
     /// The median and maximum time from the end of the faults until convergence.
-    package var settling: (median: Duration, longest: Duration) {
+    package var settling: (median: Duration, max: Duration) {
         let sorted = settlingTimes.sorted()
         return sorted.isEmpty ? (.zero, .zero) : (sorted[sorted.count / 2], sorted[sorted.count - 1])
     }

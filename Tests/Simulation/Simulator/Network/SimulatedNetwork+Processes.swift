@@ -133,9 +133,9 @@ extension SimulatedNetwork {
     mutating func toggleStall(_ id: HostID) {
         let startsStall = !machines[id.index].isStalled
         if machines[id.index].nextStallToggle != nil {
-            let longest = startsStall ? max(machines[id.index].maxStall, Self.minStall) : .milliseconds(40)
-            let shortest = startsStall ? Self.minStall : .milliseconds(5)
-            let time = Int64.random(in: shortest.wholeNanoseconds...longest.wholeNanoseconds, using: &random)
+            let maxDuration = startsStall ? max(machines[id.index].maxStall, Self.minStall) : .milliseconds(40)
+            let minDuration = startsStall ? Self.minStall : .milliseconds(5)
+            let time = Int64.random(in: minDuration.wholeNanoseconds...maxDuration.wholeNanoseconds, using: &random)
             machines[id.index].nextStallToggle = now.advanced(by: .nanoseconds(time))
         }
         machines[id.index].isStalled = startsStall

@@ -6,7 +6,7 @@ import Wire
 @testable import Publishing
 
 @Suite("The release that all nodes serve")
-struct AgreementTests {
+struct SiteReplicationTests {
     private static let session = Session(node: node(1), bootCounter: 1, salt: 1)
 
     private func published(_ number: UInt8, as count: UInt64 = 0) -> PublishedRelease {
@@ -19,21 +19,21 @@ struct AgreementTests {
     }
 
     /// Keeps what the agreement wants kept, and answers what it wants then.
-    private func store(_ actions: [SiteReplication.Action], for agreement: inout SiteReplication) -> [SiteReplication
+    private func store(_ actions: [SiteReplication.Action], for replication: inout SiteReplication) -> [SiteReplication
         .Action]
     {
         var (left, done) = (actions, [] as [SiteReplication.Action])
         while !left.isEmpty {
             let action = left.removeFirst()
             done.append(action)
-            if case .persist(_, let number) = action { left += agreement.persistCompleted(number, at: .zero) }
+            if case .persist(_, let number) = action { left += replication.persistCompleted(number, at: .zero) }
         }
         return done
     }
 
     @Test("a node that was off while its cluster published has an old page also after all have got a new key by hand")
     func leavingOneByOne() {
-        var network = AgreementNetwork(3)
+        var network = ReplicationNetwork(3)
         network.publish(release(1), on: 1)
         network.separate()
         network.publish(release(2), on: 1)
@@ -50,49 +50,49 @@ struct AgreementTests {
     @Test(
         "a node that is behind retries a full disk within four seconds, and others back off", arguments: [true, false])
     func fullDisk(isBehind: Bool) {
-        var agreement = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)
-        _ = agreement.rollBack(to: published(1), at: .zero)
+        var replication = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)
+        _ = replication.rollBack(to: published(1), at: .zero)
         for seconds in isBehind ? [2, 4, 4, 4, 4] : [2, 4, 8, 16, 16] {
-            agreement.isBehind = isBehind
-            _ = agreement.releaseFailed(release(1), .noSpace, at: .zero)
-            #expect(agreement.targetState == .stuck(.noSpace, until: Instant.zero.advanced(by: .seconds(seconds))))
+            replication.isBehind = isBehind
+            _ = replication.releaseFailed(release(1), .noSpace, at: .zero)
+            #expect(replication.targetState == .stuck(.noSpace, until: Instant.zero.advanced(by: .seconds(seconds))))
         }
     }
 
     @Test("a release that comes while a node changes over to the one before waits for that")
     func hurry() throws {
-        var agreement = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)
-        let (first, actions) = agreement.publish(published(1), at: .zero)
-        #expect(changes(in: store(actions, for: &agreement)) == [release(1)])
-        let (second, more) = agreement.publish(published(2), at: .zero)
-        #expect(changes(in: store(more, for: &agreement)).isEmpty)
+        var replication = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)
+        let (first, actions) = replication.publish(published(1), at: .zero)
+        #expect(changes(in: store(actions, for: &replication)) == [release(1)])
+        let (second, more) = replication.publish(published(2), at: .zero)
+        #expect(changes(in: store(more, for: &replication)).isEmpty)
         // The power fails between the change and the note that it was made.
-        #expect(SiteReplication.servedRelease(from: agreement.encodedState, active: release(1)) == release(1))
-        let last = store(agreement.activationCompleted(first.edition, at: .zero), for: &agreement)
-        #expect(agreement.served == first.edition)
+        #expect(SiteReplication.servedRelease(from: replication.encodedState, active: release(1)) == release(1))
+        let last = store(replication.activationCompleted(first.edition, at: .zero), for: &replication)
+        #expect(replication.served == first.edition)
         #expect(changes(in: last) == [release(2)])
-        _ = agreement.activationCompleted(second.edition, at: .zero)
-        #expect(agreement.served == second.edition && !agreement.report.isChanging)
+        _ = replication.activationCompleted(second.edition, at: .zero)
+        #expect(replication.served == second.edition && !replication.report.isChanging)
     }
 
     @Test("one that another has overtaken before anybody saw it is on the list without a number")
     func unseen() {
-        var agreement = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)
-        let (first, actions) = agreement.publish(published(1), at: .zero)
-        _ = store(actions, for: &agreement)
-        _ = agreement.activationCompleted(first.edition, at: .zero)
+        var replication = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)
+        let (first, actions) = replication.publish(published(1), at: .zero)
+        _ = store(actions, for: &replication)
+        _ = replication.activationCompleted(first.edition, at: .zero)
         // A command that was stopped has begun to publish this.
-        _ = agreement.publish(published(2), at: .zero)
-        let (third, more) = agreement.publish(published(3), at: .zero)
-        _ = store(more, for: &agreement)
-        _ = agreement.activationCompleted(third.edition, at: .zero)
-        #expect(agreement.releaseList.releases.map(\.edition.release) == [release(3), release(1), release(2)])
-        #expect(agreement.releaseList.releases.map(\.edition.number) == [3, 1, 0])
+        _ = replication.publish(published(2), at: .zero)
+        let (third, more) = replication.publish(published(3), at: .zero)
+        _ = store(more, for: &replication)
+        _ = replication.activationCompleted(third.edition, at: .zero)
+        #expect(replication.releaseList.releases.map(\.edition.release) == [release(3), release(1), release(2)])
+        #expect(replication.releaseList.releases.map(\.edition.number) == [3, 1, 0])
     }
 
     @Test("going back and forth costs no other release")
     func backAndForth() throws {
-        var network = AgreementNetwork(2)
+        var network = ReplicationNetwork(2)
         for number in 1...12 as ClosedRange<UInt8> { network.publish(release(number), on: 1) }
         for _ in 1...20 {
             for number in [11, 12] as [UInt8] {
@@ -102,8 +102,8 @@ struct AgreementTests {
                 network.run(for: .seconds(1))
             }
         }
-        for agreement in network.nodes.values {
-            let releases = agreement.releaseList.releases.map(\.edition.release)
+        for replication in network.nodes.values {
+            let releases = replication.releaseList.releases.map(\.edition.release)
             #expect(Set(releases) == Set((3...12 as ClosedRange<UInt8>).map(release)))
             #expect(releases.count < 30)
         }
@@ -128,7 +128,8 @@ struct AgreementTests {
         let damaged: [UInt8] = [1, 2, 3]
         #expect(!SiteReplication.isIntact(damaged))
         #expect(SiteReplication.servedRelease(from: damaged, active: release(1)) == release(1))
-        let agreement = SiteReplication(Self.session, keyFingerprints: [7], persisted: damaged, active: release(1))
-        #expect(agreement.localSite?.release.edition.release == release(1) && agreement.localSite?.isPackaged == false)
+        let replication = SiteReplication(Self.session, keyFingerprints: [7], persisted: damaged, active: release(1))
+        #expect(
+            replication.localSite?.release.edition.release == release(1) && replication.localSite?.isPackaged == false)
     }
 }

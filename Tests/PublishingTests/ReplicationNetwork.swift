@@ -5,15 +5,15 @@ import Wire
 
 /// Some nodes' agreements, whose words arrive at once. What they want done of the disk and the site is done at once, too; only what
 /// is to be collected waits until a test says what becomes of it.
-struct AgreementNetwork {
-    struct Wish: Equatable {
+struct ReplicationNetwork {
+    struct Prefetch: Equatable {
         let release: ReleaseID
         let sources: [NodeID]
     }
 
     private(set) var nodes: [NodeID: SiteReplication] = [:]
     /// What each node is collecting now.
-    private(set) var wishes: [NodeID: Wish] = [:]
+    private(set) var prefetches: [NodeID: Prefetch] = [:]
     /// What each node shows to those who have the address.
     private(set) var drafts: [NodeID: [SiteDraft]] = [:]
     /// What each node serves at hosts that have a site of their own.
@@ -41,7 +41,7 @@ struct AgreementNetwork {
 
     /// A node is gone for good.
     mutating func remove(_ number: UInt64) {
-        (nodes[node(number)], sessions[node(number)], wishes[node(number)]) = (nil, nil, nil)
+        (nodes[node(number)], sessions[node(number)], prefetches[node(number)]) = (nil, nil, nil)
         introduce()
     }
 
@@ -72,8 +72,8 @@ struct AgreementNetwork {
 
     /// What the node was to collect has come.
     mutating func bring(to number: UInt64) {
-        guard let wish = wishes.removeValue(forKey: node(number)) else { return }
-        tell(number) { $0.prefetchCompleted(wish.release, at: $1) }
+        guard let prefetch = prefetches.removeValue(forKey: node(number)) else { return }
+        tell(number) { $0.prefetchCompleted(prefetch.release, at: $1) }
         run(for: .seconds(1))
     }
 
@@ -89,9 +89,9 @@ struct AgreementNetwork {
     private mutating func change(
         _ node: NodeID, _ word: (inout SiteReplication, Instant) -> [SiteReplication.Action]
     ) {
-        guard var agreement = nodes[node] else { return }
-        wanted += word(&agreement, now).map { (node, $0) }
-        nodes[node] = agreement
+        guard var replication = nodes[node] else { return }
+        wanted += word(&replication, now).map { (node, $0) }
+        nodes[node] = replication
         guard !isPerforming else { return }
         isPerforming = true
         while !wanted.isEmpty {
@@ -107,15 +107,15 @@ struct AgreementNetwork {
             guard let sender = sessions[node] else { return }
             change(other) { (try? $0.receive(bytes[...], from: sender, at: $1)) ?? [] }
         case .fetch(let release, let sources, _):
-            wishes[node] = nil
+            prefetches[node] = nil
             guard !sources.isEmpty else {
                 return change(node) { $0.releaseFailed(release.edition.release, .unreachable, at: $1) }
             }
             change(node) { $0.fetchCompleted(release.edition.release, at: $1) }
         case .prefetch(let release, let sources, _):
-            wishes[node] = Wish(release: release.edition.release, sources: sources)
+            prefetches[node] = Prefetch(release: release.edition.release, sources: sources)
             collections += 1
-        case .cancelPrefetch: wishes[node] = nil
+        case .cancelPrefetch: prefetches[node] = nil
         case .activate(let release): change(node) { $0.activationCompleted(release.edition, at: $1) }
         case .persist(_, let number): change(node) { $0.persistCompleted(number, at: $1) }
         case .serveDrafts(let drafts): self.drafts[node] = drafts

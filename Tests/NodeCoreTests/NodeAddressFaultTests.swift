@@ -4,19 +4,19 @@ import VRRP
 import Wire
 
 @Suite("An obstacle to one floating address")
-struct NodeObstacleTests {
+struct NodeAddressFaultTests {
     private static let second = FloatingAddress(ip: .v4(0x0A00_00FB), virtualRouterID: 52)
     private static let outside = Health.Reason.cannotClaim("it lies in no network of this node")
 
     /// A healthy node with two floating addresses, and these obstacles.
-    private func node(_ obstacles: [IPAddress: Health.Reason]) throws -> (Node, Instant, [Action]) {
+    private func node(_ faults: [IPAddress: Health.Reason]) throws -> (Node, Instant, [Action]) {
         var node = Node(
             Node.Configuration(
                 name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key),
                 floatingAddresses: [Bench.floating, Self.second]),
             session: Bench.session, linkSecret: Array(repeating: 1, count: 32), known: [],
             random: SeededGenerator(seed: 1), at: .zero)
-        let actions = node.update(health: .healthy, faults: obstacles, release: 1, at: .zero)
+        let actions = node.update(health: .healthy, faults: faults, release: 1, at: .zero)
         var now = Instant.zero
         run(&node, for: .seconds(2), from: &now)
         return (node, now, actions)
@@ -60,8 +60,8 @@ struct NodeObstacleTests {
     func resigns(_ isLink: Bool) throws {
         var (node, now, _) = try node([:])
         #expect(states(node) == [.active, .active])
-        let obstacle = isLink ? Health.Reason.linkDown("eth1 has no link") : Self.outside
-        let actions = node.update(health: .healthy, faults: [Bench.floating.ip: obstacle], release: 1, at: now)
+        let fault = isLink ? Health.Reason.linkDown("eth1 has no link") : Self.outside
+        let actions = node.update(health: .healthy, faults: [Bench.floating.ip: fault], release: 1, at: now)
         #expect(states(node) == [.initialize, .active])
         #expect(actions.releases == 1)
         #expect(node.snapshot.floatingAddresses.first?.history.last?.reason == (isLink ? .linkDown : .cannotServe))

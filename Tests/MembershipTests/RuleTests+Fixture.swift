@@ -13,7 +13,7 @@ extension RuleTests {
     static func address(_ number: UInt32) -> SocketAddress { SocketAddress(ip: .v4(number), port: 7373) }
 
     /// A node, and a clock that a test moves.
-    struct Desk {
+    struct Fixture {
         var swim: SWIM
         var now = Instant.zero
 
