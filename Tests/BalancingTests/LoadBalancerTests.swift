@@ -7,7 +7,7 @@ struct LoadBalancerTests {
     private static let nodes = (1...3).map { NodeID(high: $0, low: 0) }
     private static let start = Instant(nanoseconds: 0)
 
-    /// Three copies that are well, and what each has to do. The first is the node's own.
+    /// Three healthy upstreams and their requests in flight. The first is the node's own.
     private struct Fixture {
         var balancer: LoadBalancer
         var inFlight = [0, 0, 0]
@@ -18,7 +18,7 @@ struct LoadBalancerTests {
             for node in nodes { balancer.record(UpstreamReport(app: "a"), of: node, at: start) }
         }
 
-        /// The number of the copy that gets the next request; nil if none does now.
+        /// The index of the upstream that gets the next request; nil if none does now.
         mutating func next(for client: UInt64 = 1, besides tried: [NodeID] = []) -> Int? {
             turn += 1
             let choice = balancer.selectUpstream(for: client, rotation: turn, excluding: tried) { inFlight[$0] }

@@ -8,7 +8,7 @@ import X509
 
 @testable import Certificates
 
-/// Answers as an issuer does, one after the other for each address; the last one again and again.
+/// Answers as an ACME server does, one after the other for each address; the last one again and again.
 private final class Script: Sendable {
     private let answers: Mutex<[String: [ACMEResponse]]>
     let requests = Mutex<[String]>([])
@@ -77,7 +77,7 @@ struct ACMEClientTests {
             spec: spec, url: "https://ca/order/1", key: ACMEClient.generateKey(), tokens: tokens, thumbprint: "x")
     }
 
-    /// A certificate as an issuer makes it.
+    /// A certificate as a CA issues it.
     private static func certificate(for key: [UInt8], _ names: [String]) throws -> String {
         let (own, issuer) = (try P256.Signing.PrivateKey(rawRepresentation: key), P256.Signing.PrivateKey())
         let certificate = try Certificate(

@@ -7,7 +7,7 @@ import Wire
 
 @Suite("The control socket")
 struct ControlSocketTests {
-    /// The next connection or what it says, with bounded patience.
+    /// Waits for the next connection or its data, with a timeout.
     private func next<Value>(_ get: () throws -> Value?) throws -> Value {
         var found: Value?
         _ = try eventually {

@@ -25,7 +25,7 @@ struct LifelineRuleTests {
         #expect(!schedule.isFastRetrying)
     }
 
-    @Test("after an end a few attempts follow closely, each a little more patient, and then no more")
+    @Test("after an end a few attempts follow closely, each with a longer timeout, and then no more")
     func closeAttempts() {
         var schedule = LifelineBackoff()
         #expect(schedule.handleDisconnect(connectedAt: start, at: at(60_000)) == .connect(until: at(60_004)))

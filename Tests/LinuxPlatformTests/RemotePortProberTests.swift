@@ -5,7 +5,7 @@ import Wire
 
 @testable import LinuxPlatform
 
-@Suite("Knocking at a machine's door")
+@Suite("Probing another machine's port")
 struct RemotePortProberTests {
     private let loopback = IPAddress.v4(0x7F00_0001)
 

@@ -2,7 +2,7 @@ import Wire
 
 @testable import Membership
 
-/// One instance on a desk, and what it takes to talk to it by hand.
+/// A single `SWIM` instance, and helpers that send it messages.
 extension RuleTests {
     static let own = Session(node: NodeID(high: 0, low: 100), bootCounter: 3, salt: 30)
 

@@ -3,12 +3,12 @@ import Testing
 import VRRP
 import Wire
 
-@Suite("An obstacle to one floating address")
+@Suite("A fault of one floating address")
 struct NodeAddressFaultTests {
     private static let second = FloatingAddress(ip: .v4(0x0A00_00FB), virtualRouterID: 52)
     private static let outside = Health.Reason.cannotClaim("it lies in no network of this node")
 
-    /// A healthy node with two floating addresses, and these obstacles.
+    /// A healthy node with two floating addresses, and these faults.
     private func node(_ faults: [IPAddress: Health.Reason]) throws -> (Node, Instant, [Action]) {
         var node = Node(
             Node.Configuration(

@@ -3,8 +3,8 @@ import Wire
 
 @testable import Publishing
 
-/// Some nodes' agreements, whose words arrive at once. What they want done of the disk and the site is done at once, too; only what
-/// is to be collected waits until a test says what becomes of it.
+/// Several `SiteReplication` instances whose messages, disk writes and activations complete immediately. Only a
+/// prefetch waits until the test completes or fails it.
 struct ReplicationNetwork {
     struct Prefetch: Equatable {
         let release: ReleaseID
@@ -12,7 +12,7 @@ struct ReplicationNetwork {
     }
 
     private(set) var nodes: [NodeID: SiteReplication] = [:]
-    /// What each node is collecting now.
+    /// The running prefetch of each node.
     private(set) var prefetches: [NodeID: Prefetch] = [:]
     /// What each node shows to those who have the address.
     private(set) var drafts: [NodeID: [SiteDraft]] = [:]

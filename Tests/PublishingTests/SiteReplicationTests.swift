@@ -18,7 +18,7 @@ struct SiteReplicationTests {
         actions.compactMap { if case .activate(let release) = $0 { release.edition.release } else { nil } }
     }
 
-    /// Keeps what the agreement wants kept, and answers what it wants then.
+    /// Completes the writes that `actions` request, and returns the resulting actions.
     private func store(_ actions: [SiteReplication.Action], for replication: inout SiteReplication) -> [SiteReplication
         .Action]
     {

@@ -63,7 +63,7 @@ struct RevertedFilesTests {
         return undo.paths
     }
 
-    @Test("a file that only others changed would fall back; one that was changed here, too, is somebody's wish")
+    @Test("a file that only others changed would fall back; one that was changed here, too, is intended")
     func changed() throws {
         #expect(try undone(["a", "b", "c"], ["a", "b=2", "c"], ["a=3", "b=3", "c"]) == ["a"])
         #expect(try undone(["a", "b"], ["a=3", "b"], ["a=3", "b=3"]) == ["b"])

@@ -55,7 +55,8 @@ enum Fixture {
         return router
     }
 
-    /// Active since `start`, with patience for nearly ten seconds; it may have been late, and asked.
+    /// Active since `start`, with a stall tolerance of nearly ten seconds. With `askedAt`, it has stalled and queried
+    /// its peers.
     static func stallTolerant(askedAt: Instant? = nil) -> VirtualRouter {
         var router = initialize(stallTolerance: .milliseconds(9900))
         _ = router.startup(at: start.advanced(by: .zero - activeDown))

@@ -231,7 +231,7 @@ private let beyondRows: [Row] = [
         ],
         then: .backup, until: start + down + .milliseconds(1) + down),
     Row(
-        20, "a very long sleep of one with patience", Fixture.stallTolerant(),
+        20, "a very long sleep of one with a stall tolerance", Fixture.stallTolerant(),
         { $0.deadlineReached(at: start + .seconds(10)) },
         does: gaveWay(0, because: .stalled(.seconds(10))), then: .backup, until: start + .seconds(10) + down),
     Row(

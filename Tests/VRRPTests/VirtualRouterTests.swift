@@ -196,7 +196,7 @@ struct VirtualRouterTests {
         #expect(!router.isConfirmingLeadership && router.state == .active)
     }
 
-    @Test("who doubts does not put a lost address back")
+    @Test("a router that is querying its peers does not put a lost address back")
     func addressLostWhileQuerying() {
         var sure = Fixture.active()
         #expect(sure.handleAddressesLost(at: start).isEmpty && sure.state == .active)

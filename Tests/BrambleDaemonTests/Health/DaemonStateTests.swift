@@ -4,7 +4,7 @@ import WebServer
 @testable import BrambleDaemon
 
 struct DaemonStateTests {
-    /// Asks for the facts when it is freed, which nobody can do who holds their lock.
+    /// Reads the daemon state when it is freed, which is impossible while its lock is held.
     private final class Witness: Sendable {
         let daemonState: DaemonState
 

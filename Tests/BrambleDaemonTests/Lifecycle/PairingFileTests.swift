@@ -88,7 +88,7 @@ struct PairingFileTests {
         #expect(try files.loadPairing() == nil)
     }
 
-    /// What the keeper has said of each job.
+    /// The results that the writer has reported for each job.
     private final class Word: Sendable {
         private let word = Mutex<[String]>([])
         var all: [String] { word.withLock { $0 } }

@@ -4,7 +4,7 @@ import Wire
 
 @testable import BrambleDaemon
 
-/// A keeper in virtual time, with an Avahi that does as it is told.
+/// Runs an `MDNSStateMachine` in virtual time, against a fake Avahi.
 struct MDNSTestDriver {
     static let eth0: UInt32 = 2
     var stateMachine = MDNSStateMachine(label: "bramble", port: 80, random: SeededGenerator(seed: 1))

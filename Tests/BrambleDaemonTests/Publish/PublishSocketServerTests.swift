@@ -33,7 +33,7 @@ struct PublishSocketServerTests {
 
     private func paths(_ site: ImportedSite?) -> [String]? { site?.manifest.files.map(\.path) }
 
-    @Test("gets into the daemon's store, and is handed on with the wish")
+    @Test("gets into the daemon's store, and is handed on with the options")
     func whole() throws {
         let publishServer = try TestPublishServer(in: directory.path)
         let odd = "a\\n\nb\r.html"
@@ -208,7 +208,7 @@ struct PublishSocketServerTests {
     }
 
     @Test(
-        "the desk is beside the control socket",
+        "the publish socket is beside the control socket",
         arguments: [
             ("/run/bramble/control.sock", "/run/bramble/publish.sock"), ("/tmp/a/socket", "/tmp/a/socket.publish"),
             ("control.sock", "publish.sock"),

@@ -33,7 +33,7 @@ final class TestPublishServer: Sendable {
         self.store = store
         receivedSites = received
         let server = server
-        thread = try NamedThread(name: "desk") { server.threadMain() }
+        thread = try NamedThread(name: "publish") { server.threadMain() }
         // The thread has to listen first, which the kernel's list shows.
         for _ in 0..<1000 {
             let sockets = try TestFiles.read("/proc/net/unix").split(separator: "\n")

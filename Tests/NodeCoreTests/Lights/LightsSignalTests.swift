@@ -87,7 +87,7 @@ extension String {
 struct LightControllerTests {
     let start = Instant(nanoseconds: 5_000_000_000)
 
-    @Test("a signal shown again goes on undisturbed, and another begins anew")
+    @Test("a signal shown again continues, and another begins anew")
     func show() {
         var lights = LightController(.starting, at: start)
         lights.show(.starting, at: start.advanced(by: .milliseconds(700)))

@@ -52,7 +52,7 @@ struct NodeIdentifyTests {
         #expect(bench.signal == before)
     }
 
-    @Test("no wish makes the lights show it for longer than an hour")
+    @Test("no request makes the lights show it for longer than an hour")
     func bounded() throws {
         var bench = bench()
         try bench.say(command(1, Bench.session.node, [0xFF, 0xFF, 0, 0, 0, 7]))
@@ -82,7 +82,7 @@ struct NodeIdentifyTests {
         #expect(bench.peers[0].heard.last == command(5, peer, [0, 0, 0, 9, 1]))
     }
 
-    @Test("an older version's wish is obeyed for half a minute, and not answered")
+    @Test("an older version's request is obeyed for half a minute, and not answered")
     func byOlder() throws {
         var bench = bench()
         for _ in 0..<3 { try bench.say(command(1, Bench.session.node, [])) }
@@ -112,7 +112,7 @@ struct NodeIdentifyTests {
         let asked = bench.peers[0].heard.filter { $0.first == 0x30 }
         #expect(asked.count == 3 && asked.allSatisfy { $0 == command(1, peer, [0, 60, 0, 0, 0, 1]) })
         #expect(bench.node.identifyRequest(number)?.outcome == .pending && bench.signal != .identify)
-        // What is not for this wish, or not from that node, is no answer.
+        // An acknowledgement for another request, or from another node, is ignored.
         try bench.say(command(5, Bench.session.node, [0, 0, 0, 9, 1]))
         try bench.say(command(5, peer, [0, 0, 0, 1, 1]))
         #expect(bench.node.identifyRequest(number)?.outcome == .pending)
@@ -137,7 +137,7 @@ struct NodeIdentifyTests {
         #expect(bench.peers[0].heard.count { $0.first == 0x30 } == count && count == 12)
     }
 
-    @Test("a newer wish ends an older one that has no answer yet, so that it is not undone")
+    @Test("a newer request ends an older one that has no answer yet, so that it is not undone")
     func overtaken() throws {
         var bench = bench()
         let peer = bench.peers[0].session.node
@@ -154,7 +154,7 @@ struct NodeIdentifyTests {
         #expect(bench.node.identifyRequest(second)?.outcome == .pending)
     }
 
-    @Test("an older wish of the same sender that comes late is passed over, and one of another node is not")
+    @Test("an older request of the same sender that comes late is passed over, and one of another node is not")
     func late() throws {
         var bench = bench()
         let own = Bench.session.node
@@ -171,7 +171,7 @@ struct NodeIdentifyTests {
         #expect(other.signal == .identify)
     }
 
-    @Test("wishes are forgotten, the oldest first")
+    @Test("requests are forgotten, the oldest first")
     func forgets() throws {
         var bench = bench()
         let peer = bench.peers[0].session.node

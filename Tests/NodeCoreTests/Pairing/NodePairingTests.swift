@@ -101,7 +101,7 @@ struct NodePairingTests {
         #expect(bench.peers[0].heard.contains([0x41, 1]))
     }
 
-    @Test("whom it knew before it began anew is no company: it asks, and is no cluster")
+    @Test("whom it knew before it began anew is not its group: it asks, and is no cluster")
     func beginsAnew() throws {
         let known = KnownPeer(id: NodeID(high: 9, low: 0), lastAddress: Self.elsewhere, name: "old")
         var bench = try Self.bench(isOpen: true, known: [known])

@@ -128,8 +128,8 @@ struct PairingHostileTests {
             }
         }
 
-        /// Nothing is typed, so one that is by itself goes with whoever comes. One that has company goes only where it
-        /// can gather on, so that its company follows; and whoever is in a cluster goes nowhere.
+        /// Nothing is typed, so one that is by itself goes with whoever comes. One that is in a group goes only where it
+        /// can gather on, so that its group follows; and whoever is in a cluster goes nowhere.
         func isTaken(by victim: Victim) -> Bool {
             switch (self, victim) {
             case (.lower, .lone), (.lower, .accompanied), (.established, .lone), (.established, .accompanied): true
@@ -157,7 +157,7 @@ struct PairingHostileTests {
             network.run(for: .seconds(300))
             network.perform(0) { $0.reopen(at: $1) }
         case .restarted:
-            // It goes nowhere: its company may be complete by now.
+            // It goes nowhere: its group may be complete by now.
             network.stop(0)
             network.start(0)
         case .lone, .accompanied: break
@@ -178,7 +178,7 @@ struct PairingHostileTests {
         #expect(network.hosts[0].broughtMembers.last != true)
         guard isTaken, victim == .accompanied else { return }
         network.run(for: .seconds(9))
-        #expect(network.clusterKeys.count == 1, "its company has come along")
+        #expect(network.clusterKeys.count == 1, "its group has come along")
     }
 
     @Test(
@@ -206,7 +206,7 @@ struct PairingHostileTests {
     }
 
     @Test(
-        "who has company is led away by nobody when its company may be complete soon", arguments: [171, 175, 179, 160])
+        "a node in a group is led away by nobody when its group may be complete soon", arguments: [171, 175, 179, 160])
     func lateBait(_ seconds: Int) throws {
         var network = try PairingNetwork(2, seed: 11, starting: false)
         network.start(0)

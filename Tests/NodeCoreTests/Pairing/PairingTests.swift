@@ -222,7 +222,7 @@ struct PairingTests {
         #expect(network.hosts[1].record.state == .closed)
     }
 
-    @Test("one that restarts while it gathers waits for its company, and asks if none comes back", arguments: 1...6)
+    @Test("one that restarts while it gathers waits for its group, and asks if none comes back", arguments: 1...6)
     func restarts(_ seed: UInt64) throws {
         var network = try PairingNetwork(4, seed: seed)
         network.isCut = { $0 / 2 != $1 / 2 }
@@ -248,7 +248,7 @@ struct PairingTests {
     }
 
     @Test(
-        "one that restarts while it gathers is complete with its company when that is there", arguments: [false, true])
+        "one that restarts while it gathers is complete with its group when that is there", arguments: [false, true])
     func restartsWithGroup(isLate: Bool) throws {
         var network = try PairingNetwork(2, seed: 4)
         network.run(for: .seconds(20))

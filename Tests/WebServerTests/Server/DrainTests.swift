@@ -13,7 +13,7 @@ struct DrainTests {
 
     private static func inFlight(_ server: TestServer) -> Int { server.running.counters.requestsInFlight }
 
-    /// Asks again and again, for as long as a test has no patience limit of its own.
+    /// Polls `condition`, and records an issue if it is still false after 30 seconds.
     private static func wait(
         _ location: SourceLocation = #_sourceLocation, _ condition: @escaping @Sendable () async -> Bool
     ) async throws {
