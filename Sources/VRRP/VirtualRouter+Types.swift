@@ -13,7 +13,7 @@ extension VirtualRouter {
         public var preempt: Bool
         /// How long after startup preemption is held off.
         public var preemptDelay: Duration
-        /// The longest stall after which an Active node queries its peers instead of resigning at once. Must be shorter
+        /// The maximum stall after which an Active node queries its peers instead of resigning at once. Must be shorter
         /// than the lease of its addresses. Zero gives strict RFC behaviour.
         public var stallTolerance: Duration
         /// How much longer an Active node may stay silent if its kernel answers liveness probes. Grows up to fivefold

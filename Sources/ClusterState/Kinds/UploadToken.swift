@@ -9,7 +9,7 @@ public struct UploadToken: Hashable, Sendable {
     /// The SHA-256 of the secret.
     public let digest: [UInt8]
 
-    /// The longest name, in bytes.
+    /// The maximum name length in bytes.
     public static let maxNameLength = 64
     static let digestByteCount = 32
 

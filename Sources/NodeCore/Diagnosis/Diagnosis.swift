@@ -22,7 +22,7 @@ struct Diagnosis: Sendable {
         var acceptedCount = 0
     }
 
-    /// The time between two checks, and so the longest delay before a problem is logged.
+    /// The time between two checks, and so the maximum delay before a problem is logged.
     static let checkInterval = Duration.seconds(1)
     /// The time between two probes of one dead member.
     private static let probeInterval = Duration.seconds(30)

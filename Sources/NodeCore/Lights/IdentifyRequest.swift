@@ -27,7 +27,7 @@ public struct IdentifyRequest: Hashable, Sendable {
 
     /// How long the request is retried.
     public static let timeout = Duration.seconds(3)
-    /// The longest blinking time, in seconds.
+    /// The maximum blinking time, in seconds.
     public static let maxSeconds: UInt16 = 3600
     /// The default blinking time, in seconds: enough to walk to the shelf.
     public static let defaultSeconds: UInt16 = 30

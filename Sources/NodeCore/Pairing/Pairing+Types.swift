@@ -5,7 +5,7 @@ extension Pairing {
     public struct Configuration: Hashable, Sendable {
         /// How long a group stays open after the last node joined.
         public var window = Duration.seconds(180)
-        /// The longest that a group stays open, even if nodes keep joining.
+        /// The maximum time that a group stays open, even if nodes keep joining.
         public var maxWindow = Duration.seconds(1800)
         /// The time between two announcements of an open node.
         public var announceInterval = Duration.seconds(1)

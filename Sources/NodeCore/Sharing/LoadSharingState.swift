@@ -93,7 +93,7 @@ struct LoadSharingState: Sendable {
     static let reprobeInterval = Duration.seconds(5)
     /// When to probe again after a failure. The network may change, or the holder may have been busy.
     static let blockedReprobeInterval = Duration.seconds(10)
-    /// The longest wait to join the ring. Without it, two healed partitions would wait for each other forever.
+    /// The maximum wait to join the ring. Without it, two healed partitions would wait for each other forever.
     static let ringJoinTimeout = Duration.seconds(3)
     /// How long a dead daemon's services stay in the plan, while systemd restarts it.
     static let lostMemberGracePeriod = Duration.seconds(10)

@@ -33,7 +33,7 @@ public struct RenewalSchedule: Hashable, Sendable {
     /// How long this node must have been responsible, and an order must have existed, before the next step. Peers learn
     /// of the order at the same time, and their web servers a little later.
     static let propagationDelay = Duration.seconds(3)
-    /// The longest wait for a live node that is not receiving the records. The ACME server may reach another node
+    /// The maximum wait for a live node that is not receiving the records. The ACME server may reach another node
     /// instead.
     static let replicationTimeout = Duration.seconds(60)
 

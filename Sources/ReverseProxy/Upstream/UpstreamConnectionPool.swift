@@ -22,7 +22,7 @@ package final class UpstreamConnectionPool {
     private var pollTimer: (deadline: NIODeadline, task: Scheduled<Void>)?
 
     private static let maxIdlePerUpstream = 64
-    /// The longest idle time of a connection used for a non-retryable request: the upstream may be about to close it.
+    /// The maximum idle time of a connection used for a non-retryable request: the upstream may be about to close it.
     private static let maxIdleTimeWithoutRetry = TimeAmount.milliseconds(500)
     /// The interval between polls: `awaitingHead` while any response has yet to start, `streaming` otherwise.
     private static let pollInterval = (awaitingHead: TimeAmount.milliseconds(50), streaming: TimeAmount.seconds(1))
