@@ -49,8 +49,9 @@ extension StatusReport {
             }
     }
 
-    /// The names of the members that are dead or have left.
-    public var offlineNodeNames: [String] {
-        cluster.members.filter { $0.state != .alive && $0.state != .suspect }.map { TerminalText.escape($0.name) }
+    /// Returns the names of the members that are dead, have left, or have not reported serving this release.
+    public func unconfirmedNodeNames(release number: UInt64) -> [String] {
+        cluster.members.filter { $0.state != .alive && $0.state != .suspect || $0.releaseNumber != number }
+            .map { TerminalText.escape($0.name) }
     }
 }

@@ -147,13 +147,13 @@ extension ChangeMonitor {
             if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
-        let result = try poll { ($0.isLive(release: number), $0.offlineNodeNames) }
+        let result = try poll { ($0.isLive(release: number), $0.unconfirmedNodeNames(release: number)) }
         guard result.isDone else { throw reportTimeout() }
         if waitOptions.json {
             Output.writeLine(try JSONCoding.string(reply))
         } else {
-            let offline = result.value ?? []
-            let suffix = offline.isEmpty ? "." : " that can be reached. Not yet on \(offline.joined(separator: ", "))."
+            let missing = result.value ?? []
+            let suffix = missing.isEmpty ? "." : " that can be reached. Not yet on \(missing.joined(separator: ", "))."
             Output.writeMessage("Release \(number) is live on every node\(suffix)")
         }
     }
