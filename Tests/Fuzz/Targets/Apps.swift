@@ -67,7 +67,7 @@ extension FuzzTarget {
     }
 
     /// A peer's health reports on its upstreams must survive a round trip.
-    static let copyReports = FuzzTarget("copy-reports", maxLength: 1200) {
+    static let upstreamReports = FuzzTarget("copy-reports", maxLength: 1200) {
         [
             UpstreamReport.encodeMessage(of: [
                 UpstreamReport(app: "a"),
