@@ -31,4 +31,11 @@ extension Configuration {
                 path: setting.listedPath, oldValue: old, newValue: new, needsRestart: setting.needsRestart)
         }
     }
+
+    /// Returns a copy that has the values of `newer` for all settings that need no restart.
+    public func withReloadableSettings(of newer: Configuration) -> Configuration {
+        var result = self
+        for setting in SettingDefinition.all where !setting.needsRestart { setting.copy?(&result, newer) }
+        return result
+    }
 }

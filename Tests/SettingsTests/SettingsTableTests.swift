@@ -15,6 +15,11 @@ struct SettingsTableTests {
         #expect(isCurrent, "\(path) differs from the settings table; run this test with BRAMBLE_RECORD=1")
     }
 
+    @Test("a reload can copy every reloadable setting")
+    func reloadableSettingsAreCopied() {
+        #expect(SettingDefinition.all.filter { !$0.needsRestart && $0.copy == nil }.map(\.path) == [])
+    }
+
     @Test("the shipped bramble.toml is generated from the table")
     func shippedFile() throws {
         try expect(GeneratedFiles.shippedFile, at: Self.project + "/overlays/bootfs/bramble.toml")

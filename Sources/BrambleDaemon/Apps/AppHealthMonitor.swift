@@ -282,6 +282,7 @@ extension AppRoute {
 
 extension AppHealthMonitor: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
+        // The cluster's host names come from several sections.
         [SettingsSubscription(to: \.self) { self.apply($0) }]
     }
 }

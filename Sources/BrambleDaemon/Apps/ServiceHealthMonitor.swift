@@ -148,6 +148,7 @@ final class ServiceHealthMonitor: Service {
 
 extension ServiceHealthMonitor: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
+        // The cluster's host names come from several sections.
         [SettingsSubscription(to: \.self) { self.apply($0) }]
     }
 }

@@ -150,6 +150,7 @@ struct ServedReleaseInfo: Hashable, Sendable {
 
 extension DaemonState: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
+        // The cluster's host names come from several sections.
         [SettingsSubscription(to: \.self) { configuration in self.update { $0.trustedClients.apply(configuration) } }]
     }
 }

@@ -71,21 +71,6 @@ final class ConfigurationReloader: Sendable {
     }
 }
 
-extension Configuration {
-    /// Returns a copy that has the values of `newer` for the settings that the settings table marks as reloadable.
-    fileprivate func withReloadableSettings(of newer: Configuration) -> Configuration {
-        var result = self
-        result.cluster.sealingKeys = newer.cluster.sealingKeys
-        result.floating.mdnsName = newer.floating.mdnsName
-        result.http.statusAudience = newer.http.statusAudience
-        result.http.statusNames = newer.http.statusNames
-        result.lights.quietHours = newer.lights.quietHours
-        (result.site, result.hosts, result.protect) = (newer.site, newer.hosts, newer.protect)
-        (result.apps, result.services, result.git, result.log) = (newer.apps, newer.services, newer.git, newer.log)
-        return result
-    }
-}
-
 /// Reloads the configuration on SIGHUP or a control request, and passes it to the subscribers in their order.
 struct ReloadService: Service {
     let reloader: ConfigurationReloader

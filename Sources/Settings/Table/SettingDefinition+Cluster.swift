@@ -9,6 +9,7 @@ extension SettingDefinition {
             listedAs: "cluster.keys",
             read: { $0.readClusterKeys(&$1) },
             format: { TOMLNode.list($0.cluster.sealingKeys?.keys.map(\.fingerprint) ?? []) },
+            copy: { $0.cluster.sealingKeys = $1.cluster.sealingKeys },
             example: "\"bramble-key-…\"",
             help: "the [cluster key](keys.md). Without one, nodes agree on a key by pairing. `keys = [\"newest\", "
                 + "\"older\"]` accepts several",

@@ -55,6 +55,7 @@ extension SettingDefinition {
         Self(
             "lights.quiet_shows_trouble", .boolean, [.reloadable], read: { $0.readQuietShowsFaults(&$1) },
             format: { "\($0.lights.quietHours?.showsFaults == true)" },
+            copy: { $0.lights.quietHours = $1.lights.quietHours },
             help: "whether the lights show trouble in these hours",
             comment: "Whether the lights show problems in these hours, too (everything that uses the red light)."),
     ]

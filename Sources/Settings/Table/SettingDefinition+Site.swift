@@ -23,6 +23,7 @@ extension SettingDefinition {
                 "[sites.\"blog.example.org\"]", SectionField.virtualHost,
                 defaults: HostName("blog.example.org").map(Configuration.VirtualHost.init)),
             [.reloadable], read: { $0.readHosts(&$1) }, format: { TOMLNode.list($0.hosts.map(\.summary)) },
+            copy: { $0.hosts = $1.hosts },
             help: "[the site of one host](web-server.md#more-than-one-site)",
             comment: "For a host that has a site of its own: other names for it, and the same settings as above."),
     ]
@@ -58,19 +59,19 @@ extension SettingDefinition {
         Self(
             "protect", .sections("[[protect]]", SectionField.protectedArea, defaults: Configuration.ProtectedArea()),
             [.secret, .reloadable], read: { $0.readProtectedAreas(&$1) },
-            format: { TOMLNode.list($0.protect.map(\.summary)) },
+            format: { TOMLNode.list($0.protect.map(\.summary)) }, copy: { $0.protect = $1.protect },
             help: "[pages that need a name and a password](web-server.md#private-pages)",
             comment: "Pages that need a name and a password: everything below the path, or the whole site with \"/\". "
                 + "`bramble password ann` makes\nthese three lines. Write them once for each path.\n"),
         Self(
             "app", .sections("[[app]]", SectionField.app(), defaults: Configuration.App()), [.reloadable],
-            read: { $0.readApps(&$1) }, format: { TOMLNode.list($0.apps) },
+            read: { $0.readApps(&$1) }, format: { TOMLNode.list($0.apps) }, copy: { $0.apps = $1.apps },
             help: "[a program of yours](apps.md) behind the floating address",
             comment: "A program of yours that runs on every node and listens on this port. Visitors open it at the "
                 + "path. For more apps, write these\nlines again.\n"),
         Self(
             "service", .sections("[[service]]", SectionField.service, defaults: Configuration.Service()), [.reloadable],
-            read: { $0.readServices(&$1) }, format: { TOMLNode.list($0.services) },
+            read: { $0.readServices(&$1) }, format: { TOMLNode.list($0.services) }, copy: { $0.services = $1.services },
             help: "[a database or another TCP service](databases.md) at the floating address",
             comment: "A database, or another TCP service that only some nodes have: the floating address leads to the "
                 + "nodes whose check passes."),

@@ -40,6 +40,10 @@ public struct SettingDefinition: Sendable {
     let read: @Sendable (inout Configuration, inout SettingReader) -> Void
     /// Returns the value in TOML syntax, without revealing a secret; nil to omit it from listings.
     let format: @Sendable (Configuration) -> String?
+    /// Copies the value from the second configuration into the first. Every reloadable setting has this.
+    let copy: Copy?
+
+    typealias Copy = @Sendable (inout Configuration, Configuration) -> Void
 
     /// The name of the section, such as `floating`.
     public var section: String { String(path.prefix { $0 != "." }) }
@@ -64,7 +68,8 @@ public struct SettingDefinition: Sendable {
                 if let value { configuration[keyPath: property] = value }
                 validate?(configuration, &reader)
             },
-            format: { codec.format($0[keyPath: property]) }, defaultDescription: defaultDescription, example: example,
+            format: { codec.format($0[keyPath: property]) }, copy: { $0[keyPath: property] = $1[keyPath: property] },
+            defaultDescription: defaultDescription, example: example,
             help: help, comment: comment)
     }
 
@@ -73,14 +78,14 @@ public struct SettingDefinition: Sendable {
         _ path: String, _ type: SettingType, _ traits: Set<Trait> = [], alternativeKey: String? = nil,
         listedAs listedPath: String? = nil,
         read: @escaping @Sendable (inout Configuration, inout SettingReader) -> Void,
-        format: @escaping @Sendable (Configuration) -> String?, defaultDescription: String? = nil,
-        example: String? = nil, help: String, comment: String? = nil
+        format: @escaping @Sendable (Configuration) -> String?, copy: Copy? = nil,
+        defaultDescription: String? = nil, example: String? = nil, help: String, comment: String? = nil
     ) {
         (self.path, self.alternativeKey, self.listedPath, self.type) = (path, alternativeKey, listedPath ?? path, type)
         scope = traits.contains(.node) ? .node : .cluster
         mayDiffer = scope == .node && !traits.contains(.mustMatch)
         (isSecret, needsRestart) = (traits.contains(.secret), !traits.contains(.reloadable))
-        (self.read, self.format) = (read, format)
+        (self.read, self.format, self.copy) = (read, format, copy)
         (self.defaultDescription, self.example, self.help, self.comment) = (defaultDescription, example, help, comment)
     }
 }

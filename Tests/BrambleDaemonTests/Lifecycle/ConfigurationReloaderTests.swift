@@ -69,17 +69,6 @@ struct ConfigurationReloaderTests {
         #expect(configuration.floating.mdnsName == "kitchen")
     }
 
-    @Test("a reload knows every setting that the table marks as reloadable")
-    func knowsReloadableSettings() {
-        let known: Set<String> = [
-            "cluster.key", "floating.mdns", "http.show_status_to", "http.status_names", "lights.quiet",
-            "lights.quiet_shows_trouble", "site.directory", "site.fallback", "site.listings", "sites", "protect", "app",
-            "service", "git.branch", "git.folder", "git.build", "git.time_limit", "log.level",
-        ]
-        let reloadable = Set(SettingDefinition.all.filter { !$0.needsRestart }.map(\.path))
-        #expect(reloadable == known, "update withReloadableSettings(of:), then this list")
-    }
-
     @Test("a file that has gone is refused")
     func survivesRemoval() throws {
         unlink(path)
