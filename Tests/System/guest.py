@@ -32,11 +32,14 @@ LEVELS = 0x0903_03FC
 INTERVAL = 'interval = "500ms"'
 # And on a busy machine it takes minutes to start what a Pi starts in a second: seconds until its systemd gives a service up.
 PATIENCE = "systemd.default_timeout_start_sec=900"
-# Several guests that boot at once can keep a daemon from the CPU for longer than the unit's 10 s.
-SLOW_WATCHDOG = "systemd.set_credential_binary=systemd.unit-dropin.bramble.service:" \
-    + base64.b64encode(b"[Service]\nWatchdogSec=45s\n").decode()
 # Address randomization and page table isolation defeat QEMU's caches. No test depends on them.
 FAST_EMULATION = "mitigations=off kpti=0 nokaslr norandmaps"
+
+
+def slow_watchdog(seconds: int) -> str:
+    """The kernel argument that overrides the daemon's watchdog timeout."""
+    dropin = f"[Service]\nWatchdogSec={seconds}s\n"
+    return "systemd.set_credential_binary=systemd.unit-dropin.bramble.service:" + base64.b64encode(dropin.encode()).decode()
 
 
 @functools.cache
@@ -71,6 +74,9 @@ class Image:
 
 class Guest:
     """A guest: `index` counts from 1."""
+
+    # Several guests that boot at once can keep a daemon from the CPU for longer than the unit's 10 s.
+    watchdog_seconds = 45
 
     def __init__(self, lab: "Bench", index: int, image: Image):
         self.lab, self.index, self.image = lab, index, image
@@ -116,7 +122,7 @@ class Guest:
         return [emulator(), "-M", "virt", "-cpu", "cortex-a72", "-smp", self.lab.processors, "-m", str(memory),
                 "-dtb", self.lab.tree, "-kernel", self.image.kernel, "-initrd", self.image.initramfs,
                 "-append", f"{self.image.command_line} {PATIENCE} {FAST_EMULATION} console=ttyAMA0 "
-                + (f"{SLOW_WATCHDOG} " if len(self.lab.guests) > 1 else "")
+                + (f"{slow_watchdog(self.watchdog_seconds)} " if len(self.lab.guests) > 1 else "")
                 + shell.command_line("/dev/virtio-ports/" + SHELL),
                 "-drive", f"if=none,id=card,{self.drive}", "-device", "virtio-blk-pci,drive=card",
                 *self.wire(), "-device", f"virtio-net-pci,netdev=wire,mac={self.mac},romfile=",

@@ -8,7 +8,7 @@ import pytest
 
 from cards import BOOT, customized, floating_address, image, leader, lights_agree, switch_on
 from dhcp import Dnsmasq
-from guest import Bench, Guest
+from guest import INTERVAL, Bench, Guest
 from multicast import NAME, Names
 
 pytestmark = pytest.mark.card
@@ -72,6 +72,10 @@ def identity_to_ssh(bench: Bench, guest: Guest) -> str:
 
 def test_five():
     with Bench(5, image()) as bench, Dnsmasq(bench):
+        # Five guests share two cores: each stalls for longer than on the other benches, most of all while they boot.
+        for guest in bench.guests:
+            guest.write_boot("bramble.toml", guest.read_boot("bramble.toml").replace(INTERVAL, 'interval = "2s"'))
+            guest.watchdog_seconds = 180
         switch_on(bench)
         bench.wait_until(lambda: all(len(guest.status().alive) == 5 for guest in bench.guests), "all know all", BOOT)
         address, holder, rest = leader(bench)
