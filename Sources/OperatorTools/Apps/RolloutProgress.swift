@@ -35,6 +35,8 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
     public let unconfiguredNodes: [String]
     /// Whether the app had no release before this one.
     private let isFirstRelease: Bool
+    /// The nodes that can't be reached. They are not part of the JSON.
+    private var unreachableNodes: [String] = []
 
     /// Reads the progress from a status report. `previous` is the release before the rollout, if any.
     public init(of app: String, _ release: String, after previous: String?, in report: StatusReport) {
@@ -50,6 +52,7 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
         portConflictNodes = unmanaged.filter { $0.failedRelease == release }.map(\.name)
         port = status?.port ?? 0
         unconfiguredNodes = status?.unconfiguredNodes ?? []
+        unreachableNodes = (status?.upstreams ?? []).filter { $0.isNodeUnreachable != nil }.map(\.name)
         if status?.release == release {
             state = pendingNodes.isEmpty ? updatedNodes.isEmpty ? .failed : .live : .inProgress
         } else {
@@ -83,6 +86,11 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
             }
             return text
         }
+    }
+
+    /// The user-facing line that names the nodes that can't be reached; nil if there are none.
+    public var unreachableNodesText: String? {
+        unreachableNodes.isEmpty ? nil : "Not yet on \(Self.list(unreachableNodes)), which can't be reached."
     }
 
     private static func list(_ nodes: [String]) -> String { HumanFormat.list(nodes.map { TerminalText.escape($0) }) }

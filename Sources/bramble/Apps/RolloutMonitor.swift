@@ -51,7 +51,10 @@ struct RolloutMonitor {
                     if !json { Output.writeDiagnostic("bramble: \(progress.text)") }
                     throw ExitCode(1)
                 }
-                return json ? () : Output.writeMessage(progress.text)
+                if json { return }
+                Output.writeMessage(progress.text)
+                if let text = progress.unreachableNodesText { Output.writeMessage(text) }
+                return
             }
             usleep(250_000)
         }

@@ -23,6 +23,26 @@ struct RolloutProgressTests {
         #expect(text(.up, running: nil).hasPrefix("another program listens on port 8000 on pi-oak"))
     }
 
+    @Test("a node that can't be reached is named in a line of its own, and not in the JSON")
+    func unreachable() throws {
+        var updated = AppStatus.Upstream(node: SampleReports.oak, name: "pi-oak", state: .up, sinceSeconds: 1)
+        updated.release = "bbbbbbbb"
+        var frozen = AppStatus.Upstream(node: "1", name: "pi-elm", state: .down, sinceSeconds: 1)
+        frozen.isNodeUnreachable = true
+        func progress(_ upstreams: [AppStatus.Upstream]) -> RolloutProgress {
+            var app = AppStatus(name: "guestbook", routes: ["/guestbook"], port: 8000, upstreams: upstreams)
+            app.release = "bbbbbbbb"
+            var report = SampleReports.healthy
+            report.apps = [app]
+            return RolloutProgress(of: "guestbook", "bbbbbbbb", after: nil, in: report)
+        }
+        let (complete, partial) = (progress([updated]), progress([updated, frozen]))
+        #expect(complete.unreachableNodesText == nil)
+        #expect(partial.unreachableNodesText == "Not yet on pi-elm, which can't be reached.")
+        #expect(partial.state == .live && partial.text == "guestbook is release bbbbbbbb on 1 node")
+        #expect(try !JSONCoding.string(partial).contains("pi-elm"))
+    }
+
     @Test("a release that fails by itself is not blamed on another program")
     func ownFault() {
         #expect(text(.down, running: nil).hasPrefix("release bbbbbbbb doesn't answer on pi-oak"))
