@@ -24,6 +24,7 @@ from node import BRAMBLE_OLD, PROJECT
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "balance.json")
 APP = 8090
+APP_SETTINGS = f'[[app]]\nname = "bench"\npath = "/"\nport = {APP}\n'
 OF_HAPROXY = 0.9
 LOADS = [
     Load("small answers", "/small", 1.0),
@@ -46,11 +47,13 @@ class App(Nginx):
 class BrambleProxy(Bramble):
     """A node whose whole site is the app."""
 
-    settings = Bramble.settings + f'[[app]]\nname = "bench"\npath = "/"\nport = {APP}\n'
+    settings = Bramble.settings + APP_SETTINGS
 
 
-class OldBrambleProxy(OldBramble, BrambleProxy):
+class OldBrambleProxy(OldBramble):
     """The same with an earlier version."""
+
+    settings = OldBramble.settings + APP_SETTINGS
 
 
 class NginxProxy(Nginx):

@@ -130,6 +130,8 @@ class OldBramble(Bramble):
     name = "old"
     program = BRAMBLE_OLD
     question = (program, "--version")
+    # Both versions run in one network namespace.
+    settings = Bramble.settings.replace("[cluster]\n", "[cluster]\nport = 7383\n")
 
 
 class Nginx(Server):
