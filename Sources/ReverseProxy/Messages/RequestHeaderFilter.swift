@@ -14,7 +14,7 @@ struct HeaderLineIterator {
     private var start: Int
     private let end: Int
 
-    init(_ head: RequestHead, in bytes: Span<UInt8>) {
+    init(_ head: borrowing RequestHead, in bytes: Span<UInt8>) {
         let line = Self.requestLineOffset(of: bytes)..<head.length
         start = (bytes.firstIndex(of: UInt8(ascii: "\n"), in: line) ?? head.length - 1) + 1
         end = head.length - 2
@@ -43,7 +43,7 @@ struct RequestHeaderFilter {
     /// The protocol that the client wants to upgrade to.
     private(set) var upgrade: String?
 
-    init(_ head: RequestHead, in bytes: Span<UInt8>) {
+    init(_ head: borrowing RequestHead, in bytes: Span<UInt8>) {
         var (upgradeValue, wantsUpgrade) = (Range<Int>?.none, false)
         var lines = HeaderLineIterator(head, in: bytes)
         while let field = lines.next(in: bytes) {

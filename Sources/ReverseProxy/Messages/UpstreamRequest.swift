@@ -35,8 +35,9 @@ package struct UpstreamRequest {
 
     /// Rewrites a client's request. `forwardedHeaders` holds the header lines that describe the client.
     init(
-        _ head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, forwardedHeaders: ByteBuffer,
-        for proxyTarget: ProxyTarget
+        _ head: borrowing RequestHead, in bytes: Span<UInt8>, of client: borrowing ClientInfo,
+        forwardedHeaders: ByteBuffer,
+        for proxyTarget: borrowing ProxyTarget
     ) {
         let app = proxyTarget.app.route
         (isPasswordProtected, errorHeaders) = (proxyTarget.isPasswordProtected, proxyTarget.errorHeaders)
@@ -52,24 +53,26 @@ package struct UpstreamRequest {
         buffer.reserveCapacity(head.length + forwardedHeaders.readableBytes + 128)
         buffer.write(method, of: bytes)
         buffer.writeStaticString(" ")
-        targetRange = Self.rangeWritten(to: &buffer) { buffer in
-            if let rewrittenTarget = proxyTarget.rewrittenTarget {
-                buffer.writeString(rewrittenTarget)
-            } else {
-                let path = proxyTarget.strippedPrefix?.remainder(of: head.path, in: bytes) ?? head.path
-                if path.isEmpty || bytes[path.lowerBound] != UInt8(ascii: "/") { buffer.writeStaticString("/") }
-                buffer.write(path, of: bytes)
-                buffer.write(head.query, of: bytes)
-            }
+        // No closure captures `head` or `proxyTarget`, which would copy them for every request.
+        let targetStart = buffer.writerIndex
+        if let rewrittenTarget = proxyTarget.rewrittenTarget {
+            buffer.writeString(rewrittenTarget)
+        } else {
+            let fullPath = head.path
+            let path = proxyTarget.strippedPrefix?.remainder(of: fullPath, in: bytes) ?? fullPath
+            if path.isEmpty || bytes[path.lowerBound] != UInt8(ascii: "/") { buffer.writeStaticString("/") }
+            buffer.write(path, of: bytes)
+            buffer.write(head.query, of: bytes)
         }
+        targetRange = targetStart..<buffer.writerIndex
         buffer.writeStaticString(" HTTP/1.1\r\nHost: ")
-        hostRange = Self.rangeWritten(to: &buffer) { buffer in
-            if let host = head.host, !host.isEmpty {
-                buffer.write(host, of: bytes)
-            } else {
-                buffer.writeStaticString("localhost")
-            }
+        let hostStart = buffer.writerIndex
+        if let host = head.host, !host.isEmpty {
+            buffer.write(host, of: bytes)
+        } else {
+            buffer.writeStaticString("localhost")
         }
+        hostRange = hostStart..<buffer.writerIndex
         buffer.writeStaticString("\r\n")
         // Only Basic credentials can be meant for this node.
         let basicCredentials =
@@ -95,9 +98,9 @@ package struct UpstreamRequest {
         case .chunked, .untilEndOfStream: buffer.writeStaticString("Transfer-Encoding: chunked\r\n")
         }
         if let upgrade { buffer.writeString("Connection: Upgrade\r\nUpgrade: \(upgrade)\r\n") }
-        authorizationRange = Self.rangeWritten(to: &buffer) { buffer in
-            if let value = basicCredentials { buffer.writeString("Authorization: \(value)\r\n") }
-        }
+        let authorizationStart = buffer.writerIndex
+        if let value = basicCredentials { buffer.writeString("Authorization: \(value)\r\n") }
+        authorizationRange = authorizationStart..<buffer.writerIndex
         buffer.writeStaticString("\r\n")
         self.head = buffer
     }
@@ -155,13 +158,6 @@ package struct UpstreamRequest {
         }
         buffer.write(pendingLines, of: bytes)
         return hops
-    }
-
-    /// Runs `part` and returns the range of the buffer that it wrote.
-    private static func rangeWritten(to buffer: inout ByteBuffer, _ part: (inout ByteBuffer) -> Void) -> Range<Int> {
-        let start = buffer.writerIndex
-        part(&buffer)
-        return start..<buffer.writerIndex
     }
 
     private static func isMethod(_ method: Range<Int>, oneOf names: [StaticString], in bytes: Span<UInt8>) -> Bool {

@@ -17,9 +17,15 @@ struct ForwardedClientResolver {
         var client = connection
         client.hasSignInProxies = !signIn.isEmpty
         if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
-        guard let proxy = connection.address, isTrusted(proxy) else { return client }
-        client.proxyTrust = signIn.contains { $0.contains(proxy) } ? .signIn : .trusted
-        guard head.cameThroughProxy else { return client }
+        if let proxy = connection.address, isTrusted(proxy) {
+            client.proxyTrust = signIn.contains { $0.contains(proxy) } ? .signIn : .trusted
+            if head.cameThroughProxy { applyForwardingHeaders(of: head, in: bytes, to: &client) }
+        }
+        return client
+    }
+
+    /// Sets the client's address, scheme, host and port from the headers of a trusted proxy.
+    private func applyForwardingHeaders(of head: RequestHead, in bytes: Span<UInt8>, to client: inout ClientInfo) {
         let headers = HeaderLookup(head)
         var hops = 0
         // Prefer this header: most proxies append to it, and pass the others through unchecked.
@@ -56,7 +62,6 @@ struct ForwardedClientResolver {
             client.forwardedHost = host
         }
         client.forwardedPort = Self.clientEntry(of: headers.joined("x-forwarded-port", in: bytes), hops: hops)
-        return client
     }
 
     func isTrusted(_ address: IPAddress) -> Bool { trusted.contains { $0.contains(address) } }

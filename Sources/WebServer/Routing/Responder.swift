@@ -98,14 +98,20 @@ struct Responder: Sendable {
                 ?? endpoints.respond(to: path, for: client.withUnverifiedHost(head, in: bytes))
         }
         var response = serveSite(head, in: bytes, at: path, for: client)
-        // File responses already carry the site's headers.
+        addSiteHeaders(to: &response, for: head, in: bytes, at: path)
+        return response
+    }
+
+    /// Adds the fields from `_headers` to a generated response. File responses already have them.
+    private func addSiteHeaders(
+        to response: inout Response, for head: RequestHead, in bytes: Span<UInt8>, at path: String?
+    ) {
         switch response.head.status {
         case .ok, .partialContent, .notModified:
             // The right-hand side is evaluated only for a proxy rule.
             response.proxyTarget?.errorHeaders = siteHeaders(for: head, in: bytes, at: path)
         default: response.head.addMissing(siteHeaders(for: head, in: bytes, at: path))
         }
-        return response
     }
 
     /// The virtual host site for the request's host, if there is one. An open draft takes precedence.
@@ -153,19 +159,31 @@ struct Responder: Sendable {
         case .unavailable(let reason):
             return unavailableResponse(reason, for: client.withUnverifiedHost(head, in: bytes))
         case .active(let content):
+            // The closure below copies everything that it captures, so skip it if there are no private areas.
+            guard privatePages.hasAreas else {
+                return serveReleaseOrDraft(head, in: bytes, from: content, at: path, for: client)
+            }
             // A path that can't name a file is covered only by an area for the whole site.
             return withAccessControl(path ?? "/", head, in: bytes, for: client) {
-                guard let draft = draft(for: head, in: bytes) else {
-                    return serveRelease(head, in: bytes, from: content, at: path, for: client)
-                }
-                guard let content = draft.content else {
-                    return unavailableResponse("This node doesn't have all of the draft yet. Try again in a moment.")
-                }
-                var responder = self
-                responder.draftOptions = draft.host.map(site.options)
-                return responder.serveRelease(head, in: bytes, from: content, at: path, for: client)
+                serveReleaseOrDraft(head, in: bytes, from: content, at: path, for: client)
             }
         }
+    }
+
+    /// Responds from the draft that the client has opened, or else from `published`.
+    private func serveReleaseOrDraft(
+        _ head: RequestHead, in bytes: Span<UInt8>, from published: SiteContent, at path: String?,
+        for client: ClientInfo
+    ) -> Response {
+        guard let draft = draft(for: head, in: bytes) else {
+            return serveRelease(head, in: bytes, from: published, at: path, for: client)
+        }
+        guard let content = draft.content else {
+            return unavailableResponse("This node doesn't have all of the draft yet. Try again in a moment.")
+        }
+        var responder = self
+        responder.draftOptions = draft.host.map(site.options)
+        return responder.serveRelease(head, in: bytes, from: content, at: path, for: client)
     }
 
     /// Logs a file that can't be read, and returns the 500 response.
