@@ -126,6 +126,8 @@ def run_h2load(load: Load, address: str, seconds: int) -> tuple[float, float, in
 def measure(server: Server, load: Load, seconds: int) -> Result:
     """One round."""
     address = f"{'https' if load.secure else 'http'}://127.0.0.1:{server.port + (1 if load.secure else 0)}{load.path}"
+    # The previous server may still be working off its last requests, on the same processor.
+    time.sleep(0.3)
     processes = tree(server.pid)
     before = cpu_seconds(processes)
     rate, slowest, count = (run_h2load if load.http2 else run_wrk)(load, address, seconds)
