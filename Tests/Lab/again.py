@@ -35,7 +35,8 @@ class Again:
             if not failed or attempt == ATTEMPTS - 1:
                 break
             away = away_in(self._weather.gaps(), start, time.monotonic_ns())
-            if away < STILL:
+            marker = item.get_closest_marker("max_stall")
+            if away < (marker.args[0] if marker else STILL):
                 break
             self._told.append(f"{item.nodeid} ({failed[0].when}), for a processor was away for {away:.0f} ms:\n"
                               f"{failed[0].longreprtext[-TAIL:]}")

@@ -32,6 +32,7 @@ def pytest_configure(config: pytest.Config) -> None:
         os.environ[HAD_USUAL_FOLDER] = "yes" if os.path.exists(USUAL_FOLDER) else ""
     config.addinivalue_line("markers", "slow: left out of `make test`, and run by `make test-slow`")
     config.addinivalue_line("markers", "alone: needs the whole machine; `make test` runs it after the others")
+    config.addinivalue_line("markers", "max_stall(ms): a failure is retried if the machine stalled for this long (again.py)")
     # Whoever wants to see pauses of 100 ms need not look oftener than every 10.
     config.pluginmanager.register(Again(Weather(None, sleep=10 * MILLISECOND)))
 

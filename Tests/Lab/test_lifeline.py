@@ -131,7 +131,11 @@ def test_a_backup_that_is_killed_or_started_anew_bothers_no_one(formed):
     assert lab.holders() == [leader] and other.running
 
 
-@pytest.mark.parametrize("refused", [False, True], ids=["accepted-again", "refused-by-a-firewall"])
+@pytest.mark.parametrize("refused", [
+    pytest.param(False, id="accepted-again"),
+    # After a refused reconnect, the leader has only 3 ms to answer (LifelineMonitor.gracePeriod).
+    pytest.param(True, id="refused-by-a-firewall", marks=[pytest.mark.alone, pytest.mark.max_stall(2)]),
+])
 def test_a_broken_lifeline_moves_nothing_while_the_leader_lives(lab, refused):
     for node in lab.nodes:
         node.configuration["log"] = {"level": "debug"}
