@@ -17,6 +17,8 @@ final class DaemonState: Sendable {
 
     /// All shared values at one moment.
     struct Snapshot: Sendable {
+        /// The settings in force. They change at run time, so read them here instead of keeping a copy.
+        var configuration = Configuration(nodeName: "")
         /// The node's state as last published by the node thread.
         var node: NodeSnapshot?
         /// When `node` was published.
@@ -150,7 +152,14 @@ struct ServedReleaseInfo: Hashable, Sendable {
 
 extension DaemonState: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
-        // The cluster's host names come from several sections.
-        [SettingsSubscription(to: \.self) { configuration in self.update { $0.trustedClients.apply(configuration) } }]
+        [SettingsSubscription(to: \.self, isUrgent: true) { self.apply($0) }]
+    }
+
+    /// Publishes the settings in force.
+    func apply(_ configuration: Configuration) {
+        update {
+            $0.configuration = configuration
+            $0.trustedClients.apply(configuration)
+        }
     }
 }

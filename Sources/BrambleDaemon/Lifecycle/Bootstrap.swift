@@ -137,7 +137,7 @@ struct Bootstrap {
             configuration, site: site, daemonState: daemonState, mailbox: mailbox, logger: logger)
         endpoints.caCertificate = { certificates.caCertificate }
         endpoints.acmeKeyAuthorization = { certificates.keyAuthorization(forToken: $0) }
-        for subscription in site.subscriptions { subscription.apply(configuration) }
+        for subscription in site.subscriptions { await subscription.apply(configuration) }
         let privatePages = PrivatePages(configuration.protect.map { PrivateArea($0) })
         let siteSettingsMonitor = SiteSettingsMonitor(
             privatePages, site: site, daemonState: daemonState, logger: logger)
@@ -229,7 +229,7 @@ struct Bootstrap {
 
     private func publishConfigurationState(_ daemonState: DaemonState) {
         daemonState.recordConfiguration(problems: readResult.problems, isRejected: readResult.isRejected)
-        daemonState.update { [configuration] in $0.trustedClients.apply(configuration) }
+        daemonState.apply(configuration)
     }
 
     /// Records the configured keys in `DaemonState`, and logs if they are older than the stored key ring.

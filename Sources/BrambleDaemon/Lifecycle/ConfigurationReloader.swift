@@ -83,11 +83,11 @@ struct ReloadService: Service {
         let hangups = await UnixSignalsSequence(trapping: .sighup)
         await withDiscardingTaskGroup { group in
             group.addTask { for await _ in hangups.cancelOnGracefulShutdown() { reloader.requestReload() } }
-            group.addTask { for await _ in requests.cancelOnGracefulShutdown() { reload() } }
+            group.addTask { for await _ in requests.cancelOnGracefulShutdown() { await reload() } }
         }
     }
 
-    private func reload() {
+    private func reload() async {
         Systemd.notify(.reloading)
         defer { Systemd.notify(.ready) }
         switch reloader.read() {
@@ -97,11 +97,11 @@ struct ReloadService: Service {
             daemonState.recordConfiguration(problems: problems, isRejected: true)
         case .accepted(let configuration, let changes, let warnings):
             let subscriptions = subscribers.flatMap(\.subscriptions)
-            for subscription in subscriptions where subscription.isUrgent { subscription.apply(configuration) }
+            for subscription in subscriptions where subscription.isUrgent { await subscription.apply(configuration) }
             for warning in warnings { logger.warning("\(warning)") }
             for change in changes { logger.notice("\(change)") }
             daemonState.recordConfiguration(problems: warnings, isRejected: false)
-            for subscription in subscriptions where !subscription.isUrgent { subscription.apply(configuration) }
+            for subscription in subscriptions where !subscription.isUrgent { await subscription.apply(configuration) }
         }
     }
 }

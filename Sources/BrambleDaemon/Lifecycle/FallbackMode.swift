@@ -29,7 +29,7 @@ struct FallbackMode {
         let site = ServedSite()
         site.markUnavailable(reason: text)
         let daemonState = DaemonState()
-        daemonState.update { $0.trustedClients.apply(configuration) }
+        daemonState.apply(configuration)
         let retryMonitor = StartupRetryMonitor(startupError, file: file)
         let endpoints = NodeEndpoints(
             nodeName: configuration.node.name, isTrustedClient: { daemonState.snapshot.trustedClients.contains($0) },

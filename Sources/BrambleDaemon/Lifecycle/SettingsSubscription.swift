@@ -8,19 +8,20 @@ protocol SettingsSubscriber: Sendable {
 
 /// A handler for a part of the configuration.
 ///
-/// It runs after every accepted reload, even if the value is the same: a reload also publishes the site directory
-/// again, for example. Settings that need a restart always have the values that the daemon started with.
+/// It runs after every change of any setting, so it must do nothing if its own value is the same. When it returns, the
+/// value is in force, or is in the node thread's mailbox. Settings that need a restart always have the values that the
+/// daemon started with.
 struct SettingsSubscription: Sendable {
-    /// Whether the handler runs before the changes are logged, and so before all other handlers.
+    /// Whether the handler runs before all others.
     let isUrgent: Bool
     /// Calls the handler with its part of the configuration.
-    let apply: @Sendable (Configuration) -> Void
+    let apply: @Sendable (Configuration) async -> Void
 
     init<Value>(
         to property: any KeyPath<Configuration, Value> & Sendable, isUrgent: Bool = false,
-        handler: @escaping @Sendable (Value) -> Void
+        handler: @escaping @Sendable (Value) async -> Void
     ) {
         self.isUrgent = isUrgent
-        apply = { handler($0[keyPath: property]) }
+        apply = { await handler($0[keyPath: property]) }
     }
 }
