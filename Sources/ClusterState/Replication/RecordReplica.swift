@@ -182,6 +182,9 @@ public struct RecordReplica: Sendable {
         return nil
     }
 
+    /// Restarts the anti-entropy timer for a peer that couldn't be sent records for a while.
+    public mutating func resetBackoff(for peer: NodeID) { peers[peer]?.cancelSync() }
+
     /// Queues all records for a peer whose digest differs, with exponential backoff between transfers.
     private mutating func sendAllIfDue(to peer: inout RecordPeer, at now: Instant) {
         // Wait briefly at first, because the missing records may be in flight.

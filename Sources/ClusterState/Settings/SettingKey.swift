@@ -54,6 +54,8 @@ extension ByteWriter {
         writeBytes(text.utf8)
     }
 
+    mutating func writeFlag(_ flag: Bool) { writeInteger(UInt8(flag ? 1 : 0)) }
+
     mutating func writeList<Element>(_ elements: [Element], _ write: (inout ByteWriter, Element) -> Void) {
         writeInteger(UInt32(elements.count))
         for element in elements { write(&self, element) }

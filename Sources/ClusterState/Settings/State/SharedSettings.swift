@@ -1,0 +1,176 @@
+public import Wire
+
+/// The cluster's settings and their history, as a state-based CRDT.
+///
+/// ``merge(_:)`` is commutative, associative and idempotent. Nodes always exchange the whole state, so a change is
+/// atomic, and a node that has a change also has everything that its author had.
+public struct SharedSettings: Hashable, Sendable {
+    /// The last write of one setting. A removal is kept for ever, so that no old file can bring the value back.
+    struct Register: Hashable, Sendable {
+        var stamp: ChangeStamp
+        var lastWritten: String?
+        /// For a protected path: the nonce of each change that added it, and whether a removal has seen that change.
+        /// This is an observed-remove set, so an addition wins over a concurrent removal.
+        var additions: [UInt64: Bool] = [:]
+
+        var value: String? { additions.values.contains(false) ? SettingKey.protectedAreaValue : lastWritten }
+
+        mutating func merge(_ other: Register) {
+            additions.merge(other.additions) { $0 || $1 }
+            if stamp.rank < other.stamp.rank { (stamp, lastWritten) = (other.stamp, other.lastWritten) }
+        }
+    }
+
+    /// A change that would make the settings larger than this many bytes is refused.
+    public static let maxByteCount = 256 << 10
+    /// The history keeps this many changes.
+    public static let maxHistoryCount = 100
+    /// Older changes are also dropped when the history exceeds this many bytes. The latest one always stays.
+    static let maxHistoryByteCount = 64 << 10
+
+    private(set) var registers: [SettingKey: Register] = [:]
+    /// The latest changes, newest first.
+    public private(set) var history: [SettingsChange] = []
+    /// The newest change that was dropped from the history. Without it, a merge could bring dropped changes back.
+    private var historyFloor = HistoryPosition()
+    /// Whether any node has offered its own values. Until then, the cluster has no settings that a joiner could take.
+    var isEstablished = false
+    /// The settings for which nodes had different values when they were upgraded.
+    var conflicts: Set<SettingKey> = []
+    /// Hashes of private pages that a node of an older version had, and that a node of this version lacked.
+    var requiredProtection: Set<UInt32> = []
+    /// Hashes of private pages that the cluster has taken over, or that a person has given up.
+    var acceptedProtection: Set<UInt32> = []
+
+    /// Creates the state of a cluster that has never set anything.
+    public init() {}
+
+    /// The highest change number.
+    public var number: UInt64 { history.first?.stamp.number ?? 0 }
+
+    /// The settings that are not at their defaults.
+    var values: SettingValues { registers.compactMapValues(\.value) }
+
+    /// The upgrade conflicts that no person has decided yet, sorted.
+    public var openConflicts: [SettingKey] { conflicts.filter { stamp(of: $0)?.source == .firstFile }.sorted() }
+
+    /// The stamp of a setting's last write; nil if the cluster has never set it.
+    public func stamp(of key: SettingKey) -> ChangeStamp? { registers[key]?.stamp }
+
+    /// The approximate size of the settings without their history, in bytes.
+    var byteCount: Int {
+        registers.reduce(0) { $0 + $1.key.byteCount + ($1.value.lastWritten?.utf8.count ?? 0) + 64 }
+    }
+
+    /// Writes settings, and adds the change to the history.
+    mutating func write(_ edits: [SettingEdit], stamp: ChangeStamp) {
+        let differences = edits.map {
+            SettingsChange.Difference(key: $0.key, before: registers[$0.key]?.value, after: $0.value)
+        }
+        for edit in edits { write(edit, stamp: stamp) }
+        record(differences, stamp: stamp)
+    }
+
+    /// Adds a change to the history without writing any setting.
+    mutating func record(_ differences: [SettingsChange.Difference], stamp: ChangeStamp) {
+        guard !differences.isEmpty else { return }
+        mergeHistory([SettingsChange(stamp: stamp, differences: differences.sorted { $0.key < $1.key })])
+    }
+
+    /// Restores the values before a change. Protections that it added stay, because only a person may remove those.
+    mutating func undo(_ nonce: UInt64, because reason: String) {
+        guard let index = history.firstIndex(where: { $0.stamp.nonce == nonce && $0.undoReason == nil }) else { return }
+        history[index].undoReason = reason
+        var stamp = history[index].stamp
+        stamp.source = .automaticUndo
+        for difference in history[index].differences where !difference.key.isProtection || difference.after == nil {
+            write(SettingEdit(difference.key, to: difference.before), stamp: stamp)
+        }
+    }
+
+    private mutating func write(_ edit: SettingEdit, stamp: ChangeStamp) {
+        var register = Register(stamp: stamp, lastWritten: edit.value)
+        if edit.key.isProtectedArea {
+            // All first files share one tag, so a removal also covers those that it hasn't seen.
+            let observed = Array(registers[edit.key]?.additions.keys ?? [:].keys) + [0]
+            register.additions =
+                edit.value == nil
+                ? Dictionary(observed.map { ($0, true) }) { first, _ in first }
+                : [stamp.source == .firstFile ? 0 : stamp.nonce: false]
+            register.lastWritten = nil
+        }
+        registers[edit.key, default: register].merge(register)
+    }
+
+    /// Merges another node's state into this one.
+    mutating func merge(_ other: SharedSettings) {
+        for (key, register) in other.registers { registers[key, default: register].merge(register) }
+        historyFloor = max(historyFloor, other.historyFloor)
+        mergeHistory(other.history)
+        isEstablished = isEstablished || other.isEstablished
+        conflicts.formUnion(other.conflicts)
+        requiredProtection.formUnion(other.requiredProtection)
+        acceptedProtection.formUnion(other.acceptedProtection)
+    }
+
+    private mutating func mergeHistory(_ changes: [SettingsChange]) {
+        let unique = Dictionary((history + changes).map { ($0.stamp.position, $0) }) {
+            $0.undoReason ?? "" < $1.undoReason ?? "" ? $1 : $0
+        }
+        history = []
+        var byteCount = 0
+        for (position, change) in unique.sorted(by: { $0.key > $1.key }) where position > historyFloor {
+            byteCount += change.byteCount
+            if history.isEmpty || history.count < Self.maxHistoryCount && byteCount <= Self.maxHistoryByteCount {
+                history.append(change)
+            } else {
+                historyFloor = position
+            }
+        }
+    }
+}
+
+extension SharedSettings {
+    /// The canonical encoding: equal states have equal bytes.
+    public var encoded: [UInt8] {
+        var writer = ByteWriter(capacity: 1024)
+        writer.writeList(registers.sorted { $0.key < $1.key }) { writer, entry in
+            writer.writeKey(entry.key)
+            writer.writeStamp(entry.value.stamp)
+            writer.writeOptional(entry.value.lastWritten) { $0.writeText($1) }
+            writer.writeList(entry.value.additions.sorted { $0.key < $1.key }) { writer, addition in
+                writer.writeInteger(addition.key)
+                writer.writeFlag(addition.value)
+            }
+        }
+        writer.writeInteger(historyFloor.number)
+        writer.writeInteger(historyFloor.nonce)
+        writer.writeList(history) { $0.writeChange($1) }
+        writer.writeFlag(isEstablished)
+        writer.writeList(conflicts.sorted()) { $0.writeKey($1) }
+        for hashes in [requiredProtection, acceptedProtection] {
+            writer.writeList(hashes.sorted()) { $0.writeInteger($1) }
+        }
+        return writer.bytes
+    }
+
+    /// Decodes a state. Trailing bytes come from a newer version and are ignored.
+    public init(decoding bytes: [UInt8]) throws(DecodeError) {
+        var reader = ByteReader(bytes)
+        for _ in 0..<(try reader.readInteger(UInt32.self)) {
+            let key = try reader.readKey()
+            var register = Register(stamp: try reader.readStamp(), lastWritten: try reader.readOptionalText())
+            for _ in 0..<(try reader.readInteger(UInt32.self)) {
+                let nonce = try reader.readInteger(UInt64.self)
+                register.additions[nonce] = try reader.readFlag()
+            }
+            registers[key] = register
+        }
+        historyFloor = HistoryPosition(number: try reader.readCounter(), nonce: try reader.readInteger())
+        mergeHistory(try reader.readList { (reader) throws(DecodeError) in try reader.readChange() })
+        isEstablished = try reader.readFlag()
+        conflicts = Set(try reader.readList { (reader) throws(DecodeError) in try reader.readKey() })
+        requiredProtection = Set(try reader.readList { (reader) throws(DecodeError) in try reader.readInteger() })
+        acceptedProtection = Set(try reader.readList { (reader) throws(DecodeError) in try reader.readInteger() })
+    }
+}
