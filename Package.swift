@@ -200,7 +200,9 @@ let tests: [Target] = [
 let simulator: [Target] = [
     .target(
         name: "Simulator",
-        dependencies: ["NodeCore", "Balancing", "Publishing", "Membership", "VRRP", "Releases", "Wire"],
+        dependencies: [
+            "NodeCore", "Balancing", "ClusterState", "Publishing", "Membership", "VRRP", "Releases", "Wire",
+        ],
         path: "Tests/Simulation/Simulator",
         swiftSettings: simulated),
     .executableTarget(

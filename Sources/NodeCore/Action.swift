@@ -1,4 +1,5 @@
 public import Balancing
+public import ClusterState
 public import Membership
 public import Publishing
 public import Releases
@@ -92,6 +93,8 @@ public enum Action: Sendable {
     case setSiteAccess(SiteAccess)
     /// Write the replicated state to disk, then call `SiteReplication.persistCompleted` or `persistFailed`.
     case storeSite([UInt8], sequence: UInt32)
+    /// Execute a task of the settings replica, and report the result with `updateSettings`.
+    case settings(SettingsTask)
     /// Replace a node's app upstreams with the ones it reported. `at` is the node's gossip address.
     case setUpstreams([UpstreamReport], of: NodeID, at: SocketAddress)
     /// Remove the app upstreams of a node that is no longer reachable.

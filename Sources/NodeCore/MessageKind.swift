@@ -33,6 +33,8 @@ enum MessageKind {
     static let lease: UInt8 = 0x50
     /// A node's site status and the shared records, decoded by `SiteReplication`.
     static let site: UInt8 = 0x60
+    /// A node's settings status, or a part of its settings, decoded by `SettingsReplica`.
+    static let settings: UInt8 = 0x61
     /// The status of a node's app instances, decoded by `UpstreamReport`.
     static let apps: UInt8 = 0x70
     /// The last hour's app traffic from a node's clients, decoded by `UpstreamTraffic`.

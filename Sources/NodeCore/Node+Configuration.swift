@@ -1,3 +1,4 @@
+public import ClusterState
 public import Membership
 public import Releases
 public import Wire
@@ -45,6 +46,8 @@ extension Node {
         /// The pairing identity and state; nil if pairing is disabled.
         public var pairing: PairingSetup?
 
+        /// The stored settings, with what has changed in the file since.
+        public var settings = SettingsStore()
         /// The bytes last written by `Action.storeSite`; nil if the node has never stored replicated state.
         public var storedSiteState: [UInt8]?
         /// The last active release, according to the object store.

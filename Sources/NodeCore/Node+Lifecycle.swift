@@ -108,7 +108,7 @@ extension Node {
     /// Marks the initial sync as done or timed out. The node waits for it, because it may have been drained while it
     /// was off.
     mutating func updateSyncState(at now: Instant) {
-        guard !lifecycle.hasSynced, now >= startupDelayEndsAt else { return }
+        guard !lifecycle.hasSynced, now >= startupDelayEndsAt, settings.hold != .syncing else { return }
         lifecycle.hasSynced = !isAwaitingPeerStatus(at: now) && !site.replica.hasUnsyncedPeers || now >= syncDeadline
     }
 

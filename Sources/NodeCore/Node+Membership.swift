@@ -21,7 +21,9 @@ extension Node {
     /// Executes SWIM's actions.
     mutating func perform(_ swimActions: [SWIM.Action], at now: Instant, into actions: inout [Action]) {
         if swimActions.contains(where: { if case .changed = $0 { true } else { false } }) {
+            let before = membershipView.presentMembers
             membershipView = MembershipView(of: session.node, among: membership.members)
+            if membershipView.presentMembers != before { settingsSync.areMembersStale = true }
             keyChanges.isStale = true
             siteGossip.isStale = true
             rebalancer.resetTimer()
@@ -92,6 +94,7 @@ extension Node {
         info.answersTCPProbes = true
         info.replicatesSite = true
         info.readsAppDrainRecords = true
+        info.sharesSettings = true
         info.protectedPathsHash = privatePagesFingerprint
         info.cannotFetchReleases = siteGossip.areReleaseSourcesUnreachable
         siteGossip.lastGossipedIsServing = siteAccess == .open

@@ -1,3 +1,4 @@
+internal import ClusterState
 public import Membership
 internal import Publishing
 public import Wire
@@ -49,8 +50,13 @@ extension Node {
         info.answersTCPProbes = true
         info.replicatesSite = true
         info.readsAppDrainRecords = true
+        info.sharesSettings = true
         privatePagesFingerprint = configuration.privatePagesFingerprint
         info.protectedPathsHash = privatePagesFingerprint
+        settings = SettingsReplica(
+            session, name: configuration.name, store: configuration.settings,
+            keyFingerprints: keys.ring.fingerprintValues, discoveryEndsAt: now.advanced(by: configuration.startupDelay),
+            at: now)
         site = SiteReplication(
             session, keyFingerprints: keys.ring.fingerprintValues, persisted: configuration.storedSiteState,
             active: configuration.activeRelease)
@@ -84,6 +90,8 @@ extension Node {
     /// Takes over what the daemon has reported to `previous`, and reports again only if it changes.
     public mutating func inheritReports(from previous: Node) {
         drain = previous.drain
+        settings = previous.settings
+        settings.renew(session)
         apps.programs = previous.apps.programs
         siteGossip.areReleaseSourcesUnreachable = previous.siteGossip.areReleaseSourcesUnreachable
     }

@@ -1,3 +1,4 @@
+public import ClusterState
 internal import Membership
 public import Publishing
 internal import VRRP
@@ -55,8 +56,11 @@ public struct Node: Sendable {
     /// The number of sealed advertisements sent.
     var advertisementCount: UInt64 = 0
 
-    // MARK: Site and apps
+    // MARK: Settings, site and apps
 
+    /// This node's replica of the cluster's settings.
+    public internal(set) var settings: SettingsReplica
+    var settingsSync = SettingsSyncState()
     /// The replication state: which release the cluster serves, and this node's progress towards it.
     public internal(set) var site: SiteReplication
     var siteGossip = SiteGossipState()
@@ -137,6 +141,7 @@ public struct Node: Sendable {
         case MessageKind.keys: receiveKeys(payload, from: source, into: &actions)
         case MessageKind.pairingComplete: receivePairingComplete(payload, at: now, into: &actions)
         case MessageKind.site: receiveSite(payload, sender: sender, at: now, into: &actions)
+        case MessageKind.settings: receiveSettings(payload, sender: sender, at: now)
         case MessageKind.apps: receiveApps(payload, from: source, sender: sender, at: now, into: &actions)
         case MessageKind.programs: receivePrograms(payload, sender: sender, into: &actions)
         case MessageKind.appTraffic: receiveTraffic(payload, sender: sender, into: &actions)
@@ -154,6 +159,8 @@ public struct Node: Sendable {
     /// Derives the necessary actions from the node's whole state. Later steps depend on earlier ones.
     mutating func reconcile(at now: Instant, into actions: inout [Action]) {
         guard !isStopped else { return }
+        // The cluster's settings, and whether this node has them.
+        reconcileSettings(at: now, into: &actions)
         // The cluster's release, and whether this node serves it.
         reconcileSite(at: now, into: &actions)
         // The leased address, and which node runs the DHCP client.
@@ -215,6 +222,7 @@ public struct Node: Sendable {
         consider(conflicts.nextDeadline)
         consider(lifelines.nextDeadline)
         consider(rebalancer.nextDeadline)
+        consider(settingsSync.needsReconcile || settingsSync.areMembersStale ? lastTickAt : settings.nextDeadline)
         consider(site.nextDeadline)
         consider(appsNextDeadline)
         consider(shareNextDeadline)

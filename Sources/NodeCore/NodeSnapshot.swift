@@ -111,6 +111,10 @@ public struct NodeSnapshot: Sendable {
     public let pairing: PairingStatus?
     /// The site replication status of this node and its peers.
     public let site: SiteReport
+    /// The settings in force.
+    public let settings: SettingsStore
+    /// The live peers whose settings differ from this node's.
+    public let settingsUnsyncedPeers: [NodeID]
     /// The shared records.
     public let records: SharedRecords
     /// Whether a live peer's records differ or are not known yet. A token may have been revoked there.
@@ -160,7 +164,8 @@ extension Node {
                 }
             },
             sharing: shareStatus, lease: leaseStatus, problems: problemReports, pairing: pairingStatus,
-            site: site.report, records: site.records, hasUnsyncedPeers: site.replica.hasUnsyncedPeers,
+            site: site.report, settings: settings.store, settingsUnsyncedPeers: settings.unsyncedPeers,
+            records: site.records, hasUnsyncedPeers: site.replica.hasUnsyncedPeers,
             drops: link.drops,
             ignored: ignored,
             localHealth: membership.localHealthScore)

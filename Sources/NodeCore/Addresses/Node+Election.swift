@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Membership
 internal import Publishing
 internal import VRRP
@@ -34,7 +35,7 @@ extension Node {
     /// Whether this node may hold a virtual router's addresses.
     func isEligible(for router: FloatingRouter, at now: Instant) -> Bool {
         health.isServing && !site.isBehind && router.fault == nil && !isDraining && !isStopping && lifecycle.hasSynced
-            && !isInConflict(router) && canAdvertise(router)
+            && settings.hold == nil && !isInConflict(router) && canAdvertise(router)
     }
 
     private func isInConflict(_ router: FloatingRouter) -> Bool {

@@ -31,7 +31,8 @@ extension Node {
         case .addressConflict: !conflicts.isEmpty && !isOutsideCluster
         case .splitBrain: routers.contains { $0.isSplitBrain }
         case .cannotServe:
-            (!health.isServing || site.isBehind || cannotHoldAnyAddress) && !isStarting(at: now) && !isOnlyLinkDown
+            (!health.isServing || siteAccess?.isBlocked == true || cannotHoldAnyAddress) && !isStarting(at: now)
+                && !isOnlyLinkDown
         case .isolated:
             isOnlyLinkDown
                 || (!membershipView.hasPresentPeers && membershipView.hasDeadPeers && diagnosis.isCutOff(at: now))

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Membership
 public import Wire
 
@@ -160,6 +161,9 @@ extension Node {
     ) {
         // The key has already arrived by gossip.
         guard offer.key != keys.ring.newest.key else { return }
+        joinSettings(
+            of: offer.key, as: offer.isAdmission ? .admitted : .firstFile, bringsPeers: bringsMembers && hasCluster,
+            at: now)
         resetSiteReplication(for: offer.key, at: now, into: &actions)
         // Stored peers that have not been seen yet will follow when they return.
         if bringsMembers, hasCluster {

@@ -43,6 +43,7 @@ extension Node {
         guard fingerprint != privatePagesFingerprint else { return [] }
         // A node that has stopped for a new ID passes the value on to its successor.
         privatePagesFingerprint = fingerprint
+        settingsSync.needsReconcile = true
         guard !isStopped else { return [] }
         var actions: [Action] = []
         updateMemberInfo(at: now, into: &actions)
@@ -75,7 +76,10 @@ extension Node {
         }
         updateSyncState(at: now)
         // A new or restarted node does not know yet which release its peers serve.
-        let access: SiteAccess = site.isBehind ? .behind : isAwaitingPeerStatus(at: now) ? .awaitingPeers : .open
+        let access: SiteAccess =
+            settings.hold.map(SiteAccess.init)
+            ?? (site.isBehind ? .behind : isAwaitingPeerStatus(at: now) ? .awaitingPeers : .open)
+        if access == .open { settings.hasServed = true }
         if access != siteAccess {
             siteAccess = access
             actions.append(.setSiteAccess(access))
@@ -100,8 +104,10 @@ extension Node {
         // Members of an earlier version send no site status.
         let expectsResponse =
             !membershipView.hasPresentPeers || membershipView.presentMembers.contains(where: \.info.replicatesSite)
+        // Peers send their site status only once this node has their settings.
+        let start = settingsSync.syncedAt ?? startup.time
         return expectsResponse
-            ? max(startupDelayEndsAt, startup.time.advanced(by: Self.peerStatusTimeout)) : startupDelayEndsAt
+            ? max(startupDelayEndsAt, start.advanced(by: Self.peerStatusTimeout)) : startupDelayEndsAt
     }
 
     /// How long peers may take to report which release they serve.
@@ -112,7 +118,7 @@ extension Node {
         for action in siteActions {
             switch action {
             case .send(let bytes, let node):
-                guard let address = presentAddress(of: node) else { continue }
+                guard admitSiteMessage(to: node), let address = presentAddress(of: node) else { continue }
                 send([MessageKind.site] + bytes, to: .address(address), into: &actions)
             case .fetch(let release, let sources, let receivers):
                 actions.append(.fetch(release, sources: sitePeers(sources), receivers: sitePeers(receivers)))
@@ -150,9 +156,13 @@ extension Node {
     mutating func updateSiteKeys(replacing before: KeyRing, at now: Instant, into actions: inout [Action]) {
         let newest = keys.ring.newest.key
         guard newest != before.newest.key else { return }
+        let fingerprint = KeyRing.DroppedKey.fingerprintValue(of: newest)
         if keys.ring.entries.contains(where: { before.containsOrHasDropped($0.key) }) {
-            site.keyFingerprint = KeyRing.DroppedKey.fingerprintValue(of: newest)
+            (site.keyFingerprint, settings.keyFingerprint) = (fingerprint, fingerprint)
+            settingsSync.needsReconcile = true
         } else {
+            // Pairing has told the settings already, because it knows whether a person has admitted this node.
+            if settings.keyFingerprint != fingerprint { joinSettings(of: newest, as: .newKey, at: now) }
             resetSiteReplication(for: newest, at: now, into: &actions)
         }
     }

@@ -1,3 +1,5 @@
+internal import ClusterState
+
 /// Whether a node serves its site, if it has one, to clients.
 public enum SiteAccess: Hashable, Sendable {
     /// The node serves the site.
@@ -6,4 +8,23 @@ public enum SiteAccess: Hashable, Sendable {
     case awaitingPeers
     /// No: peers serve a newer release.
     case behind
+    /// No: peers have later settings.
+    case settingsBehind
+    /// No: a node of an older version has private pages that the cluster's settings lack.
+    case lacksPrivatePages
+    /// No: the stored settings are damaged, so the node doesn't know which pages are private.
+    case settingsDamaged
+
+    init(_ hold: SettingsReplica.Hold) {
+        self =
+            switch hold {
+            case .syncing: .awaitingPeers
+            case .behind: .settingsBehind
+            case .lacksProtection: .lacksPrivatePages
+            case .damaged: .settingsDamaged
+            }
+    }
+
+    /// Whether the node serves nothing for a reason that outlasts its start.
+    public var isBlocked: Bool { self != .open && self != .awaitingPeers }
 }

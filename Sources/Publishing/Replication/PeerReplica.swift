@@ -75,6 +75,13 @@ extension SiteReplication {
         return reconcile(at: now)
     }
 
+    /// Sends a peer this node's status, and its records if they differ, because earlier messages were held back.
+    public mutating func resend(to node: NodeID, at now: Instant) -> [Action] {
+        peers[node]?.scheduleStatus(at: now)
+        replica.resetBackoff(for: node)
+        return reconcile(at: now)
+    }
+
     /// Handles a peer's message, given without its kind byte. A malformed message changes nothing.
     public mutating func receive(
         _ payload: ArraySlice<UInt8>, from sender: Session, at now: Instant

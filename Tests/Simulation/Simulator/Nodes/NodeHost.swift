@@ -1,4 +1,5 @@
 import Balancing
+import ClusterState
 import Membership
 import NodeCore
 import Publishing
@@ -250,6 +251,13 @@ struct NodeHost: SimulatedHost {
         case .storeSite(let bytes, let number):
             store.scheduleStateWrite(bytes, number: number, after: randomDiskLatency(), at: now)
             return []
+        case .settings(.commit(_, let generation)):
+            let actions = node.updateSettings(at: now) { settings in
+                settings.commitCompleted(generation)
+                settings.verificationCompleted(generation, problem: nil, at: now)
+            }
+            return execute(actions, at: now)
+        case .settings: return []
         case .setFloatingAddresses: return execute(node.update(health: health, release: 1, at: now), at: now)
         case .showSignal(let signal):
             if flawInjector.flaw != .frozenLights || lights != "member" { lights = "\(signal)" }
