@@ -33,6 +33,14 @@ final class AppHealthMonitor: Service {
 
         var apps: [Configuration.App] { configuration?.apps ?? [] }
 
+        /// Whether `other` has the same apps, and checks them with the same requests.
+        func hasSameChecks(as other: Configuration) -> Bool {
+            guard let configuration else { return false }
+            return configuration.apps == other.apps && configuration.https.redirectsHTTP == other.https.redirectsHTTP
+                && configuration.floating.usesDHCP == other.floating.usesDHCP
+                && configuration.healthCheckHosts(leasedAddress: nil) == other.healthCheckHosts(leasedAddress: nil)
+        }
+
         /// Recreates the health checks, after their candidate hosts may have changed.
         mutating func rebuildChecks() {
             guard let configuration else { return }
@@ -98,8 +106,9 @@ final class AppHealthMonitor: Service {
         apply(configuration)
     }
 
-    /// Replaces the monitored apps with those of `configuration`.
+    /// Replaces the monitored apps with those of `configuration`. Other changes don't interrupt the checks.
     func apply(_ configuration: Configuration) {
+        guard !state.withLock({ $0.hasSameChecks(as: configuration) }) else { return }
         let configuredApps = configuration.apps
         registry.setRoutes(configuredApps.map { AppRoute($0) })
         state.withLock { state in

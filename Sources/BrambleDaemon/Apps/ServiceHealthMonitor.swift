@@ -42,12 +42,19 @@ final class ServiceHealthMonitor: Service {
 
     /// Replaces the monitored services with those of `configuration`.
     func apply(_ configuration: Configuration) {
-        state.withLock { state in
+        let isNew = state.withLock { state in
+            guard state.configuration?.services != configuration.services else {
+                // The next check reads its host names from here.
+                state.configuration = configuration
+                return false
+            }
             // Keep the check results of unchanged services.
             let unchanged = Set(state.services.filter(configuration.services.contains).map(\.port))
             state = State(
                 configuration: configuration, availability: state.availability.filter { unchanged.contains($0.key) })
+            return true
         }
+        guard isNew else { return }
         reportStatus()
         changeContinuation.yield()
     }
