@@ -11,11 +11,11 @@ internal import Wire
 final class MDNSService: ThreadService {
     private struct Inputs {
         var label: String?
+        var port: UInt16
         var desired = MDNSDesiredState()
         var isStopping = false
     }
 
-    private let port: UInt16
     private let daemonState: DaemonState
     private let logger: Logger
     private let inputs: Mutex<Inputs>
@@ -23,10 +23,9 @@ final class MDNSService: ThreadService {
 
     /// Creates a service that publishes `label`.local with a website on `port`. A nil label publishes nothing.
     init(label: String?, port: UInt16, daemonState: DaemonState, logger: Logger) throws(SystemError) {
-        self.port = port
         self.daemonState = daemonState
         self.logger = logger
-        inputs = Mutex(Inputs(label: label))
+        inputs = Mutex(Inputs(label: label, port: port))
         wakeUp = try EventFD()
     }
 
@@ -39,10 +38,13 @@ final class MDNSService: ThreadService {
         if isNew { wakeUp.signal() }
     }
 
-    /// Changes the published name; nil withdraws it.
-    func setLabel(_ label: String?) {
-        inputs.withLock { $0.label = label }
-        wakeUp.signal()
+    /// Changes the published name and the website's port. A nil label withdraws the name.
+    private func publish(_ label: String?, port: UInt16) {
+        let isNew = inputs.withLock { inputs in
+            defer { (inputs.label, inputs.port) = (label, port) }
+            return inputs.label != label || inputs.port != port
+        }
+        if isNew { wakeUp.signal() }
     }
 
     let threadName = "bramble-names"
@@ -62,7 +64,9 @@ final class MDNSService: ThreadService {
                 let inputs = inputs.withLock { $0 }
                 // Avahi withdraws all records when the connection closes.
                 if inputs.isStopping { return }
-                if driver?.stateMachine.label != inputs.label { driver = inputs.label.map { makeDriver($0, poller) } }
+                if driver?.stateMachine.label != inputs.label || driver?.stateMachine.port != inputs.port {
+                    driver = inputs.label.map { makeDriver($0, port: inputs.port, poller) }
+                }
                 driver?.reconcile(inputs.desired)
                 let current = driver.map { ($0.stateMachine.name, $0.stateMachine.status) }
                 daemonState.update { $0.mdnsName = current }
@@ -73,7 +77,7 @@ final class MDNSService: ThreadService {
         }
     }
 
-    private func makeDriver(_ label: String, _ poller: Poller) -> MDNSDriver {
+    private func makeDriver(_ label: String, port: UInt16, _ poller: Poller) -> MDNSDriver {
         var random = SystemRandomNumberGenerator()
         let stateMachine = MDNSStateMachine(label: label, port: port, random: SeededGenerator(seed: random.next()))
         return MDNSDriver(stateMachine, poller: poller, logger: logger)
@@ -82,6 +86,6 @@ final class MDNSService: ThreadService {
 
 extension MDNSService: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
-        [SettingsSubscription(to: \.floating.publishedName) { self.setLabel($0) }]
+        [SettingsSubscription(to: \.self) { self.publish($0.floating.publishedName, port: $0.http.port) }]
     }
 }

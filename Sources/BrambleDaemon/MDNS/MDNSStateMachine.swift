@@ -50,7 +50,7 @@ struct MDNSStateMachine: Sendable {
 
     /// The first label of the name.
     let label: String
-    private let port: UInt16
+    let port: UInt16
     private var random: SeededGenerator
     private var desired = MDNSDesiredState()
     /// Every floating address that the cluster has had since startup. Old ones stay in mDNS caches for a while.
