@@ -156,8 +156,8 @@ let tests: [Target] = [
     .testTarget(
         name: "WebServerTests",
         dependencies: [
-            "WebServer", "ReverseProxy", "HTTPCore", "Releases", "SiteRules", "Wire", nioCore, nioPosix, lifecycle,
-            logging,
+            "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Releases", "SiteRules", "Wire", nioCore, nioPosix,
+            nioSSL, lifecycle, logging,
         ],
         exclude: ["Rules/Sites", "Rules/expected.jsonl", "Rules/refused.jsonl"], swiftSettings: tested),
     .testTarget(
@@ -178,8 +178,8 @@ let tests: [Target] = [
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
-            "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "HTTPCore", "LinuxPlatform",
-            "NodeCore", "Membership", "DHCP", "Wire", logging,
+            "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "HTTPCore",
+            "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Wire", logging, lifecycle,
         ],
         swiftSettings: tested),
     // What several of them use: files, the built program, sample reports.

@@ -60,6 +60,8 @@ final class TestServer: Sendable {
             configuration, site: site, endpoints: endpoints, logger: silent)
         let server = TestServer(site: site, running: running, store: store)
         do {
+            await running.listeners.bind(configuration) { _ in }
+            if let error = running.listeners.status.http.error { throw error }
             try await body(server)
         } catch {
             await server.stop(within: .zero)

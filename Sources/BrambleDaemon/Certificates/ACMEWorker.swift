@@ -5,16 +5,12 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
-internal import Settings
-internal import WebServer
 internal import Wire
 
-/// Obtains and renews the ACME certificate for the public names when `RenewalSchedule` selects this node, and installs
-/// the cluster's current one in the web server.
+/// Obtains and renews the ACME certificate for the public names when `RenewalSchedule` selects this node.
 struct ACMEWorker: Sendable {
     private let desiredCertificate: CertificateSpec
     private let accountOptions: ACMEAccountOptions
-    private let certificates: ServerCertificateStore
     private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let logger: Logger
@@ -29,33 +25,22 @@ struct ACMEWorker: Sendable {
     private static let renewalInfoRetrySeconds: Int64 = 3600
 
     init(
-        _ https: Configuration.HTTPS, certificates: ServerCertificateStore, daemonState: DaemonState, mailbox: Mailbox,
-        logger: Logger
+        _ desiredCertificate: CertificateSpec, accountOptions: ACMEAccountOptions, daemonState: DaemonState,
+        mailbox: Mailbox, logger: Logger
     ) {
-        desiredCertificate = CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
-        accountOptions = ACMEAccountOptions(
-            email: https.email.isEmpty ? nil : https.email,
-            externalAccount: https.eabHMACKey.isEmpty ? nil : .init(keyID: https.eabKeyID, key: https.eabHMACKey))
-        (self.certificates, self.daemonState) = (certificates, daemonState)
-        (self.mailbox, self.logger) = (mailbox, logger)
+        (self.desiredCertificate, self.accountOptions) = (desiredCertificate, accountOptions)
+        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
     }
 
-    func run() async {
+    /// Works until the task is cancelled. `onPoll` runs before each look at the shared records.
+    func run(onPoll: () -> Void) async {
         var schedule = RenewalSchedule()
-        var installed: (Issuance.IssuedCertificate?, Issuance.IssuedCertificate?)
         var delay = Self.pollInterval
         repeat {
+            onPoll()
             guard let node = daemonState.snapshot.node else { continue }
             let (time, issuance) = (Self.unixTime, node.records.issuance)
-            if let issued = issuance.issued, (issued, issuance.previous) != installed {
-                installed = (issued, issuance.previous)
-                install(issued, previous: issuance.previous)
-            }
             if issuance.hasOrphanedParts { mailbox.post(.updateRecords { $0.removeOrphanedIssuanceParts() }) }
-            let warning = issuance.warning(for: desiredCertificate, at: time)?.text
-            if daemonState.snapshot.certificateProblem != warning {
-                daemonState.update { $0.certificateProblem = warning }
-            }
             let secondsLeft = time.map { issuance.nextAttempt(for: desiredCertificate, at: $0) - $0 } ?? 0
             delay = secondsLeft > 0 ? .seconds(min(secondsLeft, Self.idlePollSeconds)) : Self.pollInterval
             if let step = schedule.advance(node, for: desiredCertificate, time: time, at: MonotonicClock.now()) {
@@ -67,22 +52,7 @@ struct ACMEWorker: Sendable {
     }
 
     /// Nil while the wall clock is not set.
-    private static var unixTime: Int64? { WallClock.isSynchronized ? Int64(Glibc.time(nil)) : nil }
-
-    /// Installs a certificate for its names, and `previous` for the names that it lacks. All other names keep using the
-    /// cluster's CA.
-    private func install(_ issued: Issuance.IssuedCertificate, previous: Issuance.IssuedCertificate?) {
-        let names = HumanFormat.list(issued.names)
-        if let problem = certificates.install(ServerCertificate(issued), for: issued.names) {
-            logger.error("the certificate for \(names) can't be used: \(problem)")
-        } else {
-            logger.notice("there is a certificate for \(names)")
-        }
-        guard let previous else { return }
-        _ = certificates.install(
-            ServerCertificate(previous), for: previous.names.filter { !issued.names.contains($0) },
-            keepingExisting: true)
-    }
+    static var unixTime: Int64? { WallClock.isSynchronized ? Int64(Glibc.time(nil)) : nil }
 
     /// Fetches and replicates the renewal window (ARI). If the request fails, the previous window stays in force.
     /// Returns false if replication fails.
@@ -223,12 +193,6 @@ struct ACMEWorker: Sendable {
             "the nodes can't share what belongs to the certificate for public names. This node tries again in ten minutes"
         )
         return false
-    }
-}
-
-extension ServerCertificate {
-    fileprivate init(_ issued: Issuance.IssuedCertificate) {
-        self.init(chain: issued.chain, key: ACMEClient.pem(ofKey: issued.key) ?? [])
     }
 }
 

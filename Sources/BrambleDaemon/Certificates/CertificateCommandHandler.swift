@@ -10,9 +10,7 @@ struct CertificateCommandHandler {
     private let https: Configuration.HTTPS
     private let snapshot: DaemonState.Snapshot
 
-    init(_ https: Configuration.HTTPS, snapshot: DaemonState.Snapshot) {
-        (self.https, self.snapshot) = (https, snapshot)
-    }
+    init(_ snapshot: DaemonState.Snapshot) { (https, self.snapshot) = (snapshot.configuration.https, snapshot) }
 
     private static let httpsOffMessage = "HTTPS is off. Turn it on with enabled = true under [https]."
 

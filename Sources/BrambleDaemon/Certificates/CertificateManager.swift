@@ -14,22 +14,33 @@ internal import Wire
 
 /// Provides the web server's TLS certificates: from the configured files, or else from the cluster's CA and, for public
 /// names, through ACME.
-final class CertificateManager: Service {
-    private let https: Configuration.HTTPS
+///
+/// When the source changes, the old certificates stay in use until the new source has one, so no handshake fails.
+actor CertificateManager: Service {
+    private var source: CertificateSource
     private let nodeName: String
     /// The first label of the cluster's mDNS name; nil if it has none.
-    private let mdnsLabel: Mutex<String?>
+    private var mdnsLabel: String?
     private let site: ServedSite
     private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let logger: Logger
     /// The certificate store that the web server consults for TLS handshakes.
-    let certificates = ServerCertificateStore()
+    nonisolated let certificates = ServerCertificateStore()
     /// The storage of `caCertificate`.
     private let activeCACertificate = Mutex<[UInt8]?>(nil)
-    /// Each element starts a round of `maintainClusterCA`.
-    private let checkRequests: AsyncStream<Void>
-    private let checkContinuation: AsyncStream<Void>.Continuation
+    /// Each element restarts the task that watches the source.
+    private let sourceChanges = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+
+    /// The certificate from the files that is in use.
+    private var installedFromFiles: ServerCertificate?
+    /// The current and the previous ACME certificate that are in use.
+    private var installedFromACME: (Issuance.IssuedCertificate?, Issuance.IssuedCertificate?)
+    /// What the certificates in use from the cluster's CA were issued with.
+    private var installedFromCA: (secret: [UInt8], names: [String], isClockSet: Bool, issuedAt: Instant)?
+    private var caSchedule = ClusterCASchedule()
+    /// Until the cluster has a CA, HTTPS uses this one, which no browser trusts yet.
+    private lazy var candidateCA = try? CertificateAuthority(from: WallClock.earliestValidDate)
 
     /// The polling interval: `normal`, or `withoutCA` while the cluster has no CA yet.
     private static let pollInterval = (normal: Duration.seconds(30), withoutCA: Duration.milliseconds(500))
@@ -39,46 +50,23 @@ final class CertificateManager: Service {
     private static let validitySeconds: Int64 = 800 * 86400
 
     init(_ configuration: Configuration, site: ServedSite, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        https = configuration.https
+        source = CertificateSource(configuration.https)
         (nodeName, self.site) = (configuration.node.name, site)
-        mdnsLabel = Mutex(configuration.floating.publishedName)
-        (checkRequests, checkContinuation) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        mdnsLabel = configuration.floating.publishedName
         (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
     }
 
     /// The DER certificate of the cluster's CA, for installing in browsers; nil if this node does not use that CA.
-    var caCertificate: [UInt8]? { activeCACertificate.withLock { $0 } }
+    nonisolated var caCertificate: [UInt8]? { activeCACertificate.withLock { $0 } }
 
     /// The response to an ACME HTTP-01 challenge, whichever node placed the order; nil for an unknown token.
-    func keyAuthorization(forToken token: String) -> String? {
+    nonisolated func keyAuthorization(forToken token: String) -> String? {
         daemonState.snapshot.node?.records.issuance.order?.keyAuthorization(forToken: token)
-    }
-
-    /// The web server's HTTPS configuration; nil if HTTPS is off.
-    var httpsConfiguration: HTTPServer.HTTPSConfiguration? {
-        guard https.isEnabled else { return nil }
-        let (daemonState, logger, port) = (daemonState, logger, https.port)
-        var configuration = HTTPServer.HTTPSConfiguration(port: port, certificates: certificates) { result in
-            switch result {
-            case .success:
-                daemonState.update { $0.httpsProblem = nil }
-                logger.notice("HTTPS is on port \(port)")
-            case .failure:
-                let problem =
-                    "There is no HTTPS, because port \(port) can't be used: another program has it, or Bramble may not listen there. The site "
-                    + "still works over HTTP. Stop the other program, or set a different port under [https]."
-                logger.warning("\(problem)")
-                daemonState.update { $0.httpsProblem = problem }
-            }
-        }
-        (configuration.redirectsHTTP, configuration.sendsHSTS) = (https.redirectsHTTP, https.usesHSTS)
-        return configuration
     }
 
     /// The `.local` names of the cluster and of this node, plus `localhost`.
     private var defaultNames: [String] {
-        let clusterLabel: String? = mdnsLabel.withLock { $0 }
-        let labels = [clusterLabel, nodeName].compactMap { $0?.lowercased() }
+        let labels = [mdnsLabel, nodeName].compactMap { $0?.lowercased() }
         let valid = labels.filter { $0.utf8.allSatisfy { $0 < 0x80 && $0 > 0x20 } && !$0.contains(".") }
         return valid.map { $0 + ".local" } + ["localhost"]
     }
@@ -87,115 +75,144 @@ final class CertificateManager: Service {
         await cancelWhenGracefulShutdown {
             await withDiscardingTaskGroup { group in
                 // Runs even if HTTPS is off here: other nodes may use HTTPS, and one node creates the CA for all.
-                group.addTask { await self.maintainClusterCA() }
-                guard self.https.isEnabled else { return }
-                if !self.https.certificateFile.isEmpty {
-                    group.addTask { await self.watchCertificateFiles() }
-                } else if !self.https.names.isEmpty {
-                    let worker = ACMEWorker(
-                        self.https, certificates: self.certificates, daemonState: self.daemonState,
-                        mailbox: self.mailbox,
-                        logger: self.logger)
-                    group.addTask { await worker.run() }
+                group.addTask { while await sleepUnlessCancelled(self.checkClusterCA()) {} }
+                var watcher = Task { await self.watchSource() }
+                for await _ in self.sourceChanges.stream {
+                    watcher.cancel()
+                    await watcher.value
+                    watcher = Task { await self.watchSource() }
                 }
+                watcher.cancel()
+                await watcher.value
             }
         }
+    }
+
+    /// Keeps the certificate from the files or from ACME current, until the task is cancelled.
+    private func watchSource() async {
+        switch source {
+        case .off, .clusterCA: break
+        case .files:
+            // Other programs renew the files.
+            repeat {
+                checkFiles()
+            } while await sleepUnlessCancelled(installedFromFiles == nil ? .seconds(5) : Self.pollInterval.normal)
+        case .acme(let desired, let options):
+            await ACMEWorker(
+                desired, accountOptions: options, daemonState: daemonState, mailbox: mailbox, logger: logger
+            )
+            .run { checkACME() }
+        }
+    }
+
+    /// Installs the certificates that `configuration` asks for, as far as they are available now.
+    private func apply(_ configuration: Configuration) {
+        mdnsLabel = configuration.floating.publishedName
+        let newSource = CertificateSource(configuration.https)
+        if newSource != source {
+            (source, installedFromFiles) = (newSource, nil)
+            if !source.usesClusterCA { installedFromCA = nil }
+            if source == .clusterCA { removeACMECertificates() }
+            daemonState.update {
+                $0.certificateProblem = nil
+                if newSource == .off { $0.certificate = nil }
+            }
+            sourceChanges.continuation.yield()
+        }
+        checkFiles()
+        // Public names get their certificate before the CA's replaces one from files.
+        checkACME()
+        checkClusterCA()
+    }
+
+    /// Publishes the source's problem. Returns whether it has changed.
+    @discardableResult
+    private func setProblem(_ problem: String?) -> Bool {
+        guard daemonState.snapshot.certificateProblem != problem else { return false }
+        daemonState.update { $0.certificateProblem = problem }
+        return true
     }
 
     // MARK: - Certificate files
 
-    /// Reloads the certificate files when they change, because other programs renew them.
-    private func watchCertificateFiles() async {
-        var (installed, problem): (ServerCertificate?, String?)
-        repeat {
-            let loaded: (certificate: ServerCertificate?, problem: String?) = loadCertificateFiles()
-            if let certificate = loaded.certificate, certificate != installed {
-                certificates.setSource { _ in certificate }
-                if installed != nil { logger.notice("there is a new certificate in \(https.certificateFile)") }
-                installed = certificate
-                let summary = certificate.leaf.flatMap(CertificateSummary.init)
-                let report = CertificateReport(
-                    .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.notAfter)
-                daemonState.update { $0.certificate = report }
-            }
-            if loaded.problem != problem {
-                problem = loaded.problem
-                let consequence =
-                    installed == nil ? " Until then, there is no HTTPS." : " The old one is used until then."
-                let text = problem.map { $0 + (loaded.certificate == nil ? consequence : "") }
-                if let text { logger.error("\(text)") }
-                daemonState.update { $0.certificateProblem = text }
-            }
-        } while await sleepUnlessCancelled(installed == nil ? .seconds(5) : Self.pollInterval.normal)
+    /// Installs the certificate from the files if it has changed.
+    private func checkFiles() {
+        guard case .files(let files) = source else { return }
+        let loaded = files.load()
+        if let certificate = loaded.certificate, certificate != installedFromFiles {
+            if certificates.hasSource { logger.notice("there is a new certificate in \(files.certificateFile)") }
+            certificates.setSource { _ in certificate }
+            removeACMECertificates()
+            installedFromFiles = certificate
+            let summary = certificate.leaf.flatMap(CertificateSummary.init)
+            let report = CertificateReport(
+                .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.notAfter)
+            daemonState.update { $0.certificate = report }
+        }
+        let consequence =
+            certificates.hasSource ? " The old one is used until then." : " Until then, there is no HTTPS."
+        let problem = loaded.problem.map { $0 + (loaded.certificate == nil ? consequence : "") }
+        if setProblem(problem), let problem { logger.error("\(problem)") }
     }
 
-    /// Returns the certificate if it is usable, and an error or warning message if there is one.
-    private func loadCertificateFiles() -> (ServerCertificate?, String?) {
-        var fileContents: [[UInt8]] = []
-        for path in [https.certificateFile, https.keyFile] {
-            do throws(SystemError) {
-                fileContents.append(try WholeFile.read(path, limit: 1 << 20))
-            } catch {
-                let advice = error.code == ENOENT ? "Put the file there." : "Make it readable for the user bramble."
-                return (nil, "\(error). HTTPS needs it. \(advice)")
-            }
+    // MARK: - ACME
+
+    /// Installs the cluster's ACME certificate for its names, and the previous one for the names that it lacks. All
+    /// other names keep using the cluster's CA.
+    private func checkACME() {
+        guard case .acme(let desired, _) = source, let issuance = daemonState.snapshot.node?.records.issuance else {
+            return
         }
-        let certificate = ServerCertificate(chain: fileContents[0], key: fileContents[1])
-        return switch certificate.warning(at: WallClock.isSynchronized ? Int64(time(nil)) : nil) {
-        case nil: (certificate, nil)
-        case .unusable(let reason): (nil, "\(https.certificateFile) and \(https.keyFile) can't be used: \(reason).")
-        case .expired:
-            (nil, "The certificate in \(https.certificateFile) has expired, so browsers refuse it. Renew it.")
-        case .expires(let days):
-            (
-                certificate,
-                "The certificate in \(https.certificateFile) expires in \(HumanFormat.count(Int(days), "day")). Renew it."
-            )
+        setProblem(issuance.warning(for: desired, at: ACMEWorker.unixTime)?.text)
+        guard let issued = issuance.issued, (issued, issuance.previous) != installedFromACME else { return }
+        installedFromACME = (issued, issuance.previous)
+        let names = HumanFormat.list(issued.names)
+        if let problem = certificates.install(ServerCertificate(issued), for: issued.names) {
+            logger.error("the certificate for \(names) can't be used: \(problem)")
+        } else {
+            logger.notice("there is a certificate for \(names)")
         }
+        guard let previous = issuance.previous else { return }
+        _ = certificates.install(
+            ServerCertificate(previous), for: previous.names.filter { !issued.names.contains($0) },
+            keepingExisting: true)
+    }
+
+    private func removeACMECertificates() {
+        certificates.removeInstalled()
+        installedFromACME = (nil, nil)
     }
 
     // MARK: - The cluster's CA
 
     /// Creates the cluster's CA when `ClusterCASchedule` selects this node, and keeps this node's certificates issued
-    /// by the current CA.
-    private func maintainClusterCA() async {
-        let usesClusterCA = https.isEnabled && https.certificateFile.isEmpty
-        var (usedSecret, issuedAt, wasClockSet): ([UInt8]?, Instant?, Bool) = (nil, nil, false)
-        var usedNames: [String] = []
-        var schedule = ClusterCASchedule()
-        // Until the cluster has a CA, HTTPS uses this one, which no browser trusts yet.
-        let candidateCA = try? CertificateAuthority(from: WallClock.earliestValidDate)
-        var timer: Task<Void, Never>?
-        checkContinuation.yield()
-        for await _ in checkRequests {
-            let (node, now, isClockSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
-            let secret = node?.records.authority
-            let authority = secret.flatMap { CertificateAuthority(secret: $0) }
-            let names =
-                defaultNames
-                + localNames(
-                    of: node?.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil } ?? [])
-            let isDue = issuedAt.map { $0.advanced(by: Self.reissueInterval) <= now } ?? true
-            let needsReissue = isDue || isClockSet != wasClockSet || names != usedNames
-            if usesClusterCA, let current = authority ?? candidateCA, needsReissue || current.secret != usedSecret {
+    /// by the current CA. Returns the delay until the next check.
+    @discardableResult
+    private func checkClusterCA() -> Duration {
+        let (node, now, isClockSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
+        let secret = node?.records.authority
+        let authority = secret.flatMap { CertificateAuthority(secret: $0) }
+        if source.usesClusterCA, let current = authority ?? candidateCA {
+            let sites = node?.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil } ?? []
+            let names = defaultNames + localNames(of: sites)
+            let isCurrent = installedFromCA.map {
+                $0.secret == current.secret && $0.names == names && $0.isClockSet == isClockSet
+                    && now < $0.issuedAt.advanced(by: Self.reissueInterval)
+            }
+            if isCurrent != true {
                 installCertificates(from: current, for: names, isClockSet)
-                (usedSecret, issuedAt, wasClockSet, usedNames) = (current.secret, now, isClockSet, names)
-            }
-            activeCACertificate.withLock { $0 = usesClusterCA ? authority?.certificateDER : nil }
-            switch node.flatMap({ schedule.advance($0, at: now) }) {
-            case .create:
-                if let candidateCA { mailbox.post(.updateRecords { $0.createAuthority(candidateCA.secret) }) }
-            case .recordAge(let age): mailbox.post(.updateRecords { $0.advanceAuthorityAge(limit: age) })
-            case nil: break
-            }
-            let delay = secret == nil ? Self.pollInterval.withoutCA : Self.pollInterval.normal
-            timer?.cancel()
-            timer = Task {
-                guard await sleepUnlessCancelled(delay) else { return }
-                self.checkContinuation.yield()
+                installedFromCA = (current.secret, names, isClockSet, now)
             }
         }
-        timer?.cancel()
+        let caCertificate = source.usesClusterCA ? authority?.certificateDER : nil
+        activeCACertificate.withLock { $0 = caCertificate }
+        switch node.flatMap({ caSchedule.advance($0, at: now) }) {
+        case .create:
+            if let candidateCA { mailbox.post(.updateRecords { $0.createAuthority(candidateCA.secret) }) }
+        case .recordAge(let age): mailbox.post(.updateRecords { $0.advanceAuthorityAge(limit: age) })
+        case nil: break
+        }
+        return secret == nil ? Self.pollInterval.withoutCA : Self.pollInterval.normal
     }
 
     /// The `.local` names and aliases of these sites. The cluster's CA cannot sign other domains.
@@ -226,13 +243,14 @@ final class CertificateManager: Service {
 }
 
 extension CertificateManager: SettingsSubscriber {
-    var subscriptions: [SettingsSubscription] {
-        [SettingsSubscription(to: \.floating.publishedName) { self.setMDNSLabel($0) }]
+    nonisolated var subscriptions: [SettingsSubscription] {
+        // The names of the CA's certificates come from several sections.
+        [SettingsSubscription(to: \.self) { await self.apply($0) }]
     }
+}
 
-    /// Changes the cluster's `.local` name, and has the certificates reissued if their names differ.
-    private func setMDNSLabel(_ label: String?) {
-        mdnsLabel.withLock { $0 = label }
-        checkContinuation.yield()
+extension ServerCertificate {
+    fileprivate init(_ issued: Issuance.IssuedCertificate) {
+        self.init(chain: issued.chain, key: ACMEClient.pem(ofKey: issued.key) ?? [])
     }
 }

@@ -92,6 +92,6 @@ final class CommandDispatcher {
     /// Publishes the node's state first, so that the handler sees the latest records.
     private func makeCertificateHandler(at now: Instant) -> CertificateCommandHandler {
         driver.publishState(at: now)
-        return CertificateCommandHandler(configuration.https, snapshot: daemonState.snapshot)
+        return CertificateCommandHandler(daemonState.snapshot)
     }
 }

@@ -141,7 +141,7 @@ private final class ControlSocketWorker {
             return nil
         }
         guard response.request == .status else { return send(response.reply, to: response.connection) }
-        let report = StatusBuilder.report(setup.daemonState.snapshot, setup.configuration, at: MonotonicClock.now())
+        let report = StatusBuilder.report(setup.daemonState.snapshot, at: MonotonicClock.now())
         return send(.report(report), to: response.connection)
     }
 

@@ -30,11 +30,11 @@ final class DaemonState: Sendable {
         var lifelines = LifelineStats()
         /// Standard-mode advertisements dropped before they reached the node, by reason.
         var advertisementDrops: [String: UInt64] = [:]
-        /// Whether the web server is listening.
-        var isListening = false
-        /// Why the web server isn't listening.
+        /// Where the web server listens for HTTP.
+        var httpListener = HTTPListenerState.closed
+        /// Why the web server isn't listening on the configured port. It may still listen on the previous one.
         var httpProblem: String?
-        /// Why HTTPS is unavailable although it is enabled.
+        /// Why HTTPS is enabled but not on the configured port. It may still be on the previous one.
         var httpsProblem: String?
         /// Why the access log can't be written.
         var accessLogProblem: String?
@@ -98,6 +98,9 @@ final class DaemonState: Sendable {
         /// Other warnings, such as missing privileges.
         var warnings: [String] = []
 
+        /// The port on which the web server listens for HTTP, or else the configured one.
+        var httpPort: UInt16 { if case .open(let port, _) = httpListener { port } else { configuration.http.port } }
+
         /// The floating address that the cluster has leased by DHCP; nil while it has none.
         var leasedAddress: IPAddress? {
             guard case .leased(let lease)? = node?.lease?.phase else { return nil }
@@ -133,6 +136,16 @@ final class DaemonState: Sendable {
             $0.isConfigRejected = isRejected
         }
     }
+}
+
+/// The state of the web server's HTTP listener.
+enum HTTPListenerState: Hashable, Sendable {
+    /// The server hasn't bound a port yet.
+    case closed
+    /// The server accepts connections. `since` distinguishes this from an earlier time on the same port.
+    case open(port: UInt16, since: Instant)
+    /// The server is switching to another port, which is already bound.
+    case changingPort
 }
 
 /// A summary of the release that this node serves.

@@ -6,9 +6,6 @@ internal import Wire
 /// An HTTP health check of the node's own web server. It uses a plain blocking socket, so that it shares no event loop
 /// with the server.
 struct SelfCheck: Sendable {
-    private let http: Configuration.HTTP
-    /// The floating addresses, which the check must not connect to.
-    private let floating: [IPAddress]
     /// The address to connect to.
     var address: SocketAddress
     /// The name that the response must carry in `X-Served-By`.
@@ -24,15 +21,14 @@ struct SelfCheck: Sendable {
         let localAddress = http.addresses.first { !floating.contains($0) }
         address = SocketAddress(ip: localAddress ?? .v4(0x7F00_0001), port: http.port)
         self.nodeName = nodeName
-        self.http = http
-        self.floating = floating
     }
 
-    /// Returns a copy that also avoids these floating addresses.
-    func excluding(_ addresses: [IPAddress]) -> SelfCheck {
-        var check = SelfCheck(http, floating: floating + addresses, nodeName: nodeName)
-        check.timeout = timeout
-        return check
+    /// Whether this machine has the address that the check connects to.
+    var isAddressLocal: Bool {
+        let socket = openSocket()
+        guard socket >= 0 else { return true }
+        defer { close(socket) }
+        return bindToLocalAddress(socket)
     }
 
     /// The result of a check. The strings are messages for the user.
@@ -50,8 +46,7 @@ struct SelfCheck: Sendable {
     /// Requests `/.bramble/health` and reads the response head. Any status code counts, because even "unhealthy" shows
     /// that the server responds.
     func run() -> Outcome {
-        let socket = Glibc.socket(
-            address.ip.isIPv4 ? AF_INET : AF_INET6, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+        let socket = openSocket()
         guard socket >= 0 else { return failure("the self-check can't open a socket") }
         defer { close(socket) }
         setTimeouts(socket)
@@ -80,6 +75,11 @@ struct SelfCheck: Sendable {
             return .failed("another web server seems to answer at \(address) instead of this node's")
         }
         return .responded
+    }
+
+    private func openSocket() -> Int32 {
+        Glibc.socket(
+            address.ip.isIPv4 ? AF_INET : AF_INET6, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     }
 
     private var noSignal: Int32 { Int32(MSG_NOSIGNAL) }

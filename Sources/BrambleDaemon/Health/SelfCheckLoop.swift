@@ -1,5 +1,6 @@
 internal import LinuxPlatform
 internal import NodeCore
+internal import Settings
 internal import WebServer
 internal import Wire
 
@@ -23,7 +24,7 @@ struct SelfCheckResult: Hashable, Sendable {
 /// The read runs on another thread (`StoreProbe`), so that a slow SD card neither delays the HTTP check nor triggers a
 /// watchdog restart.
 final class SelfCheckLoop: ThreadService {
-    private let check: SelfCheck
+    private let nodeName: String
     private let probe: StoreProbe?
     private let notices = SystemNotices()
     private let daemonState: DaemonState
@@ -38,8 +39,8 @@ final class SelfCheckLoop: ThreadService {
     private static let stopToken = Poller.Token(0)
     private static let readFinishedToken = Poller.Token(1)
 
-    init(check: SelfCheck, probe: StoreProbe?, daemonState: DaemonState, mailbox: Mailbox) throws(SystemError) {
-        self.check = check
+    init(nodeName: String, probe: StoreProbe?, daemonState: DaemonState, mailbox: Mailbox) throws(SystemError) {
+        self.nodeName = nodeName
         self.probe = probe
         self.daemonState = daemonState
         self.mailbox = mailbox
@@ -58,6 +59,7 @@ final class SelfCheckLoop: ThreadService {
             try poller.add(stopSignal.descriptor, token: Self.stopToken)
             if let probe { try poller.add(probe.readFinished.descriptor, token: Self.readFinishedToken) }
             var nextRead = Instant.zero
+            var floating: [IPAddress] = []
             while true {
                 let now = MonotonicClock.now()
                 if nextRead <= now, probe?.startRead() == true {
@@ -66,7 +68,7 @@ final class SelfCheckLoop: ThreadService {
                     _ = try poller.wait(until: now.advanced(by: Self.startupInterval))
                 }
                 probe?.readFinished.clear()
-                let result = runChecks()
+                let result = runChecks(floating: &floating)
                 mailbox.post(.selfCheckFinished(result))
                 // A slow read wakes the thread when it finishes.
                 let ready = try poller.wait(until: MonotonicClock.now().advanced(by: Self.delay(after: result)))
@@ -80,20 +82,27 @@ final class SelfCheckLoop: ThreadService {
         result.reasons.contains(.starting) ? startupInterval : interval
     }
 
-    private func runChecks() -> SelfCheckResult {
+    /// Runs one round. `floating` collects the listen addresses that have been floating addresses: one that is removed
+    /// from the settings doesn't become an address of this machine.
+    func runChecks(floating: inout [IPAddress]) -> SelfCheckResult {
         let hasLostData = notices.reportsDataLoss
         let notices = notices.read()
         daemonState.update { $0.systemNotices = notices }
         let state = daemonState.snapshot
         var reasons: [Health.Reason] = []
         var provesLiveness = true
-        if let problem = state.httpProblem {
-            reasons.append(.httpUnanswered(problem))
-        } else if !state.isListening {
-            reasons.append(.starting)
-        } else {
+        let current = state.configuration.floating.addresses + (state.node?.floatingAddresses.map(\.address.ip) ?? [])
+        floating = state.configuration.http.addresses.filter { floating.contains($0) || current.contains($0) }
+        switch state.httpListener {
+        case .closed: reasons.append(state.httpProblem.map { .httpUnanswered($0) } ?? .starting)
+        case .changingPort: break
+        case .open(let port, _):
             let trafficBefore = state.readTraffic?()
-            let outcome = check.excluding(state.node?.floatingAddresses.map(\.address.ip) ?? []).run()
+            var check = SelfCheck(state.configuration.http, floating: floating, nodeName: nodeName)
+            check.address.port = port
+            let outcome = check.run()
+            // The server may have left the port during the request.
+            guard daemonState.snapshot.httpListener == state.httpListener else { break }
             switch outcome {
             case .responded: break
             // The server is busy but making progress. Another leader would get the same load.

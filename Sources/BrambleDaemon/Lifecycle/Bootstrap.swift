@@ -80,7 +80,7 @@ struct Bootstrap {
             daemonState: daemonState, logger: logger)
         let mailbox: Mailbox
         let selfCheckLoop: SelfCheckLoop
-        let accessLog: AccessLog?
+        let accessLog: AccessLog
         let releasePortMonitor: ReleasePortMonitor
         let hooks: HookRunner
         let folderPublisher: FolderPublisher
@@ -103,8 +103,7 @@ struct Bootstrap {
                 releaseManager, legacyHistory: legacyHistory ?? [], mailbox: mailbox, logger: logger)
             scrubber = try StoreScrubber(releaseManager, mailbox: mailbox, logger: logger)
             let clusterPublisher = ClusterPublisher(
-                releaseManager: releaseManager, activator: activator, mailbox: mailbox, daemonState: daemonState,
-                httpPort: configuration.http.port)
+                releaseManager: releaseManager, activator: activator, mailbox: mailbox, daemonState: daemonState)
             folderPublisher = try FolderPublisher(
                 directory: configuration.site.directory,
                 previouslyListed: SiteReplication.listedReleases(in: savedSiteState),
@@ -118,9 +117,7 @@ struct Bootstrap {
                 publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
             releasePortMonitor = try ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)
             selfCheckLoop = try SelfCheckLoop(
-                check: SelfCheck(
-                    configuration.http, floating: configuration.floating.addresses, nodeName: configuration.node.name),
-                probe: StoreProbe(store), daemonState: daemonState, mailbox: mailbox)
+                nodeName: configuration.node.name, probe: StoreProbe(store), daemonState: daemonState, mailbox: mailbox)
         } catch {
             throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
         }
@@ -130,8 +127,7 @@ struct Bootstrap {
             [folderPublisher] in
             folderPublisher.publish($0, $1, reportProgress: $2)
         }
-        var endpoints = NodeEndpointProvider(configuration: configuration, daemonState: daemonState, site: site)
-            .handlers
+        var endpoints = NodeEndpointProvider(daemonState: daemonState, site: site).handlers
         endpoints.decideUpload = { uploads.decide($0) }
         let certificates = CertificateManager(
             configuration, site: site, daemonState: daemonState, mailbox: mailbox, logger: logger)
@@ -156,16 +152,18 @@ struct Bootstrap {
             throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
         }
         let drain = DrainSwitch()
-        let shutdown = Shutdown(maxDuration: configuration.maxShutdownDuration)
+        let shutdown = Shutdown(daemonState: daemonState)
         let web = WebService(
-            configuration.http, tls: certificates.httpsConfiguration, accessLog: accessLog, site: site,
+            configuration, certificates: certificates.certificates, accessLog: accessLog, site: site,
             endpoints: endpoints,
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
         let reload = ReloadService(
             reloader: reloader,
             subscribers: [
-                privatePages, daemonState, mailbox, certificates, mdns, site, apps, programs, services, folderPublisher,
+                privatePages, daemonState, mailbox, mdns, site, apps, programs, services, folderPublisher,
+                // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
+                certificates, accessLog, web,
             ],
             daemonState: daemonState, logger: logger)
         let fetcher = ReleaseFetcher(
@@ -178,9 +176,9 @@ struct Bootstrap {
                 pairingSecret: keys.pairing?.identity.bytes ?? [],
                 reloader: reloader, hooks: hooks, mdns: mdns, drain: drain, site: site, activator: activator,
                 fetcher: fetcher, apps: apps, programs: programs, shutdown: shutdown, logger: logger))
-        let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration?] = [
+        let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
             // Stops last, so that it logs the last requests.
-            accessLog.map { .init(service: $0) },
+            .init(service: accessLog),
             // Hooks keep running while the web server drains.
             .init(service: hooks),
             .init(service: KeptAliveService(mdns)),
@@ -205,7 +203,7 @@ struct Bootstrap {
         ]
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
-                services: serviceConfigurations.compactMap { $0 }, gracefulShutdownSignals: [.sigterm, .sigint],
+                services: serviceConfigurations, gracefulShutdownSignals: [.sigterm, .sigint],
                 logger: lifecycleLogger))
         do {
             try await group.run()

@@ -40,8 +40,9 @@ struct FallbackMode {
         Systemd.notify(.ready, .status(text))
         // Reset the watchdog interval, which the preceding shutdown may have extended.
         if let interval = Systemd.watchdogInterval() { Systemd.notify(.watchdogInterval(interval), .watchdog) }
-        let web = WebService(
-            configuration.http, site: site, endpoints: endpoints, daemonState: daemonState, logger: logger)
+        var httpOnly = configuration
+        httpOnly.https.isEnabled = false
+        let web = WebService(httpOnly, site: site, endpoints: endpoints, daemonState: daemonState, logger: logger)
         var lifecycleLogger = logger
         lifecycleLogger.logLevel = .warning
         // An invalid file falls back to the default socket path. If another daemon has the socket, it keeps it.

@@ -10,10 +10,12 @@ final class Shutdown: Sendable {
     private enum Reason { case requested, failure }
 
     private let reason = Mutex<Reason?>(nil)
-    /// The maximum time that the services may take to stop.
-    private let maxDuration: Duration
+    private let daemonState: DaemonState
 
-    init(maxDuration: Duration) { self.maxDuration = maxDuration }
+    init(daemonState: DaemonState) { self.daemonState = daemonState }
+
+    /// The maximum time that the services may take to stop.
+    private var maxDuration: Duration { daemonState.snapshot.configuration.maxShutdownDuration }
 
     /// Whether the services are stopping.
     var isInProgress: Bool { reason.withLock { $0 != nil } }

@@ -5,104 +5,125 @@ internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
 internal import WebServer
+internal import Wire
 
-/// Runs the web server, and retries while it can't bind. A port in use keeps the node from leading, but doesn't stop
-/// the daemon.
-struct WebService: Service {
-    private let http: Configuration.HTTP
-    private let tls: HTTPServer.HTTPSConfiguration?
+/// Runs the web server, applies its settings and reports its listeners. A port in use doesn't stop the daemon, but a node
+/// without any HTTP port doesn't lead.
+final class WebService: Service {
+    private let server: HTTPServer
+    /// The parts of the server's configuration that never change.
+    private let base: HTTPServer.Configuration
+    private let applied: Mutex<Sections>
+    private let listenerStatus = Mutex(ListenerStatus())
     private let accessLog: AccessLog?
-    private let site: ServedSite
-    private let endpoints: NodeEndpoints
     private let daemonState: DaemonState
     private let drain: DrainSwitch
-    private let privatePages: PrivatePages
-    private let apps: AppRegistry
     private let logger: Logger
 
-    private static let bindRetryDelay = Duration.seconds(2)
+    /// The settings that the server uses.
+    private struct Sections: Equatable {
+        let http: Configuration.HTTP
+        let https: Configuration.HTTPS
+
+        func serverConfiguration(from base: HTTPServer.Configuration, _ log: AccessLog?) -> HTTPServer.Configuration {
+            var configuration = base
+            (configuration.port, configuration.shutdownTimeout) = (http.port, http.drainTimeout)
+            configuration.apply(http.limits)
+            (configuration.trustedProxies, configuration.signInProxies) = (http.trustedProxies, http.signInProxies)
+            if let log, http.hasAccessLog { configuration.accessLog = { log.add($0) } }
+            if https.isEnabled {
+                var tls = HTTPServer.HTTPSConfiguration(port: https.port)
+                (tls.redirectsHTTP, tls.sendsHSTS) = (https.redirectsHTTP, https.usesHSTS)
+                configuration.https = tls
+            }
+            return configuration
+        }
+    }
 
     init(
-        _ http: Configuration.HTTP, tls: HTTPServer.HTTPSConfiguration? = nil, accessLog: AccessLog? = nil,
-        site: ServedSite,
-        endpoints: NodeEndpoints, daemonState: DaemonState,
+        _ configuration: Configuration, certificates: ServerCertificateStore = ServerCertificateStore(),
+        accessLog: AccessLog? = nil, site: ServedSite, endpoints: NodeEndpoints, daemonState: DaemonState,
         drain: DrainSwitch = DrainSwitch(), privatePages: PrivatePages = PrivatePages(),
-        apps: AppRegistry = AppRegistry(),
-        logger: Logger
+        apps: AppRegistry = AppRegistry(), logger: Logger
     ) {
-        (self.privatePages, self.apps) = (privatePages, apps)
-        self.drain = drain
-        self.http = http
-        (self.tls, self.accessLog) = (tls, accessLog)
-        self.site = site
-        self.endpoints = endpoints
-        self.daemonState = daemonState
-        self.logger = logger
+        var base = HTTPServer.Configuration()
+        (base.addresses, base.certificates) = (configuration.http.addresses, certificates)
+        (base.privatePages, base.apps, base.visits) = (privatePages, apps, daemonState.visits)
+        let sections = Sections(http: configuration.http, https: configuration.https)
+        server = HTTPServer(
+            configuration: sections.serverConfiguration(from: base, accessLog), site: site, endpoints: endpoints,
+            logger: logger)
+        applied = Mutex(sections)
+        (self.base, self.accessLog, self.daemonState) = (base, accessLog, daemonState)
+        (self.drain, self.logger) = (drain, logger)
     }
 
     func run() async throws {
+        // Both references would otherwise form retain cycles.
         defer {
             daemonState.update { $0.readTraffic = nil }
             drain.server = nil
         }
-        while true {
-            do {
-                var configuration = HTTPServer.Configuration()
-                configuration.port = http.port
-                configuration.addresses = http.addresses
-                configuration.shutdownTimeout = http.drainTimeout
-                configuration.https = tls
-                configuration.apply(http.limits)
-                configuration.trustedProxies = http.trustedProxies
-                configuration.signInProxies = http.signInProxies
-                (configuration.privatePages, configuration.apps) = (privatePages, apps)
-                if let accessLog { configuration.accessLog = { accessLog.add($0) } }
-                configuration.visits = daemonState.visits
-                let daemonState = daemonState
-                let server = HTTPServer(
-                    configuration: configuration, site: site, endpoints: endpoints, logger: logger
-                ) { _ in
-                    daemonState.update {
-                        $0.isListening = true
-                        $0.httpProblem = nil
-                    }
-                }
-                // Capture the reader rather than the server, which references `DaemonState` and would form a retain
-                // cycle.
-                let traffic = server.trafficReader
-                let (apps, drainTimeout) = (apps, http.drainTimeout)
-                daemonState.update {
-                    $0.readTraffic = { [weak drain] in
-                        var statistics = traffic()
-                        // App requests proxied from other nodes get the same drain timeout as this node's own clients.
-                        if let time = drain?.timeOutOfService, time < drainTimeout {
-                            statistics.requestsInFlight += apps.inboundTunnelCount()
-                        }
-                        return statistics
-                    }
-                }
-                drain.server = server
-                return try await server.run()
-            } catch let error as BindError {
-                let problem = "\(error)"
-                if daemonState.snapshot.httpProblem == nil { logger.error("\(problem)") }
-                daemonState.update {
-                    $0.isListening = false
-                    $0.httpProblem = problem
-                }
-                guard await waitBeforeRetry() else { return }
-            }
-        }
+        daemonState.update { $0.readTraffic = { self.traffic } }
+        drain.server = server
+        try await server.run { self.publish($0) }
     }
 
-    /// Sleeps for the retry delay. Returns false if the daemon is stopping.
-    private func waitBeforeRetry() async -> Bool {
-        do {
-            try await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.bindRetryDelay) }
-            return true
-        } catch {
-            return false
+    private var traffic: HTTPServer.TrafficStatistics {
+        var statistics = server.traffic
+        // App requests proxied from other nodes get the same drain timeout as this node's own clients.
+        if let time = drain.timeOutOfService, time < applied.withLock({ $0.http.drainTimeout }) {
+            statistics.requestsInFlight += base.apps.inboundTunnelCount()
         }
+        return statistics
+    }
+
+    /// Records the listeners and their problems in `DaemonState`, and logs what is new.
+    private func publish(_ status: ListenerStatus) {
+        guard !status.isChangingHTTPPort else { return daemonState.update { $0.httpListener = .changingPort } }
+        let previous = listenerStatus.withLock { previous in
+            defer { previous = status }
+            return previous
+        }
+        let (httpProblem, httpsProblem) = (Self.httpProblem(status.http), Self.httpsProblem(status.https))
+        let now = MonotonicClock.now()
+        daemonState.update {
+            ($0.httpProblem, $0.httpsProblem) = (httpProblem, httpsProblem)
+            if let port = status.http.number, port != previous.http.number {
+                $0.httpListener = .open(port: port, since: now)
+            }
+        }
+        if let httpProblem, status.http != previous.http { logger.error("\(httpProblem)") }
+        if let httpsProblem, status.https != previous.https { logger.warning("\(httpsProblem)") }
+        if let port = status.https.number, port != previous.https.number { logger.notice("HTTPS is on port \(port)") }
+    }
+
+    private static func httpProblem(_ http: ListenerStatus.Port) -> String? {
+        guard let error = http.error else { return nil }
+        return "\(error)" + (http.number.map { " Until then, the site stays on port \($0)." } ?? "")
+    }
+
+    private static func httpsProblem(_ https: ListenerStatus.Port) -> String? {
+        guard let port = https.error?.address.port else { return nil }
+        let cause = "because port \(port) can't be used: another program has it, or Bramble may not listen there."
+        let advice = "Stop the other program, or set a different port under [https]."
+        return https.number.map { "HTTPS stays on port \($0), \(cause) \(advice)" }
+            ?? "There is no HTTPS, \(cause) The site still works over HTTP. \(advice)"
+    }
+}
+
+extension WebService: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.self) { await self.apply(Sections(http: $0.http, https: $0.https)) }]
+    }
+
+    /// Returns when the server uses the settings, and `DaemonState` has the result of binding their ports.
+    private func apply(_ sections: Sections) async {
+        let isNew = applied.withLock { applied in
+            defer { applied = sections }
+            return applied != sections
+        }
+        if isNew { await server.reconfigure(sections.serverConfiguration(from: base, accessLog)) }
     }
 }
 

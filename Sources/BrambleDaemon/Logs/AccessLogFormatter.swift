@@ -4,7 +4,7 @@ internal import WebServer
 internal import Wire
 
 /// Formats a request as a line of the access log.
-struct AccessLogFormatter {
+struct AccessLogFormatter: Equatable {
     let format: Configuration.HTTP.LogFormat
     let anonymizesAddresses: Bool
 

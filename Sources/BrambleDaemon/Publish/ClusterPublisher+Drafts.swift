@@ -43,7 +43,7 @@ extension ClusterPublisher {
             guard nodes == nodeCount && nodes > 0 || lastProgressAt.advanced(by: timeout) <= now else {
                 return .waiting(progress)
             }
-            let url = "\(SiteURL.make(daemonState.snapshot, port: httpPort))/.bramble/draft/\(key)"
+            let url = "\(SiteURL.make(daemonState.snapshot))/.bramble/draft/\(key)"
             return .finished(
                 progress, .draft(id, at: url, nodes: nodes, missing: LaggingNodes.list(lacking: id, in: node)))
         }

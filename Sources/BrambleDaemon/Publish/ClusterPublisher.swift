@@ -15,7 +15,6 @@ struct ClusterPublisher: Sendable {
     let activator: ReleaseActivator
     let mailbox: Mailbox
     let daemonState: DaemonState
-    let httpPort: UInt16
 
     /// The interval at which a release's progress is polled.
     private static let pollInterval = Duration.milliseconds(50)

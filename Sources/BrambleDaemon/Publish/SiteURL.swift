@@ -7,8 +7,8 @@ internal import Wire
 enum SiteURL {
     /// The base URL: with the mDNS name (`http://bramble.local`) if that is published, else with a floating address or
     /// this node's address.
-    static func make(_ state: DaemonState.Snapshot, port: UInt16) -> String {
-        "http://\(host(state))\(port == 80 ? "" : ":\(port)")"
+    static func make(_ state: DaemonState.Snapshot) -> String {
+        "http://\(host(state))\(state.httpPort == 80 ? "" : ":\(state.httpPort)")"
     }
 
     private static func host(_ state: DaemonState.Snapshot) -> String {

@@ -40,7 +40,7 @@ public struct FolderServer: Sendable {
     public init(
         _ folder: String, port: UInt16?, address: String, usesHTTPS: Bool, fallback: String? = nil,
         hasListings: Bool = false
-    ) async throws(Failure) {
+    ) throws(Failure) {
         options = SiteOptions(fallback: fallback, hasListings: hasListings)
         guard let address = IPAddress(address) else {
             throw Failure(description: "\(address) isn't an address. Write one such as 127.0.0.1 or ::1.")
@@ -55,13 +55,14 @@ public struct FolderServer: Sendable {
         var configuration = HTTPServer.Configuration()
         configuration.addresses = [address]
         configuration.shutdownTimeout = .seconds(1)
-        configuration.port = try await Self.findFreePort(port, from: Self.defaultPort, configuration)
+        configuration.port = try Self.findFreePort(port, from: Self.defaultPort, configuration)
         configuration.compressesOnDemand = true
         if usesHTTPS {
             // The HTTP port is not bound yet, so skip it explicitly.
             let first = configuration.port == Self.defaultHTTPSPort ? Self.defaultHTTPSPort + 1 : Self.defaultHTTPSPort
-            let port = try await Self.findFreePort(nil, from: first, configuration)
-            configuration.https = HTTPServer.HTTPSConfiguration(port: port, certificates: try Self.makeCertificates())
+            let port = try Self.findFreePort(nil, from: first, configuration)
+            configuration.https = HTTPServer.HTTPSConfiguration(port: port)
+            configuration.certificates = try Self.makeCertificates()
         }
         (self.folder, self.configuration, isPortExplicit) = (folder, configuration, port != nil)
     }
@@ -120,12 +121,12 @@ public struct FolderServer: Sendable {
 
     private static func findFreePort(
         _ requested: UInt16?, from first: UInt16, _ configuration: HTTPServer.Configuration
-    ) async throws(Failure) -> UInt16 {
+    ) throws(Failure) -> UInt16 {
         var configuration = configuration
         configuration.port = requested ?? first
         while true {
             do throws(BindError) {
-                try await HTTPServer.checkBinding(configuration)
+                try HTTPServer.checkBinding(configuration)
                 return configuration.port
             } catch {
                 guard case .portInUse = error, requested == nil, configuration.port < first + maxPortAttempts else {

@@ -14,7 +14,8 @@ package final class UpstreamConnectionPool {
     private var idle: [ObjectIdentifier: IdleConnections] = [:]
     /// The number of open or opening connections. It is limited because each uses a file descriptor.
     private var connectionCount = 0
-    private let maxConnections: Int
+    /// The limit for new connections. Lowering it closes none that are in use.
+    package var maxConnections: Int
     /// Whether the wall clock is set. If it isn't, responses keep the upstream's `Date` header.
     private let isClockSet: () -> Bool
     /// Exchanges with a remote upstream, which can go down without closing the connection. They are polled.

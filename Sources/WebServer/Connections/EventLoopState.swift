@@ -3,7 +3,7 @@ internal import NIOCore
 internal import ReverseProxy
 internal import Wire
 
-/// The settings that connections use, shared by all event loops.
+/// The settings that connections use. Each event loop has a copy.
 struct ServerSettings: Sendable {
     var requestLimits = RequestLimits()
     /// An unwanted request body up to this size is read and discarded. A larger one closes the connection.
@@ -28,11 +28,16 @@ struct ServerSettings: Sendable {
     var eventLoopCount = 1
     /// The apps behind this server.
     var apps = AppRegistry()
+
+    /// The maximum number of upstream connections of one event loop.
+    var maxUpstreamConnections: Int { max(16, maxConnections / max(1, eventLoopCount)) }
 }
 
 /// The state shared by the connections of one event loop. It is confined to that loop and needs no lock.
 final class EventLoopState {
-    let settings: ServerSettings
+    /// Every request reads this, so it has no run-time exclusivity checks. ``apply(_:)`` runs as its own task on the
+    /// loop, and so never overlaps a read.
+    @exclusivity(unchecked) private(set) var settings: ServerSettings
     let responder: Responder
     let counters: EventLoopCounters
     let eventLoop: any EventLoop
@@ -58,12 +63,19 @@ final class EventLoopState {
         visits = VisitBuffer(for: settings.visits)
         upstreamPool = UpstreamConnectionPool(
             to: settings.apps, on: eventLoop,
-            atMost: max(16, settings.maxConnections / max(1, settings.eventLoopCount)),
+            atMost: settings.maxUpstreamConnections,
             isClockSet: responder.endpoints.node.isClockSet)
         self.responder = responder
         self.counters = counters
         self.connectionLimiter = connectionLimiter
         self.eventLoop = eventLoop
+        commonHeaders = CommonHeaders(responder.endpoints.node, sendsHSTS: settings.sendsHSTS)
+    }
+
+    /// Replaces the settings, also for the connections that are open.
+    func apply(_ settings: ServerSettings) {
+        self.settings = settings
+        upstreamPool.maxConnections = settings.maxUpstreamConnections
         commonHeaders = CommonHeaders(responder.endpoints.node, sendsHSTS: settings.sendsHSTS)
     }
 

@@ -177,7 +177,7 @@ extension HTTP1Connection {
                     head, in: bytes.readableBytesUInt8Span, over: client)
                 let decision = loop.responder.respond(
                     to: head, in: bytes.readableBytesUInt8Span, for: effectiveClient,
-                    after: completedPasswordCheck.take())
+                    maxUploadSize: loop.settings.maxUploadSize, after: completedPasswordCheck.take())
                 if case .verifyPassword(let check) = decision {
                     verifyPassword(check, context)
                     return false

@@ -258,7 +258,8 @@ extension HTTP2Connection {
             let effectiveClient = loop.settings.clientResolver.resolve(
                 head, in: http1Head.readableBytesUInt8Span, over: client)
             let decision = loop.responder.respond(
-                to: head, in: http1Head.readableBytesUInt8Span, for: effectiveClient, after: completedCheck)
+                to: head, in: http1Head.readableBytesUInt8Span, for: effectiveClient,
+                maxUploadSize: loop.settings.maxUploadSize, after: completedCheck)
             let entry = loop.makeAccessLogEntry(
                 for: head, in: http1Head.readableBytesUInt8Span, of: effectiveClient, isHTTP2: true)
             switch decision {

@@ -14,12 +14,10 @@ struct Responder: Sendable {
     private(set) var draftOptions: SiteOptions?
     /// While responding to a suspended request, the result of verifying its password.
     private(set) var completedPasswordCheck: CompletedPasswordCheck?
-    var httpsRedirector = HTTPSRedirector(nil)
+    let httpsRedirector: HTTPSRedirector
     var privatePages = PrivatePages()
     /// Nil if only precompressed variants are served.
     var compressor: OnDemandCompressor?
-    /// The maximum upload size in bytes.
-    var maxUploadSize = UInt64.max
     /// The apps to which matching requests are proxied.
     var apps = AppRegistry()
     let logger: Logger
@@ -40,12 +38,13 @@ struct Responder: Sendable {
 
     /// Decides how to handle the request whose head is at the start of `bytes`.
     func respond(
-        to head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo, after check: CompletedPasswordCheck? = nil
+        to head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo, maxUploadSize: UInt64,
+        after check: CompletedPasswordCheck? = nil
     ) -> Decision {
         if let check {
             var responder = self
             responder.completedPasswordCheck = check
-            return responder.respond(to: head, in: bytes, for: client)
+            return responder.respond(to: head, in: bytes, for: client, maxUploadSize: maxUploadSize)
         }
         if let decision = routeToApp(head, in: bytes, for: client) { return decision }
         if head.method == .postOrPut, let upload = UploadRequest(head, in: bytes, from: client) {

@@ -24,6 +24,15 @@ public enum BindError: Error, Equatable, CustomStringConvertible {
         }
     }
 
+    /// The address that can't be bound.
+    public var address: Wire.SocketAddress {
+        switch self {
+        case .portInUse(let address), .notPermitted(let address), .addressNotAvailable(let address),
+            .failed(let address, _):
+            address
+        }
+    }
+
     /// A user-facing message with the cause and the remedy.
     public var description: String {
         switch self {

@@ -1,6 +1,4 @@
 public import Logging
-internal import NIOCore
-internal import NIOPosix
 public import ReverseProxy
 public import ServiceLifecycle
 internal import Synchronization
@@ -64,6 +62,8 @@ public struct HTTPServer: Service {
         public var apps = AppRegistry()
         /// The HTTPS settings; nil disables HTTPS.
         public var https: HTTPSConfiguration?
+        /// The certificates for HTTPS. While there is none, new HTTPS connections are closed.
+        public var certificates = ServerCertificateStore()
         /// How long in-flight responses may continue during a shutdown or drain.
         public var shutdownTimeout: Duration = .seconds(10)
 
@@ -75,38 +75,31 @@ public struct HTTPServer: Service {
     public struct HTTPSConfiguration: Sendable {
         /// The TCP port; 0 lets the system choose one.
         public var port: UInt16
-        /// The server's certificates. While there is none, new connections are closed.
-        public var certificates: ServerCertificateStore
         /// Whether HTTP requests are redirected to HTTPS.
         public var redirectsHTTP = false
         /// Whether responses carry `Strict-Transport-Security`, which makes browsers use only HTTPS for a year.
         public var sendsHSTS = false
-        /// Called whenever the result of binding the port changes. After a failure, the server continues with HTTP only
-        /// and retries.
-        public var onBindResult: @Sendable (Result<[Wire.SocketAddress], BindError>) -> Void
 
         /// Creates the settings for HTTPS on `port`.
-        public init(
-            port: UInt16 = 443, certificates: ServerCertificateStore,
-            onBindResult: @escaping @Sendable (Result<[Wire.SocketAddress], BindError>) -> Void = { _ in }
-        ) {
-            (self.port, self.certificates, self.onBindResult) = (port, certificates, onBindResult)
-        }
+        public init(port: UInt16 = 443) { self.port = port }
     }
 
-    private let configuration: Configuration
+    /// The delay before a port that couldn't be bound is tried again.
+    private static let bindRetryDelay = Duration.seconds(2)
+
+    private let configurations: ConfigurationQueue
     private let site: ServedSite
     private let endpoints: NodeEndpoints
     private let logger: Logger
     private let shared = SharedServerState()
     private let onListening: @Sendable ([Wire.SocketAddress]) -> Void
 
-    /// Creates a server for `site`. `onListening` receives the bound addresses each time ``run()`` starts listening.
+    /// Creates a server for `site`. `onListening` receives the bound addresses each time HTTP gets a new listener.
     public init(
         configuration: Configuration, site: ServedSite, endpoints: NodeEndpoints, logger: Logger,
         onListening: @escaping @Sendable ([Wire.SocketAddress]) -> Void = { _ in }
     ) {
-        self.configuration = configuration
+        configurations = ConfigurationQueue(configuration)
         self.site = site
         self.endpoints = endpoints
         self.logger = logger
@@ -114,7 +107,7 @@ public struct HTTPServer: Service {
     }
 
     /// The addresses being listened on, with the actual port if 0 was configured; empty while the server isn't running.
-    public var boundAddresses: [Wire.SocketAddress] { shared.addresses.withLock { $0 } }
+    public var boundAddresses: [Wire.SocketAddress] { shared.server.withLock { $0 }?.addresses ?? [] }
 
     /// A snapshot of the server's request and connection counters.
     public struct TrafficStatistics: Hashable, Sendable {
@@ -139,14 +132,8 @@ public struct HTTPServer: Service {
         }
     }
 
-    /// The counters since the server last started listening; all zero before that.
+    /// The counters since the server last started; all zero before that.
     public var traffic: TrafficStatistics { shared.traffic }
-
-    /// A closure that returns the current ``traffic`` without retaining the site or the configuration.
-    public var trafficReader: @Sendable () -> TrafficStatistics {
-        let shared = shared
-        return { shared.traffic }
-    }
 
     /// Starts draining: idle connections close, and all others close after their next response, so that clients
     /// reconnect to whichever node holds the address.
@@ -154,7 +141,7 @@ public struct HTTPServer: Service {
     /// In-flight requests get `shutdownTimeout` to finish, or unlimited time if `hasTimeout` is false. Never blocks, and
     /// also applies to a later ``run()``.
     public func beginDrain(hasTimeout: Bool = true) {
-        let drain = ConnectionDrain(gracePeriod: hasTimeout ? configuration.shutdownTimeout : nil)
+        let drain = ConnectionDrain(gracePeriod: hasTimeout ? configurations.latest.shutdownTimeout : nil)
         shared.drain.withLock { $0 = drain }
         shared.server.withLock { $0 }?.beginDrain(within: drain.gracePeriod)
     }
@@ -165,55 +152,89 @@ public struct HTTPServer: Service {
         shared.server.withLock { $0 }?.endDrain()
     }
 
+    /// Changes the configuration without closing a connection. Open connections use it from their next request.
+    ///
+    /// Returns when it is in force and the new ``ListenerStatus`` has been reported, or at once if the server isn't
+    /// running. If a new port can't be bound, the server keeps the old one and retries.
+    ///
+    /// `addresses`, `threads`, `backlog`, `compressesOnDemand` and the objects `privatePages`, `visits`, `apps` and
+    /// `certificates` must stay the same while the server runs.
+    public func reconfigure(_ configuration: Configuration) async { await configurations.submit(configuration) }
+
     /// Serves until the task is cancelled or a graceful shutdown begins. A graceful shutdown lets in-flight responses
     /// finish.
     ///
-    /// Throws a ``BindError`` if the server can't listen.
-    public func run() async throws {
-        let server = try await RunningServer.start(configuration, site: site, endpoints: endpoints, logger: logger)
-        shared.addresses.withLock { $0 = server.addresses }
+    /// Throws a ``BindError`` if the server can't start listening for HTTP.
+    public func run() async throws { try await run(requiresHTTP: true) { _ in } }
+
+    /// Like ``run()``, but retries while the HTTP port can't be bound. `onStatus` receives each change of the status.
+    public func run(reportingTo onStatus: @escaping @Sendable (ListenerStatus) -> Void) async throws {
+        try await run(requiresHTTP: false, onStatus)
+    }
+
+    private func run(requiresHTTP: Bool, _ onStatus: @escaping @Sendable (ListenerStatus) -> Void) async throws {
+        let wakeUps = configurations.open()
+        defer { configurations.close() }
+        let server = try await RunningServer.start(
+            configurations.latest, site: site, endpoints: endpoints, logger: logger)
         shared.counters.withLock { $0 = server.counters }
         shared.server.withLock { $0 = server }
         if let drain = shared.drain.withLock({ $0 }) { server.beginDrain(within: drain.gracePeriod) }
-        defer {
-            shared.addresses.withLock { $0 = [] }
-            shared.server.withLock { $0 = nil }
-        }
-        let addressList = server.addresses.map(\.description).joined(separator: ", ")
-        logger.info("The HTTP server is listening.", metadata: ["addresses": "\(addressList)"])
-        onListening(server.addresses)
+        defer { shared.server.withLock { $0 = nil } }
         do {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { await server.bindHTTPS() }
-                try await gracefulShutdown()
+                group.addTask { try await applyChanges(to: server, on: wakeUps, requiresHTTP: requiresHTTP, onStatus) }
+                group.addTask { try await gracefulShutdown() }
+                try await group.next()
                 group.cancelAll()
             }
         } catch {
             await server.stop(within: .zero)
             throw error
         }
-        await server.stop(within: configuration.shutdownTimeout)
+        // Callers of `reconfigure` must not wait for the last responses.
+        configurations.close()
+        await server.stop(within: configurations.latest.shutdownTimeout)
     }
 
-    /// Binds and closes the configured port, to throw the error that ``run()`` would throw now.
-    public static func checkBinding(_ configuration: Configuration) async throws(BindError) {
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let result: Result<Void, BindError>
-        do throws(BindError) {
-            let channels = try await Listener.bind(configuration, on: group) { $0.close() }
-            for channel in channels { try? await channel.close() }
-            result = .success(())
-        } catch {
-            result = .failure(error)
+    /// Binds the ports, then applies each new configuration and retries failed ports. Ends only by throwing.
+    private func applyChanges(
+        to server: RunningServer, on wakeUps: AsyncStream<Void>, requiresHTTP: Bool,
+        _ onStatus: (ListenerStatus) -> Void
+    ) async throws {
+        var last = ListenerStatus()
+        var retryTimer: Task<Void, any Error>?
+        defer { retryTimer?.cancel() }
+        configurations.wakeUp()
+        for await _ in wakeUps {
+            await configurations.take { configuration, isChanged in
+                if isChanged { await server.applySettings(of: configuration) }
+                await server.listeners.bind(configuration) { status in
+                    if status != last { onStatus(status) }
+                    if status.http.addresses != last.http.addresses { announce(status.http.addresses) }
+                    last = status
+                }
+            }
+            if requiresHTTP, last.http.addresses.isEmpty, let error = last.http.error { throw error }
+            retryTimer?.cancel()
+            guard last.http.error != nil || last.https.error != nil else { continue }
+            retryTimer = Task { [configurations] in
+                try await Task.sleep(for: Self.bindRetryDelay)
+                configurations.wakeUp()
+            }
         }
-        try? await group.shutdownGracefully()
-        try result.get()
+        throw CancellationError()
+    }
+
+    private func announce(_ addresses: [Wire.SocketAddress]) {
+        let addressList = addresses.map(\.description).joined(separator: ", ")
+        logger.info("The HTTP server is listening.", metadata: ["addresses": "\(addressList)"])
+        onListening(addresses)
     }
 }
 
 /// The server's mutable state, accessible from any thread.
 private final class SharedServerState: Sendable {
-    let addresses = Mutex<[Wire.SocketAddress]>([])
     let counters = Mutex<ServerCounters?>(nil)
     /// Nil while the server isn't running.
     let server = Mutex<RunningServer?>(nil)

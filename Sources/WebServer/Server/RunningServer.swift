@@ -8,15 +8,16 @@ internal import Wire
 /// A started server: its event loop group, its listening sockets, and the state of each event loop.
 struct RunningServer: Sendable {
     private let group: MultiThreadedEventLoopGroup
-    private let listeners: [any Channel]
-    private let httpsListener: HTTPSListener?
+    let listeners: ListenerSet
+    private let limiter: ConnectionLimiter
     private let loops: [NIOLoopBound<EventLoopState>]
     private let logger: Logger
     let counters: ServerCounters
 
     /// The addresses on which the server listens for HTTP.
-    let addresses: [Wire.SocketAddress]
+    var addresses: [Wire.SocketAddress] { listeners.status.http.addresses }
 
+    /// Starts the event loops. No port is bound yet.
     static func start(
         _ configuration: HTTPServer.Configuration, site: ServedSite, endpoints: NodeEndpoints, logger: Logger
     ) async throws -> RunningServer {
@@ -40,14 +41,15 @@ struct RunningServer: Sendable {
         let counters = ServerCounters(loops: eventLoops.map { _ in EventLoopCounters() })
         self.counters = counters
         let settings = ServerSettings(configuration, eventLoopCount: eventLoops.count, logger: logger)
-        let redirector = HTTPSRedirector(configuration.https.flatMap { $0.redirectsHTTP ? $0.certificates : nil })
+        let redirector = HTTPSRedirector(configuration.certificates)
         let responder = Responder(
             site: site, endpoints: StatusEndpoints(node: endpoints, counters: counters), httpsRedirector: redirector,
             privatePages: configuration.privatePages,
             compressor: configuration.compressesOnDemand ? OnDemandCompressor() : nil,
-            maxUploadSize: settings.maxUploadSize, apps: settings.apps, logger: logger)
+            apps: settings.apps, logger: logger)
         let limiter = ConnectionLimiter(
             limit: settings.maxConnections, perClientLimit: settings.maxConnectionsPerClient, logger: logger)
+        self.limiter = limiter
         var states: [ObjectIdentifier: NIOLoopBound<EventLoopState>] = [:]
         for (eventLoop, counters) in zip(eventLoops, counters.loops) {
             states[ObjectIdentifier(eventLoop)] = try await eventLoop.submit {
@@ -62,30 +64,28 @@ struct RunningServer: Sendable {
         let exhaustionMonitor = DescriptorExhaustionMonitor(logger: logger) { [loops] in
             for loop in loops { loop.eventLoop.execute { loop.value.closeIdleConnections() } }
         }
-        listeners = try await Listener.bind(configuration, on: group, exhaustionMonitor: exhaustionMonitor) { channel in
-            channel.eventLoop.makeCompletedFuture {
-                guard let state = statesByLoop[ObjectIdentifier(channel.eventLoop)] else { throw ChannelError.eof }
-                try channel.pipeline.syncOperations.addHandler(HTTP1Connection(state.value))
+        let context = Listener.Context(
+            addresses: configuration.addresses, backlog: configuration.backlog, group: group,
+            exhaustionMonitor: exhaustionMonitor
+        ) { [certificates = configuration.certificates] channel, usesTLS in
+            guard let state = statesByLoop[ObjectIdentifier(channel.eventLoop)] else { throw ChannelError.eof }
+            let pipeline = channel.pipeline.syncOperations
+            guard usesTLS else { return try pipeline.addHandler(HTTP1Connection(state.value)) }
+            guard let tls = certificates.sslContext(for: ClientInfo.unmappedAddress(channel.localAddress)) else {
+                throw ChannelError.eof
             }
+            try pipeline.addHandlers([NIOSSLServerHandler(context: tls), ALPNHandler(state.value)])
         }
-        addresses = listeners.compactMap { $0.localAddress.flatMap(Wire.SocketAddress.init) }
-        httpsListener = configuration.https.map { https in
-            HTTPSListener(https, configuration, redirector: redirector, on: group, exhaustionMonitor: exhaustionMonitor)
-            { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    guard let state = statesByLoop[ObjectIdentifier(channel.eventLoop)],
-                        let context = https.certificates.sslContext(
-                            for: ClientInfo.unmappedAddress(channel.localAddress))
-                    else { throw ChannelError.eof }
-                    let pipeline = channel.pipeline.syncOperations
-                    try pipeline.addHandlers([NIOSSLServerHandler(context: context), ALPNHandler(state.value)])
-                }
-            }
-        }
+        listeners = ListenerSet(context, redirector: redirector)
     }
 
-    /// Binds the HTTPS port, retrying until that succeeds or the task is cancelled.
-    func bindHTTPS() async { await httpsListener?.run() }
+    /// Passes everything but the ports to the event loops, and returns when all of them use it.
+    func applySettings(of configuration: HTTPServer.Configuration) async {
+        let settings = ServerSettings(configuration, eventLoopCount: loops.count, logger: logger)
+        limiter.setLimits(total: settings.maxConnections, perClient: settings.maxConnectionsPerClient)
+        let applied = loops.map { loop in loop.eventLoop.submit { loop.value.apply(settings) } }
+        for future in applied { try? await future.get() }
+    }
 
     /// Whether every event loop has started to stop, so that each further response closes its connection.
     var isStopping: Bool {
@@ -111,8 +111,7 @@ struct RunningServer: Sendable {
 
     /// Stops listening, gives in-flight responses `gracePeriod` to finish, then closes everything.
     func stop(within gracePeriod: Duration) async {
-        for listener in listeners { try? await listener.close() }
-        await httpsListener?.close()
+        await listeners.close()
         let finished = loops.map { loop in loop.eventLoop.flatSubmit { loop.value.stop() } }
         let abortTasks = loops.map { loop in
             loop.eventLoop.scheduleTask(in: .nanoseconds(gracePeriod.wholeNanoseconds)) { loop.value.abortAll() }

@@ -34,8 +34,11 @@ public final class ServerCertificateStore: Sendable {
             ? nil : "it can't be read"
     }
 
+    /// Removes all certificates that were installed for names.
+    public func removeInstalled() { sniCertificates.removeAll() }
+
     /// Whether ``setSource(_:)`` has been called.
-    var hasSource: Bool { state.withLock { $0.hasSource } }
+    public var hasSource: Bool { state.withLock { $0.hasSource } }
 
     /// The cached TLS context for connections to a local address; nil if there is no usable certificate.
     func sslContext(for address: IPAddress?) -> NIOSSLContext? {
@@ -65,6 +68,8 @@ final class SNICertificates: Sendable {
         }
         return true
     }
+
+    func removeAll() { overrides.withLock { $0 = [:] } }
 
     /// The TLS configuration override for a host name; no changes for an unknown name or without SNI.
     func configurationOverride(for name: String?) -> NIOSSLContextConfigurationOverride {

@@ -41,7 +41,7 @@ struct Serve: AsyncParsableCommand {
 
     func run() async throws {
         do {
-            let server = try await FolderServer(
+            let server = try FolderServer(
                 folder, port: port, address: address, usesHTTPS: https,
                 fallback: fallback.map { String($0.drop { $0 == "/" }) },
                 hasListings: listings)

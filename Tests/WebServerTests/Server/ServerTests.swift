@@ -111,18 +111,18 @@ struct ServerTests {
             configuration.addresses = [.v4(0x7F00_0001)]
             let address = SocketAddress(ip: .v4(0x7F00_0001), port: taken.port)
             await #expect(throws: BindError.portInUse(address)) { try await Self.server(configuration).run() }
-            await #expect(throws: BindError.portInUse(address)) { try await HTTPServer.checkBinding(configuration) }
+            #expect(throws: BindError.portInUse(address)) { try HTTPServer.checkBinding(configuration) }
             #expect(BindError.portInUse(address).description.contains("Port \(taken.port) is in use"))
             await taken.stop(within: .zero)
             // A program that another test has started may still have the port, too.
             for _ in 0..<1000 {
-                do { try await HTTPServer.checkBinding(configuration) } catch {
+                do { try HTTPServer.checkBinding(configuration) } catch {
                     try await Task.sleep(for: .milliseconds(10))
                     continue
                 }
                 break
             }
-            try await HTTPServer.checkBinding(configuration)
+            try HTTPServer.checkBinding(configuration)
         }
     }
 

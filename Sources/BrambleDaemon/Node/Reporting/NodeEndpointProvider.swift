@@ -9,15 +9,14 @@ internal import Wire
 
 /// Implements the web server's health, metrics and status endpoints from `DaemonState`.
 struct NodeEndpointProvider {
-    let configuration: Configuration
     let daemonState: DaemonState
     let site: ServedSite
 
     /// The closures that the web server calls.
     var handlers: NodeEndpoints {
-        let (configuration, daemonState, site) = (configuration, daemonState, site)
+        let (daemonState, site) = (daemonState, site)
         var endpoints = NodeEndpoints(
-            nodeName: configuration.node.name,
+            nodeName: daemonState.snapshot.configuration.node.name,
             isTrustedClient: { daemonState.snapshot.trustedClients.contains($0) },
             isClockSet: { WallClock.isSynchronized },
             health: { Self.health(daemonState.snapshot, site.notServingReason) },
@@ -27,8 +26,8 @@ struct NodeEndpointProvider {
                     && Self.hasAddressInState(.backup, daemonState.snapshot)
             },
             metrics: { Metrics.render(daemonState.snapshot, at: MonotonicClock.now()) },
-            warnings: { StatusBuilder.report(daemonState.snapshot, configuration, at: MonotonicClock.now()).warnings },
-            status: { Self.json(StatusBuilder.report(daemonState.snapshot, configuration, at: MonotonicClock.now())) })
+            warnings: { StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now()).warnings },
+            status: { Self.json(StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now())) })
         endpoints.isHeldByOtherNode = { ip in
             daemonState.snapshot.node?.floatingAddresses.contains {
                 $0.address.ip == ip && $0.isHeld && $0.state != .active

@@ -13,9 +13,8 @@ internal import Wire
 /// Builds the status report from `DaemonState`.
 enum StatusBuilder {
     /// Returns the report at `now`, or a placeholder if the node hasn't published its state yet.
-    static func report(_ snapshot: DaemonState.Snapshot, _ configuration: Configuration, at now: Instant)
-        -> StatusReport
-    {
+    static func report(_ snapshot: DaemonState.Snapshot, at now: Instant) -> StatusReport {
+        let configuration = snapshot.configuration
         guard let node = snapshot.node else { return notRunningReport(["the node has just started"], configuration) }
         let names = node.memberNames
         let pairing = node.pairing.map { PairingReport($0, at: now) }
@@ -35,6 +34,8 @@ enum StatusBuilder {
             port: ReleasePort.forGossipPort(configuration.cluster.port))
         warnings += differences.filter { !warnings.contains($0) }
         let webServerProblems = [
+            // Without a listener, the problem is among the health reasons.
+            snapshot.httpListener == .closed ? nil : snapshot.httpProblem,
             snapshot.httpsProblem, snapshot.certificateProblem, snapshot.accessLogProblem,
         ]
         warnings += webServerProblems.compactMap { $0 } + snapshot.siteSettingsWarnings
@@ -70,7 +71,7 @@ enum StatusBuilder {
             floating: node.floatingAddresses.map { floatingStatus($0, configuration, names, at: now) },
             site: site, health: healthStatus(node),
             drops: drops(snapshot, node),
-            http: httpStatus(snapshot, configuration), lights: lightStatus(snapshot),
+            http: httpStatus(snapshot), lights: lightStatus(snapshot),
             hooks: HookStatus.all(snapshot.hooks, configuration.hooks, at: now), realTime: snapshot.isRealTime,
             lifelines: lifelineStatus(snapshot.lifelines, of: node, names),
             warnings: warnings)
@@ -243,11 +244,10 @@ enum StatusBuilder {
         return status
     }
 
-    private static func httpStatus(_ snapshot: DaemonState.Snapshot, _ configuration: Configuration) -> WebServerStatus
-    {
+    private static func httpStatus(_ snapshot: DaemonState.Snapshot) -> WebServerStatus {
         let traffic = snapshot.readTraffic?() ?? HTTPServer.TrafficStatistics()
         return WebServerStatus(
-            port: configuration.http.port, requests: traffic.requests, openConnections: traffic.openConnections,
+            port: snapshot.httpPort, requests: traffic.requests, openConnections: traffic.openConnections,
             requestsInFlight: traffic.requestsInFlight)
     }
 
