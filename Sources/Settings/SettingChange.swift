@@ -9,7 +9,7 @@ public struct SettingChange: Hashable, Sendable, CustomStringConvertible {
     /// Whether the change takes effect only after the daemon restarts.
     public let needsRestart: Bool
 
-    /// `http.port: 80 -> 8080 (needs a restart)`.
+    /// `cluster.port: 7373 -> 7474 (needs a restart)`.
     public var description: String {
         "\(path): \(oldValue) -> \(newValue)" + (needsRestart ? " (needs a restart)" : "")
     }

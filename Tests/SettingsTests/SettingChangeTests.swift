@@ -14,10 +14,10 @@ struct SettingChangeTests {
     @Test("it says what changed and what of it waits for the next start")
     func namesChanges() throws {
         let changes = try changes(
-            from: "[http]\nport = 8080\n", to: "[http]\nport = 9090\n[log]\nlevel = \"debug\"\n")
+            from: "[cluster]\nport = 8080\n", to: "[cluster]\nport = 9090\n[log]\nlevel = \"debug\"\n")
         #expect(
             changes.map(\.description) == [
-                "http.port: 8080 -> 9090 (needs a restart)", "log.level: \"info\" -> \"debug\"",
+                "cluster.port: 8080 -> 9090 (needs a restart)", "log.level: \"info\" -> \"debug\"",
             ])
         #expect(changes.map(\.needsRestart) == [true, false])
     }

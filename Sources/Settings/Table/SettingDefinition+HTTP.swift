@@ -5,35 +5,35 @@ extension SettingDefinition {
     /// `[http]`
     static let http: [Self] = [
         Self(
-            "http.port", \.http.port, .port, help: "the port of the web server",
+            "http.port", \.http.port, .port, [.reloadable], help: "the port of the web server",
             comment: "The port of your website."),
         Self(
             "http.addresses", \.http.addresses, .list(AddressParser.listenAddress), [.node], defaultDescription: "all",
             help: "the addresses that it listens on",
             comment: "The addresses on which the website answers. Default: all of them."),
         Self(
-            "http.drain_timeout", \.http.drainTimeout, .duration(from: .zero, to: .seconds(600)),
+            "http.drain_timeout", \.http.drainTimeout, .duration(from: .zero, to: .seconds(600)), [.reloadable],
             help: "how long running requests get to finish when a node is drained or stopped",
             comment: "How long visitors' requests may take to finish when you drain or stop the node."),
         Self(
-            "http.trusted_proxies", \.http.trustedProxies, .list(AddressParser.proxy),
+            "http.trusted_proxies", \.http.trustedProxies, .list(AddressParser.proxy), [.reloadable],
             help: "the addresses of [your own proxies](internet.md#who-the-visitors-are), which may say who the "
                 + "visitor is: `[\"192.168.1.5\"]`",
             comment: "Your own proxies or tunnels, such as [\"192.168.1.5\"], which may say who the visitor is."),
         Self(
-            "http.sign_in_proxies", \.http.signInProxies, .list(AddressParser.proxy),
+            "http.sign_in_proxies", \.http.signInProxies, .list(AddressParser.proxy), [.reloadable],
             help: "the addresses of your proxies that [may tell apps which user has signed in](apps.md#behind-a-proxy)",
             comment: "Your proxies that make people sign in. Only they may tell your apps which user it is."),
         Self(
-            "http.access_log", \.http.accessLog, .string(SettingParser.logDestination), [.node],
+            "http.access_log", \.http.accessLog, .string(SettingParser.logDestination), [.node, .reloadable],
             help: "where [each request is logged](web-server.md#logs): `\"journal\"`, or the path of a file",
             comment: "Where to log requests: \"off\", \"journal\", or the path of a file. How: \"combined\" or "
                 + "\"json\". Whether to shorten addresses."),
         Self(
-            "http.log_format", \.http.logFormat, .choice,
+            "http.log_format", \.http.logFormat, .choice, [.reloadable],
             help: "`\"combined\"` is what Apache and nginx write. `\"json\"` writes one JSON object per line"),
         Self(
-            "http.log_short_addresses", \.http.truncatesLoggedAddresses, .boolean,
+            "http.log_short_addresses", \.http.truncatesLoggedAddresses, .boolean, [.reloadable],
             help: "whether the log leaves out the last part of each visitor's address"),
         Self(
             "http.show_status_to", \.http.statusAudience,
@@ -51,81 +51,87 @@ extension SettingDefinition {
             comment: "Public names under which those pages open, too, such as [\"pi.example.org\"]. Addresses and "
                 + "local names always work."),
         Self(
-            "http.max_connections", \.http.limits.maxConnections, .integer(16...32000),
+            "http.max_connections", \.http.limits.maxConnections, .integer(16...32000), [.reloadable],
             help: "how many connections may be open. More are closed right away",
             comment: "How many visitors' connections may be open at once, and how many of them from one address. More "
                 + "are closed right away."),
         Self(
             "http.max_connections_per_visitor", \.http.limits.maxConnectionsPerClient, .integer(8...32000),
+            [.reloadable],
             help: "how many of them one visitor may have. Your `trusted_proxies` may have any number"),
         Self(
-            "http.request_timeout", \.http.limits.requestTimeout, .timeout,
+            "http.request_timeout", \.http.limits.requestTimeout, .timeout, [.reloadable],
             help: "how long a browser may take to send its request",
             comment: "How long a visitor may take to send a request, to send the next one, and to go on reading an "
                 + "answer."),
         Self(
-            "http.idle_timeout", \.http.limits.idleTimeout, .timeout,
+            "http.idle_timeout", \.http.limits.idleTimeout, .timeout, [.reloadable],
             help: "how long a connection stays open when nothing happens"),
         Self(
-            "http.answer_timeout", \.http.limits.writeTimeout, .timeout,
+            "http.answer_timeout", \.http.limits.writeTimeout, .timeout, [.reloadable],
             help: "how long a visitor may stop reading an answer"),
         Self(
-            "http.max_unread", \.http.limits.maxBufferedBytes, .size(1 << 20...16 << 30),
+            "http.max_unread", \.http.limits.maxBufferedBytes, .size(1 << 20...16 << 30), [.reloadable],
             help: "the memory for answers that slow visitors haven't read yet. When it's full, the slowest are "
                 + "disconnected",
             comment: "How much memory may hold answers that visitors read slowly. If it isn't enough, the slowest "
                 + "lose their connection."),
         Self(
-            "http.max_upload", \.http.limits.maxUploadSize, .size(1 << 10...1024 << 30),
+            "http.max_upload", \.http.limits.maxUploadSize, .size(1 << 10...1024 << 30), [.reloadable],
             help: "the largest site that may be [uploaded](upload.md)",
             comment: "The largest site that may be uploaded over HTTP, and how long an upload may pause."),
-        Self("http.upload_timeout", \.http.limits.uploadTimeout, .timeout, help: "how long an upload may pause"),
+        Self(
+            "http.upload_timeout", \.http.limits.uploadTimeout, .timeout, [.reloadable],
+            help: "how long an upload may pause"),
     ]
 
     /// `[https]`
     static let https: [Self] = [
         Self(
-            "https.enabled", \.https.isEnabled, .boolean,
+            "https.enabled", \.https.isEnabled, .boolean, [.reloadable],
             help: "whether the site is also served over [HTTPS](https.md)",
             comment: "Whether the site is also there over HTTPS, and on which port."),
-        Self("https.port", \.https.port, .port, help: "its port"),
+        Self("https.port", \.https.port, .port, [.reloadable], help: "its port"),
         Self(
-            "https.certificate", \.https.certificateFile, .string(Configuration.HTTPS.parseOptionalPath), [.node],
+            "https.certificate", \.https.certificateFile, .string(Configuration.HTTPS.parseOptionalPath),
+            [.node, .reloadable],
             defaultDescription: "the cluster's own",
             help: "the file with [your own certificate](https.md#your-own-certificate)",
             comment: "Your own certificate and its key, such as \"/etc/bramble/fullchain.pem\". Default: the cluster "
                 + "makes its own."),
         Self(
-            "https.key", \.https.keyFile, .string(Configuration.HTTPS.parseOptionalPath), [.node],
+            "https.key", \.https.keyFile, .string(Configuration.HTTPS.parseOptionalPath), [.node, .reloadable],
             help: "the file with its key"),
         Self(
-            "https.names", \.https.names, .list(Configuration.HTTPS.parsePublicName),
+            "https.names", \.https.names, .list(Configuration.HTTPS.parsePublicName), [.reloadable],
             help: "[public names](https.md#a-certificate-that-every-browser-trusts) to get a certificate for: "
                 + "`[\"example.org\"]`",
             comment: "Public names, such as [\"example.org\"], for which Let's Encrypt gives the cluster a "
                 + "certificate. Or name another ACME issuer."),
         Self(
-            "https.issuer", \.https.acmeDirectoryURL, .string(Configuration.HTTPS.parseDirectoryURL),
+            "https.issuer", \.https.acmeDirectoryURL, .string(Configuration.HTTPS.parseDirectoryURL), [.reloadable],
             defaultDescription: "Let's Encrypt",
             help: "the ACME directory that it comes from"),
         Self(
-            "https.email", \.https.email, .string(Configuration.HTTPS.parseEmail),
+            "https.email", \.https.email, .string(Configuration.HTTPS.parseEmail), [.reloadable],
             help: "your e-mail address, for issuers that want one",
             comment: "For issuers that need an account from their website: your e-mail address, and the key ID and "
                 + "the HMAC key from there."),
         Self(
-            "https.eab_key_id", \.https.eabKeyID, .string(SettingParser.string),
+            "https.eab_key_id", \.https.eabKeyID, .string(SettingParser.string), [.reloadable],
             help: "the key ID of [an account from the issuer's website](https.md#another-issuer)"),
         Self(
             "https.eab_hmac_key", \.https.eabHMACKey,
-            .string(Configuration.HTTPS.parseHMACKey, text: Configuration.HTTPS.checksum), [.secret],
+            .string(Configuration.HTTPS.parseHMACKey, text: Configuration.HTTPS.checksum), [.secret, .reloadable],
             validate: { $0.https.validateAccountBinding(&$1) },
             help: "its HMAC key"),
         Self(
-            "https.redirect", \.https.redirectsHTTP, .boolean, help: "whether visitors are sent from HTTP to HTTPS",
+            "https.redirect", \.https.redirectsHTTP, .boolean, [.reloadable],
+            help: "whether visitors are sent from HTTP to HTTPS",
             comment: "Whether visitors are sent from HTTP to HTTPS."),
         Self(
-            "https.strict", \.https.usesHSTS, .boolean, help: "whether browsers are told to use only HTTPS for a year",
+            "https.strict", \.https.usesHSTS, .boolean, [.reloadable],
+            help: "whether browsers are told to use only HTTPS for a year",
             comment: "Whether browsers are told to use only HTTPS for a year."),
     ]
 }

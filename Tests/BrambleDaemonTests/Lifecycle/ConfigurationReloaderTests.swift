@@ -17,7 +17,7 @@ struct ConfigurationReloaderTests {
     init() throws {
         directory = try TemporaryFolder()
         path = directory.file("bramble.toml")
-        try TestFiles.write("[http]\nport = 8080\n", to: path)
+        try TestFiles.write("[cluster]\nport = 8080\n", to: path)
         let file = ConfigurationFile(path)
         reloader = ConfigurationReloader(
             file, current: try #require(file.read(hostName: ConfigurationFile.hostName).configuration),
@@ -31,40 +31,40 @@ struct ConfigurationReloaderTests {
 
     @Test("a bad file is refused with what is wrong, and the next good one is compared with the running values")
     func keepsLastGood() throws {
-        try TestFiles.write("[http]\nport = \"x\"\n[log]\nlevel = \"debug\"\n", to: path)
+        try TestFiles.write("[cluster]\nport = \"x\"\n[log]\nlevel = \"debug\"\n", to: path)
         guard case .rejected(let problems) = reloader.read() else {
             Issue.record("it was accepted")
             return
         }
-        #expect(problems.contains { $0.path == "http.port" && $0.line == 2 && $0.severity == .error })
-        try TestFiles.write("[http]\nport = 9090\n", to: path)
-        #expect(changes() == ["http.port: 8080 -> 9090 (needs a restart)"])
+        #expect(problems.contains { $0.path == "cluster.port" && $0.line == 2 && $0.severity == .error })
+        try TestFiles.write("[cluster]\nport = 9090\n", to: path)
+        #expect(changes() == ["cluster.port: 8080 -> 9090 (needs a restart)"])
     }
 
     @Test("a setting needs a restart for as long as it differs from its running value")
     func comparesWithRunningValues() throws {
         func reload(port: Int) throws -> [String]? {
-            try TestFiles.write("[http]\nport = \(port)\n[log]\nlevel = \"debug\"\n", to: path)
+            try TestFiles.write("[cluster]\nport = \(port)\n[log]\nlevel = \"debug\"\n", to: path)
             return changes()
         }
-        let pending = "http.port: 8080 -> 9090 (needs a restart)"
+        let pending = "cluster.port: 8080 -> 9090 (needs a restart)"
         #expect(try reload(port: 9090) == [pending, "log.level: \"info\" -> \"debug\""])
         #expect(try reload(port: 9090) == [pending])
-        #expect(try reload(port: 9091) == ["http.port: 8080 -> 9091 (needs a restart)"])
+        #expect(try reload(port: 9091) == ["cluster.port: 8080 -> 9091 (needs a restart)"])
         #expect(try reload(port: 8080) == [])
     }
 
     @Test("settings that need a restart keep their running values, and the others change")
     func keepsRunningValues() throws {
         try TestFiles.write(
-            "[http]\nport = 9090\n[https]\nredirect = true\n[floating]\naddresses = [\"192.0.2.250\"]\nmdns = \"kitchen\"\n",
+            "[cluster]\nport = 9090\n[https]\nredirect = true\n[floating]\naddresses = [\"192.0.2.250\"]\nmdns = \"kitchen\"\n",
             to: path)
         guard case .accepted(let configuration, _, _) = reloader.read() else {
             Issue.record("it was rejected")
             return
         }
-        #expect(configuration.http.port == 8080)
-        #expect(!configuration.https.redirectsHTTP)
+        #expect(configuration.cluster.port == 8080)
+        #expect(configuration.https.redirectsHTTP)
         #expect(configuration.floating.addresses.isEmpty)
         #expect(configuration.floating.mdnsName == "kitchen")
     }
