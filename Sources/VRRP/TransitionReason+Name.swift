@@ -21,6 +21,7 @@ extension TransitionReason {
         case .addressConflict: "address_conflict"
         case .duplicateIdentity: "duplicate_identity"
         case .leaseEnded: "lease_ended"
+        case .reconfigured: "reconfigured"
         }
     }
 }

@@ -50,6 +50,8 @@ public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
     case duplicateIdentity
     /// The DHCP lease of the address ended.
     case leaseEnded
+    /// The address was added to the settings, removed from them, or grouped with other addresses.
+    case reconfigured
 
     /// A human-readable explanation.
     public var description: String {
@@ -74,6 +76,7 @@ public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
         case .addressConflict: "a stranger on this network has the address"
         case .duplicateIdentity: "this node gives up its identity, which another has too"
         case .leaseEnded: "the DHCP server's lease of the address has ended"
+        case .reconfigured: "the [floating] settings have changed"
         }
     }
 }
@@ -125,7 +128,7 @@ public enum AdvertisementMismatch: Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .interval(let centiseconds): "the leader advertises every \(Int(centiseconds) * 10) ms, unlike this node"
         case .addresses(let list):
-            "the leader has other floating addresses than this node: \(list.map(\.description).joined(separator: ", "))"
+            "another node has other floating addresses than this one: \(list.map(\.description).joined(separator: ", "))"
         }
     }
 }

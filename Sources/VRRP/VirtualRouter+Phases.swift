@@ -84,6 +84,12 @@ extension VirtualRouter {
             disableProbing()
         }
 
+        /// Moves the deadline back by `delay`, and stops probing.
+        mutating func postpone(by delay: Duration) {
+            forgetActive()
+            activeDownDeadline = activeDownDeadline.advanced(by: delay)
+        }
+
         /// Restores the full Active_Down_Interval, because without probes only a third missed advertisement shows a
         /// failure.
         mutating func disableProbing() {
@@ -152,10 +158,23 @@ extension VirtualRouter {
         var successor: TieBreaker?
         /// The node that handed over to this one, and until when its advertisements are ignored.
         var predecessor: (node: TieBreaker, until: Instant)?
+        /// After the interval has become longer: the old one, and how many advertisements are still sent at it.
+        var previousInterval: (duration: Duration, remaining: Int)?
 
         init(at now: Instant, _ announcements: AnnouncementTimer) {
             lastAdvertisedAt = now
             self.announcements = announcements
+        }
+
+        /// When the next advertisement is due.
+        func nextAdvertisementAt(interval: Duration) -> Instant {
+            lastAdvertisedAt.advanced(by: min(interval, previousInterval?.duration ?? interval))
+        }
+
+        /// Records that an advertisement was sent.
+        mutating func recordAdvertisement(at now: Instant) {
+            lastAdvertisedAt = now
+            previousInterval = previousInterval.flatMap { $0.remaining > 1 ? ($0.duration, $0.remaining - 1) : nil }
         }
 
         /// Ends the query once an interval has passed without a response: this node is still the only Active one.

@@ -29,12 +29,7 @@ extension VirtualRouter {
 
     /// Compares an advertisement with the configuration, and reports the mismatches that are new.
     mutating func detectMismatches(_ advertisement: Advertisement) -> [Action] {
-        var current: [AdvertisementMismatch] = []
-        if advertisement.interval != configuration.interval { current.append(.interval(advertisement.interval)) }
-        let advertised = advertisement.addresses
-        if advertised != configuration.addresses, Set(advertised) != Set(configuration.addresses) {
-            current.append(.addresses(advertised))
-        }
+        let current = mismatches(in: advertisement)
         defer { reportedMismatches = current }
         return current.filter { !reportedMismatches.contains($0) }.map { .mismatchDetected($0) }
     }
@@ -107,7 +102,7 @@ extension VirtualRouter {
     /// Sends an advertisement as the Active node and restarts the advertisement timer.
     mutating func advertise(_ active: Active, at now: Instant) -> [Action] {
         var active = active
-        active.lastAdvertisedAt = now
+        active.recordAdvertisement(at: now)
         phase = .active(active)
         return [.advertise(advertisement(priority: active.queriedAt == nil ? priority : Advertisement.queryPriority))]
     }

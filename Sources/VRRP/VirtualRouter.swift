@@ -41,6 +41,8 @@ public import Wire
 /// | 35 | Backup | a probe is answered | wait one to five grace periods more | Backup |
 /// | 36 | Backup | priority 0 from a node other than the last Active | ignored: not Active | Backup |
 /// | 37 | Backup | probing is unavailable | wait one more interval, the full Active_Down | Backup |
+/// | 38 | Active | `reconfigure` | advertise; after a longer interval, three more times at the old one | Active |
+/// | 39 | Backup | `holdOff` | wait that much longer, unless an advertisement arrives | Backup |
 ///
 /// Extensions to the RFC:
 /// - **Stale resignations (36).** A node that stalled resigns without knowing that it was replaced. If that counted,
@@ -70,7 +72,7 @@ public import Wire
 /// The address is a local address of its holder, which accepts packets sent to it: the RFC's Accept_Mode is always on.
 public struct VirtualRouter: Sendable {
     /// The router's settings.
-    public let configuration: Configuration
+    public internal(set) var configuration: Configuration
     /// This node's current priority, 1...255.
     public internal(set) var priority: UInt8
     /// This node's position among the Backups of equal priority: 0 takes over first.
@@ -107,7 +109,7 @@ public struct VirtualRouter: Sendable {
         case .backup(let backup):
             isProbingEnabled ? backup.nextProbeAt ?? backup.activeDownDeadline : backup.activeDownDeadline
         case .active(let active):
-            min(active.lastAdvertisedAt.advanced(by: ownTimers.interval), active.announcements.deadline)
+            min(active.nextAdvertisementAt(interval: ownTimers.interval), active.announcements.deadline)
         }
     }
 
@@ -288,7 +290,7 @@ public struct VirtualRouter: Sendable {
             active.expireQuery(at: now, interval: ownTimers.interval)
             let shouldAnnounce = active.announcements.fireIfDue(at: now)
             phase = .active(active)
-            let isAdvertisementDue = now >= active.lastAdvertisedAt.advanced(by: ownTimers.interval)
+            let isAdvertisementDue = now >= active.nextAdvertisementAt(interval: ownTimers.interval)
             return stallActions + (isAdvertisementDue ? advertise(active, at: now) : [])
                 + (shouldAnnounce ? [.announce] : [])
         }

@@ -27,6 +27,10 @@ enum Fixture {
             priority: priority, tieBreaker: tie)
     }
 
+    static func configuration(interval: UInt16) -> VirtualRouter.Configuration {
+        VirtualRouter.Configuration(virtualRouterID: 51, addresses: [address], interval: interval)
+    }
+
     /// Backup since `start`.
     static func backup(preempt: Bool = false) -> VirtualRouter {
         var router = initialize(preempt: preempt)

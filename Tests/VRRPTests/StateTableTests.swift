@@ -37,7 +37,7 @@ struct StateTableTests {
 
     @Test("no line of the table is left out")
     func complete() {
-        #expect(Set(Self.rows.map(\.line)) == Set(1...37))
+        #expect(Set(Self.rows.map(\.line)) == Set(1...39))
     }
 }
 
@@ -279,4 +279,17 @@ private let beyondRows: [Row] = [
             return []
         },
         then: .backup, until: start + down),
+    Row(
+        38, "a shorter interval", Fixture.active(), { $0.reconfigure(Fixture.configuration(interval: 10), at: start) },
+        does: [
+            .advertise(Advertisement(virtualRouterID: 51, priority: 100, interval: 10, addresses: [Fixture.address]))
+        ],
+        then: .active, until: start + .milliseconds(50)),
+    Row(
+        39, "a hold-off", Fixture.backup(),
+        {
+            $0.holdOff(for: .seconds(3))
+            return []
+        },
+        then: .backup, until: start + down + .seconds(3)),
 ]

@@ -29,6 +29,28 @@ struct VirtualRouterTests {
         #expect(times(of: own100, until: .seconds(5)) == (1...5).map { .seconds($0) })
     }
 
+    @Test("a longer interval is advertised four times at the old rate, in case some are lost")
+    func longerInterval() {
+        var router = Fixture.active()
+        #expect(router.reconfigure(Fixture.configuration(interval: 500), at: start).count == 1)
+        var times: [Duration] = []
+        while let deadline = router.nextDeadline, deadline <= start + .seconds(13) {
+            for case .advertise in router.deadlineReached(at: deadline) { times.append(start.duration(to: deadline)) }
+        }
+        #expect(times == [1, 2, 3, 8, 13].map { Duration.seconds($0) })
+    }
+
+    @Test("preemption that is switched on waits for its delay from then")
+    func preemptionSwitchedOn() {
+        var router = Fixture.backup()
+        var settings = router.configuration
+        (settings.preempt, settings.preemptDelay) = (true, .seconds(1))
+        _ = router.reconfigure(settings, at: start + .seconds(2))
+        let lower = Fixture.advertisement(50)
+        #expect(router.receive(lower, from: Fixture.lower, at: start + .milliseconds(2999)).isEmpty)
+        #expect(router.receive(lower, from: Fixture.lower, at: start + .seconds(3)) == [.ignored(.lowerPriority)])
+    }
+
     @Test("called too early it does nothing")
     func early() {
         var active = Fixture.active()
