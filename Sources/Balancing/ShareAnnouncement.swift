@@ -9,6 +9,8 @@ public struct ShareAnnouncement: Hashable, Sendable {
     public var isBusy = false
     /// Whether the node distributes new connections to other nodes while it holds an address.
     public var distributesConnections = true
+    /// Whether the node has stopped distributing connections, but still has some that others must forward to it.
+    public var needsForwarding = false
     /// The hash of the addresses and ports that the node serves, from ``hashEndpoints(of:ports:)``.
     public var endpointHash: UInt32 = 0
     /// The node's relative share of new connections: 0 for none, otherwise 1 to 100.
@@ -42,7 +44,8 @@ public struct ShareAnnouncement: Hashable, Sendable {
     /// The announcement in its wire format.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 24)
-        writer.writeInteger(UInt8((isSharing ? 1 : 0) | (isBusy ? 2 : 0) | (distributesConnections ? 4 : 0)))
+        let flags = [isSharing, isBusy, distributesConnections, needsForwarding]
+        writer.writeInteger(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) })
         writer.writeInteger(weight)
         writer.writeBytes(address.ipv4?.bytes ?? [UInt8](repeating: 0, count: 4))
         writer.writeBytes(address.ipv6?.bytes ?? [UInt8](repeating: 0, count: 16))
@@ -69,6 +72,7 @@ public struct ShareAnnouncement: Hashable, Sendable {
             isSharing: flags & 1 != 0, weight: weight, address: ShareAddress(ipv4: ipv4, ipv6: ipv6), services: services
         )
         (announcement.isBusy, announcement.distributesConnections) = (flags & 2 != 0, flags & 4 != 0)
+        announcement.needsForwarding = flags & 8 != 0
         for _ in 0..<(try reader.readInteger(UInt8.self)) { announcement.knownPeers.insert(try reader.readInteger()) }
         announcement.endpointHash = try reader.readInteger()
         return announcement

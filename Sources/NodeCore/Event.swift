@@ -89,7 +89,7 @@ public enum Event: Equatable, Sendable {
             return holder.map { "\(address.ip): node \($0.short) has it" } ?? "\(address.ip): no node seems to have it"
         case .externalHolder(let address, let source): return "\(address.ip): the device at \(source) has it"
         case .configurationMismatch(let address, let mismatch):
-            return "\(address.ip): \(mismatch). Use the same settings on every node"
+            return "\(address.ip): \(mismatch). Give both the same [floating] settings"
         case .duplicateIdentity(let other, let keeps):
             return "another node has the same identity as this one (\(other)): a card was copied, or an old copy was "
                 + "put back. "

@@ -47,20 +47,29 @@ enum MessageKind {
 struct RouterReference: Hashable, Sendable {
     let virtualRouterID: UInt8
     let isIPv4: Bool
+    /// The router's address, which decides because nodes may disagree on VRIDs. Nil from an earlier version.
+    let address: IPAddress?
 
     /// Encodes a message of the given kind with this reference as its body.
-    func encoded(kind: UInt8) -> [UInt8] { [kind, virtualRouterID, isIPv4 ? 4 : 6] }
+    func encoded(kind: UInt8) -> [UInt8] { [kind, virtualRouterID, isIPv4 ? 4 : 6] + (address?.bytes ?? []) }
 
     /// Decodes a message whose kind is known.
     init(decoding payload: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(payload.dropFirst())
         virtualRouterID = try reader.readInteger(UInt8.self)
-        isIPv4 = try reader.readInteger(UInt8.self) == 4
+        let isIPv4 = try reader.readInteger(UInt8.self) == 4
+        self.isIPv4 = isIPv4
+        address = reader.readableBytes == 0 ? nil : IPAddress(bytes: Array(try reader.readBytes(isIPv4 ? 4 : 16)))
     }
 
-    init(_ router: FloatingRouter) {
-        virtualRouterID = router.vrrp.configuration.virtualRouterID
-        isIPv4 = router.addresses.first?.ip.isIPv4 ?? true
+    init(_ router: FloatingRouter, virtualRouterID: UInt8) {
+        (self.virtualRouterID, isIPv4, address) = (virtualRouterID, router.isIPv4, router.addresses.first?.ip)
+    }
+
+    /// Whether this refers to `router`.
+    func matches(_ router: FloatingRouter) -> Bool {
+        if let address { return router.contains(address) }
+        return router.vrrp.configuration.virtualRouterID == virtualRouterID && router.isIPv4 == isIPv4
     }
 }
 

@@ -6,36 +6,14 @@ public import Wire
 extension Node {
     /// The settings and stored state that a node starts with.
     public struct Configuration: Sendable {
-        /// How advertisements are sent.
-        public enum Mode: Sendable {
-            /// Encrypted and authenticated with the cluster key, like gossip.
-            case sealed
-            /// As plain VRRP packets, so that third-party routers can join the group (RFC 9568 §5.1).
-            case standard
-        }
-
         /// The node's display name.
         public var name: String
-        /// The port of this node's web server.
-        public var httpPort: UInt16
+        /// The settings that can change while the node runs.
+        public var live: LiveSettings
         /// The cluster keys from the configuration file.
         public var sealingKeys: SealingKeys
         /// The stored key ring, which replaces `sealingKeys` after a rotation.
         public var keyRing: KeyRing?
-        /// The floating addresses of the cluster; the same on each node.
-        public var floatingAddresses: [FloatingAddress]
-        /// The VRRP priority, 1 to 254 (RFC 9568 §5.2.4).
-        public var priority: UInt8
-        /// The time between advertisements in centiseconds, 1 to 4095 (RFC 9568 §5.2.7).
-        public var interval: UInt16
-        /// Whether a node of a higher priority takes over from a healthy Active node.
-        public var preempt: Bool
-        /// How advertisements are sent.
-        public var mode = Mode.sealed
-        /// How long after startup a higher-priority node waits before it preempts a healthy Active node.
-        public var preemptDelay = Duration.zero
-        /// Whether multiple floating addresses are rebalanced across the nodes.
-        public var rebalancesAddresses = true
         /// Peers to contact in addition to those that discovery finds.
         public var seeds: [SocketAddress]
         /// A fingerprint of this node's private pages and their access rules; nil if it has none.
@@ -53,9 +31,7 @@ extension Node {
         /// The last active release, according to the object store.
         public var activeRelease: ReleaseID?
 
-        /// The VRID for the floating address leased by DHCP; nil if DHCP is not used.
-        public var leasedRouterID: UInt8?
-        /// The lease record stored by a previous run.
+        /// The lease record stored by a previous run, or kept while DHCP is off.
         public var storedLease: LeaseRecord?
 
         /// How long a node listens before it joins the election. Long enough to discover peers (a few milliseconds on
@@ -86,12 +62,10 @@ extension Node {
             membership: SWIM.Configuration = .lan
         ) {
             self.name = name
-            self.httpPort = httpPort
             self.sealingKeys = sealingKeys
-            self.floatingAddresses = floatingAddresses
-            self.priority = priority
-            self.interval = interval
-            self.preempt = preempt
+            live = LiveSettings(
+                httpPort: httpPort, floatingAddresses: floatingAddresses, priority: priority, interval: interval,
+                preempt: preempt)
             self.seeds = seeds
             self.membership = membership
         }

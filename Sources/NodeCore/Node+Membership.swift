@@ -86,7 +86,7 @@ extension Node {
     /// Gossips this node's current `MemberInfo`.
     mutating func updateMemberInfo(at now: Instant, into actions: inout [Action]) {
         var info = MemberInfo(
-            name: configuration.name, httpPort: configuration.httpPort,
+            name: configuration.name, httpPort: configuration.live.httpPort,
             isServing: health.isServing && siteAccess == .open,
             isDraining: isDraining, release: servedReleasePrefix)
         info.priority = priority

@@ -45,7 +45,8 @@ extension Node {
             storedPeerNames: Dictionary(known.map { ($0.id, $0.name) }, uniquingKeysWith: { first, _ in first }))
         link = SealedLink(session: session, sealingKeys: keys.sealingKeys, secret: linkSecret)
         var info = MemberInfo(
-            name: configuration.name, httpPort: configuration.httpPort, isServing: false, isDraining: false, release: 0)
+            name: configuration.name, httpPort: configuration.live.httpPort, isServing: false, isDraining: false,
+            release: 0)
         info.keys = keys.summary
         info.answersTCPProbes = true
         info.replicatesSite = true
@@ -64,9 +65,9 @@ extension Node {
             session: session, info: info, configuration: configuration.membership, known: known,
             seeds: configuration.seeds, random: random, at: now)
         membershipView = MembershipView(of: session.node, among: membership.members)
-        routers = FloatingRouter.makeRouters(
-            for: configuration.floatingAddresses, configuration: configuration, node: session.node)
-        leaseManager = configuration.leasedRouterID.map {
+        mode = configuration.live.mode
+        routers = FloatingRouter.makeRouters(for: configuration, node: session.node)
+        leaseManager = configuration.live.leasedRouterID.map {
             LeaseManager(
                 virtualRouterID: $0, stored: configuration.storedLease, key: keys.ring.newest.key,
                 random: random)

@@ -15,7 +15,7 @@ public import Wire
 ///
 /// Each component is a separate value, connected to the node by a `Node+…` file next to it.
 public struct Node: Sendable {
-    let configuration: Configuration
+    var configuration: Configuration
     /// The identity of the current run of this node.
     public let session: Session
     let startup: StartupInfo
@@ -41,6 +41,12 @@ public struct Node: Sendable {
 
     /// One VRRP virtual router for each group of addresses that move together.
     var routers: [FloatingRouter]
+    /// The mode in force. It can be a moment behind the settings: see `reconcileMode`.
+    var mode: LiveSettings.Mode
+    /// The timers that follow a change of the settings.
+    var reconfiguration = ReconfigurationState()
+    /// Delays log messages about members with other settings.
+    var memberMismatches = MismatchLogDelay()
     /// Detects from closed connections that a holder's process has exited.
     var lifelines = LifelineMonitor()
     var rebalancer = AddressRebalancer()
@@ -169,6 +175,9 @@ public struct Node: Sendable {
         reconcileKeys(at: now, into: &actions)
         // The admission of nodes without a key.
         reconcilePairing(at: now, into: &actions)
+        // The mode, and which addresses share a virtual router.
+        reconcileMode(at: now, into: &actions)
+        admitPendingAddresses(at: now, into: &actions)
         // The floating addresses that this node may hold, and its rank in the takeover order.
         reconcileRouters(at: now, into: &actions)
         // The nodes that share the load of those addresses.
@@ -213,6 +222,7 @@ public struct Node: Sendable {
             if let instant, instant < next { next = instant }
         }
         for router in routers { consider(router.nextDeadline) }
+        consider(reconfiguration.modeSwitchDeadline)
         consider(leaseManager?.nextDeadline)
         consider(keys.nextDeadline)
         consider(pairing?.nextDeadline)

@@ -52,7 +52,7 @@ public struct NodeSnapshot: Sendable {
         public let state: RouterState
         /// This node's effective priority in that virtual router.
         public let priority: UInt8
-        /// The node that holds the address, if known.
+        /// The node that holds and advertises the address, if known.
         public let holder: NodeID?
         /// The holder's IP address, if it is not a known member (standard mode only).
         public let externalHolder: IPAddress?
@@ -101,6 +101,8 @@ public struct NodeSnapshot: Sendable {
     public let members: [Member]
     /// The floating addresses, in the order of the configuration.
     public let floatingAddresses: [AddressStatus]
+    /// Why visitors get nothing at some floating addresses; empty if all are served.
+    public let addressProblems: [AddressProblem]
     /// The load sharing status; nil if this node cannot share.
     public let sharing: ShareStatus?
     /// The DHCP lease status; nil if DHCP is not used.
@@ -151,7 +153,8 @@ extension Node {
                 router.addresses.map {
                     .init(
                         address: $0, state: router.vrrp.state, priority: router.vrrp.priority,
-                        holder: router.holder, externalHolder: router.externalHolder, fault: router.fault,
+                        holder: router.isHeld($0.ip) ? router.holder : nil,
+                        externalHolder: router.isHeld($0.ip) ? router.externalHolder : nil, fault: router.fault,
                         conflictingMAC: conflicts[$0.ip], peakJitter: router.vrrp.peakJitter,
                         transitionCount: router.transitionCount,
                         transitionCountsByKind: router.transitionCountsByKind.map {
@@ -163,6 +166,7 @@ extension Node {
                         history: router.history)
                 }
             },
+            addressProblems: addressProblems,
             sharing: shareStatus, lease: leaseStatus, problems: problemReports, pairing: pairingStatus,
             site: site.report, settings: settings.store, settingsUnsyncedPeers: settings.unsyncedPeers,
             records: site.records, hasUnsyncedPeers: site.replica.hasUnsyncedPeers,

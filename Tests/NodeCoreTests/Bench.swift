@@ -83,9 +83,11 @@ struct Bench {
     }
 
     /// The peer at `index` advertises with this priority.
-    mutating func advertise(_ priority: UInt8, from index: Int = 0, virtualRouter: UInt8 = 51) throws {
+    mutating func advertise(
+        _ priority: UInt8, from index: Int = 0, virtualRouter: UInt8 = 51, address: IPAddress = floating.ip
+    ) throws {
         let advertisement = Advertisement(
-            virtualRouterID: virtualRouter, priority: priority, interval: 2, addresses: [Self.floating.ip])
+            virtualRouterID: virtualRouter, priority: priority, interval: 2, addresses: [address])
         try say([0x20] + advertisement.encoded(checksum: .none), from: index)
     }
 

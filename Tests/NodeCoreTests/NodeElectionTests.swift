@@ -106,9 +106,7 @@ struct NodeElectionTests {
             name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
             priority: own)
         let router = try #require(
-            FloatingRouter.makeRouters(
-                for: configuration.floatingAddresses, configuration: configuration, node: Bench.session.node
-            ).first)
+            FloatingRouter.makeRouters(for: configuration, node: Bench.session.node).first)
         let view = MembershipView(of: Bench.session.node, among: members)
         #expect(router.rank(of: Bench.session.node, in: view) == (own > others ? 0 : 5))
     }
@@ -118,7 +116,7 @@ struct NodeElectionTests {
         let floating = (1...20).map { FloatingAddress(ip: .v4(0x0A00_0100 + UInt32($0)), virtualRouterID: UInt8($0)) }
         let configuration = Node.Configuration(
             name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: floating)
-        let routers = FloatingRouter.makeRouters(for: floating, configuration: configuration, node: Bench.session.node)
+        let routers = FloatingRouter.makeRouters(for: configuration, node: Bench.session.node)
         let firsts = routers.map { router in
             (1...3).max { router.weight(of: NodeID(high: $0, low: 0)) < router.weight(of: NodeID(high: $1, low: 0)) }
         }

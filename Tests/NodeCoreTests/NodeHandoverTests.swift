@@ -7,8 +7,8 @@ import Wire
 
 @Suite("A node that hands over, or takes over")
 struct NodeHandoverTests {
-    private static let offer: [UInt8] = [0x22, 51, 4]
-    private static let handedOver: [UInt8] = [0x23, 51, 4]
+    private static let offer: [UInt8] = [0x22, 51, 4, 10, 0, 0, 250]
+    private static let handedOver: [UInt8] = [0x23, 51, 4, 10, 0, 0, 250]
 
     private func leader(peers: [UInt64] = [1]) -> Bench {
         var bench = Bench(peers: peers)
@@ -171,6 +171,18 @@ struct NodeHandoverTests {
         }
         #expect(bench.ignored("malformed hand-over") == 3)
         #expect(bench.ignored("hand-over of a virtual router that is not configured here") == 2)
+    }
+
+    @Test(
+        "an offer is matched by its address, or by its VRID if it comes from an earlier version",
+        arguments: [
+            ([0x22, 51, 4], true), ([0x22, 99, 4, 10, 0, 0, 250], true), ([0x22, 51, 4, 10, 0, 0, 9], false),
+        ]
+            as [([UInt8], Bool)])
+    func matchesOffer(offer: [UInt8], isTaken: Bool) throws {
+        var bench = try backup()
+        try bench.say(offer)
+        #expect(bench.take().contains { if case .prepareTakeover = $0 { true } else { false } } == isTaken)
     }
 
     @Test("a leader that is resumed in time keeps the address, and hands over the next time")

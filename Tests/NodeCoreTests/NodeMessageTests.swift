@@ -38,7 +38,7 @@ struct NodeMessageTests {
     @Test("an advertisement of a virtual router that is not configured is counted")
     func otherRouter() throws {
         var bench = bench()
-        try bench.advertise(255, virtualRouter: 52)
+        try bench.advertise(255, virtualRouter: 52, address: .v4(0x0A00_00FB))
         #expect(bench.ignored("advertisement of a virtual router that is not configured here") == 1)
         #expect(bench.state == .active)
     }

@@ -26,7 +26,7 @@ struct NodePriorityTests {
         #expect(bench.snapshot.floatingAddresses.first?.priority == 1)
         #expect(bench.state == .active)
         bench.run(for: .seconds(6))
-        #expect(bench.peers[0].heard.contains([0x22, 51, 4]), "the other is asked to take over")
+        #expect(bench.peers[0].heard.contains([0x22, 51, 4, 10, 0, 0, 250]), "the other is asked to take over")
         try bench.advertise(100)
         #expect(bench.state == .backup)
         bench.call { node, now in node.update(health: Self.health(lacksData: false), release: 1, at: now) }

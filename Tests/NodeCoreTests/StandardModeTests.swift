@@ -17,13 +17,13 @@ struct StandardBench {
     private(set) var node: Node
     private(set) var wanted: [Action] = []
 
-    init(mode: Node.Configuration.Mode = .standard, preempt: Bool = false, primary: Bool = true) {
+    init(mode: LiveSettings.Mode = .standard, preempt: Bool = false, primary: Bool = true) {
         var configuration = Node.Configuration(
             name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key),
             floatingAddresses: [Self.address4, Self.address6, Self.second4, Self.linkLocal].map {
                 FloatingAddress(ip: $0, virtualRouterID: 51)
             }, interval: 10, preempt: preempt)
-        configuration.mode = mode
+        configuration.live.mode = mode
         node = Node(
             configuration, session: Bench.session, linkSecret: Array(repeating: 1, count: 32), known: [],
             random: SeededGenerator(seed: 1), at: now)
@@ -150,7 +150,7 @@ struct StandardModeTests {
         var configuration = Node.Configuration(
             name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
             interval: 2)
-        configuration.mode = .standard
+        configuration.live.mode = .standard
         var bench = Bench(peers: [1], configuration: configuration)
         let primary = PrimaryAddresses(ipv4: Bench.ownAddress.ip)
         bench.call { node, now in node.update(primary: primary, at: now) }
@@ -221,7 +221,7 @@ struct StandardModeTests {
         #expect(bench.ignored("advertisement: our own identity") == 1)
     }
 
-    @Test("each mode ignores what the other one sends, and counts it")
+    @Test("a leader ignores what the other mode sends, and counts it")
     func modes() throws {
         var sealed = StandardBench(mode: .sealed)
         sealed.hear(200)
@@ -230,6 +230,7 @@ struct StandardModeTests {
         #expect(sealed.take().advertisements.isEmpty)
 
         var standard = StandardBench()
+        standard.run(for: .seconds(2))
         var actions: [Action] = []
         let payload = Advertisement(
             virtualRouterID: 51, priority: 200, interval: 10, addresses: [StandardBench.address4]

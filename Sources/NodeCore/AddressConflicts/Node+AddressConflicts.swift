@@ -30,7 +30,7 @@ extension Node {
         }
         conflicts.queueClaim(
             to: ip, by: macAddress, heldSince: router.history.last?.at,
-            delay: .milliseconds(30 * Int(configuration.interval)), at: now)
+            delay: .milliseconds(30 * Int(configuration.live.interval)), at: now)
         return []
     }
 

@@ -5,13 +5,20 @@ internal import Wire
 struct FloatingRouter: Sendable {
     /// The addresses, which have one IP version and move together. Sealed mode has exactly one; standard mode any
     /// number.
-    let addresses: [FloatingAddress]
+    private(set) var addresses: [FloatingAddress]
     var vrrp: VirtualRouter
+    /// Whether this is a new address that waits, idle, to join its group in standard mode. It joins once this node can
+    /// hold it, because a fault on one address would take the whole group down.
+    var isPending = false
     /// The node last known to be Active, which may be this node.
     var holder: NodeID?
     /// The source address of the last Active router, if no member is known at that address (standard mode only). It may
     /// still be a member whose IPv6 source address is unknown to gossip.
     var externalHolder: IPAddress?
+    /// The addresses that another holder advertises. In standard mode some of `addresses` may be missing.
+    var holderAddresses: [IPAddress] = []
+    /// Another router that advertises this VRID, but not all of these addresses.
+    var rival: RivalRouter?
     /// When the holder is forgotten unless it advertises again.
     var holderExpiresAt: Instant?
     /// When another Active node was first and last seen while this node is also Active.
@@ -45,38 +52,72 @@ struct FloatingRouter: Sendable {
     /// second.
     static func holderTimeout(_ interval: UInt16) -> Duration { max(.seconds(1), .milliseconds(40 * Int(interval))) }
 
-    private init(_ addresses: [FloatingAddress], configuration: Node.Configuration, node: NodeID) {
+    /// Creates an idle router.
+    init(_ addresses: [FloatingAddress], mode: LiveSettings.Mode, configuration: Node.Configuration, node: NodeID) {
         self.addresses = addresses
         vrrp = VirtualRouter(
-            VirtualRouter.Configuration(
-                virtualRouterID: addresses.first?.virtualRouterID ?? 1,
-                addresses: Self.sortedForAdvertisement(addresses.map(\.ip)),
-                interval: configuration.interval, preempt: configuration.preempt,
-                preemptDelay: configuration.preemptDelay, stallTolerance: configuration.maxStallDuration,
-                gracePeriod: configuration.mode == .sealed ? configuration.livenessGracePeriod : .zero),
-            priority: configuration.priority, tieBreaker: TieBreaker(node))
+            Self.vrrpConfiguration(for: addresses, mode: mode, configuration), priority: configuration.live.priority,
+            tieBreaker: TieBreaker(node))
     }
 
-    /// Groups addresses into virtual routers, one per VRID and IP version, preserving their order.
-    static func makeRouters(
-        for addresses: [FloatingAddress], configuration: Node.Configuration, node: NodeID
-    ) -> [FloatingRouter] {
+    /// The settings of the VRRP state machine for these addresses.
+    static func vrrpConfiguration(
+        for addresses: [FloatingAddress], mode: LiveSettings.Mode, _ configuration: Node.Configuration
+    ) -> VirtualRouter.Configuration {
+        VirtualRouter.Configuration(
+            virtualRouterID: addresses.first?.virtualRouterID ?? 1,
+            addresses: sortedForAdvertisement(addresses.map(\.ip)),
+            interval: configuration.live.interval, preempt: configuration.live.preempt,
+            preemptDelay: configuration.live.preemptDelay, stallTolerance: configuration.maxStallDuration,
+            gracePeriod: mode == .sealed ? configuration.livenessGracePeriod : .zero)
+    }
+
+    /// Creates the routers of a starting node.
+    static func makeRouters(for configuration: Node.Configuration, node: NodeID) -> [FloatingRouter] {
+        let mode = configuration.live.mode
+        return groups(of: configuration.live.floatingAddresses, mode: mode).map {
+            FloatingRouter($0, mode: mode, configuration: configuration, node: node)
+        }
+    }
+
+    /// Groups addresses into virtual routers, preserving their order: one per address in sealed mode, otherwise one per
+    /// VRID and IP version.
+    static func groups(of addresses: [FloatingAddress], mode: LiveSettings.Mode) -> [[FloatingAddress]] {
         var groups: [[FloatingAddress]] = []
         for address in addresses {
-            if let index = groups.firstIndex(where: { $0.first?.sharesRouter(with: address) == true }) {
+            if mode == .standard, let index = groups.firstIndex(where: { $0[0].sharesRouter(with: address) }) {
                 groups[index].append(address)
             } else {
                 groups.append([address])
             }
         }
-        return groups.map { FloatingRouter($0, configuration: configuration, node: node) }
+        return groups
     }
 
-    /// Whether an advertisement is for this virtual router. VRIDs are scoped per IP version.
+    /// Replaces the addresses, each with what its router in `previous` knew about it. A new address gets the fault
+    /// `.starting`, so that it isn't claimed before the daemon has probed for conflicts.
+    mutating func setAddresses(_ new: [FloatingAddress], from previous: [FloatingRouter]) {
+        (addresses, faults, loggedFaults) = (new, [:], [:])
+        for ip in new.map(\.ip) {
+            guard let source = previous.first(where: { $0.contains(ip) }) else {
+                faults[ip] = .starting
+                continue
+            }
+            (faults[ip], loggedFaults[ip]) = (source.faults[ip], source.loggedFaults[ip])
+            if source.holder == holder, source.holderAddresses.contains(ip), !holderAddresses.contains(ip) {
+                holderAddresses.append(ip)
+            }
+        }
+    }
+
+    /// Whether an advertisement has this router's VRID, which is scoped per IP version.
     func isTargeted(by advertisement: Advertisement) -> Bool {
         vrrp.configuration.virtualRouterID == advertisement.virtualRouterID
             && addresses.first?.ip.isIPv4 == advertisement.addresses.first?.isIPv4
     }
+
+    /// Whether an advertisement lists any of this router's addresses.
+    func isListed(in advertisement: Advertisement) -> Bool { advertisement.addresses.contains(where: contains) }
 
     /// The node's rendezvous hashing weight for this virtual router; the higher weight is preferred as holder.
     ///
@@ -110,6 +151,9 @@ struct FloatingRouter: Sendable {
     /// Whether any router of the VRRP group, including this node, is known to hold the addresses.
     var isHeld: Bool { holder != nil || externalHolder != nil }
 
+    /// Whether the holder really has this address: it is this node, or it advertises the address.
+    func isHeld(_ ip: IPAddress) -> Bool { vrrp.state == .active || isHeld && holderAddresses.contains(ip) }
+
     func contains(_ ip: IPAddress) -> Bool { addresses.contains { $0.ip == ip } }
 
     /// Why the addresses cannot be held on this node. A fault on one address affects all, because they move together.
@@ -141,6 +185,7 @@ struct FloatingRouter: Sendable {
         consider(handover?.retryAt)
         consider(incomingHandover?.deadline)
         consider(holderExpiresAt)
+        consider(rival?.expiresAt)
         consider(otherActive?.last.advanced(by: otherActiveTimeout))
         return earliest
     }

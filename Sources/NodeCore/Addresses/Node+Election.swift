@@ -6,12 +6,6 @@ internal import Wire
 
 /// The VRRP election of each floating address's holder. `index` always identifies a virtual router in `routers`.
 extension Node {
-    /// Every 50th advertisement (one per second by default) also goes to dead members. They may be alive behind a
-    /// partition that blocks multicast, but their addresses may also have been reassigned.
-    private static let deadMemberStride: UInt64 = 50
-    /// While all members are present, every 10th advertisement (five per second by default) is also multicast.
-    private static let multicastStride: UInt64 = 10
-
     /// Starts the virtual routers whose addresses this node may hold, and resigns from the others.
     mutating func reconcileRouters(at now: Instant, into actions: inout [Action]) {
         for index in routers.indices {
@@ -35,10 +29,10 @@ extension Node {
     /// Whether this node may hold a virtual router's addresses.
     func isEligible(for router: FloatingRouter, at now: Instant) -> Bool {
         health.isServing && !site.isBehind && router.fault == nil && !isDraining && !isStopping && lifecycle.hasSynced
-            && settings.hold == nil && !isInConflict(router) && canAdvertise(router)
+            && settings.hold == nil && !isInConflict(router) && canAdvertise(router) && !router.isPending
     }
 
-    private func isInConflict(_ router: FloatingRouter) -> Bool {
+    func isInConflict(_ router: FloatingRouter) -> Bool {
         router.addresses.contains { conflicts[$0.ip] != nil }
     }
 
@@ -64,30 +58,6 @@ extension Node {
         return reasons.contains(where: \.isLinkDown) ? .linkDown : .cannotServe
     }
 
-    /// Passes a sealed VRRP advertisement to its virtual router.
-    mutating func receiveAdvertisement(
-        _ payload: [UInt8], sender: Session, at now: Instant, into actions: inout [Action]
-    ) {
-        guard configuration.mode == .sealed else {
-            return ignored.increment("sealed advertisement, but this node's mode is standard")
-        }
-        let advertisement: Advertisement
-        do {
-            advertisement = try Advertisement.decode(sealed: payload.dropFirst())
-        } catch {
-            return ignored.increment("malformed advertisement")
-        }
-        guard let index = routers.firstIndex(where: { $0.isTargeted(by: advertisement) }) else {
-            return ignored.increment("advertisement of a virtual router that is not configured here")
-        }
-        lifelines.markAlive(sender.node)
-        perform(
-            routers[index].vrrp.receive(advertisement, from: TieBreaker(sender.node), at: now), of: index, at: now,
-            into: &actions)
-        updateHolder(index, advertisement, sender: sender.node, at: now, into: &actions)
-        sendShareHeartbeat(to: sender.node, at: now, into: &actions)
-    }
-
     /// Runs a virtual router's due timers: VRRP, address renewal, holder expiry and handover.
     mutating func handleRouterDeadline(_ index: Int, at now: Instant, into actions: inout [Action]) {
         if let due = routers[index].vrrp.nextDeadline, due <= now {
@@ -98,6 +68,7 @@ extension Node {
             routers[index].renewAt = now.advanced(by: configuration.addressRenewalInterval)
         }
         if let due = routers[index].holderExpiresAt, due <= now { setHolder(index, nil, until: nil, into: &actions) }
+        if let due = routers[index].rival?.expiresAt, due <= now { routers[index].rival = nil }
         routers[index].expireOtherActive(at: now)
         retryHandoverIfDue(index, at: now, into: &actions)
         if let due = routers[index].incomingHandover?.deadline, due <= now {
@@ -112,7 +83,7 @@ extension Node {
         let addresses = routers[index].addresses
         for action in routerActions {
             switch action {
-            case .advertise(let advertisement): advertise(advertisement, into: &actions)
+            case .advertise(let advertisement): advertise(advertisement, of: index, at: now, into: &actions)
             case .claim:
                 actions += addresses.map { .claim($0) }
                 routers[index].renewAt = now.advanced(by: configuration.addressRenewalInterval)
@@ -145,61 +116,5 @@ extension Node {
             case .ignored(let reason): ignored.increment("advertisement: \(reason)")
             }
         }
-    }
-
-    /// Sends an advertisement to every known member and to the multicast group.
-    ///
-    /// Unicast covers networks that drop multicast. Multicast reaches unknown nodes: it is used every time if some may
-    /// exist, otherwise periodically. The payload is sealed only once, which is most of the cost; receivers drop
-    /// duplicates.
-    private mutating func advertise(_ advertisement: Advertisement, into actions: inout [Action]) {
-        guard configuration.mode == .sealed else { return actions.append(.advertise(advertisement)) }
-        var destinations = membershipView.presentAddresses.map { Destination.address($0) }
-        // A node with another membership protocol version is not a member, but must not compete with a reachable
-        // holder.
-        let mayHaveUnknownPeers = membershipView.hasDeadPeers || diagnosis.hasProblem(\.isVersionMismatch)
-        if destinations.isEmpty || mayHaveUnknownPeers || advertisementCount % Self.multicastStride == 0 {
-            destinations.append(.multicast)
-        }
-        if advertisementCount % Self.deadMemberStride == 0 {
-            destinations += membershipView.deadAddresses.map { .address($0) }
-        }
-        advertisementCount += 1
-        send(Self.encodeMessage(of: advertisement), to: destinations, into: &actions)
-    }
-
-    static func encodeMessage(of advertisement: Advertisement) -> [UInt8] {
-        [MessageKind.advertisement] + advertisement.encoded(checksum: .none)
-    }
-
-    /// Updates the known holder from a peer's advertisement. Priority 0 means that the peer resigns.
-    private mutating func updateHolder(
-        _ index: Int, _ advertisement: Advertisement, sender: NodeID, at now: Instant, into actions: inout [Action]
-    ) {
-        routers[index].lastPeerAdvertisementAt = now
-        guard routers[index].vrrp.state != .active else {
-            if advertisement.priority != 0 { routers[index].recordOtherActive(at: now) }
-            return
-        }
-        if advertisement.priority == 0 {
-            if routers[index].holder == sender { setHolder(index, nil, until: nil, into: &actions) }
-            return
-        }
-        for address in routers[index].addresses { conflicts.clearConflict(address.ip) }
-        if routers[index].incomingHandover?.predecessor != sender { routers[index].incomingHandover = nil }
-        setHolder(
-            index, sender, until: now.advanced(by: FloatingRouter.holderTimeout(advertisement.interval)), into: &actions
-        )
-    }
-
-    /// Records and logs the holder (nil for none), which is forgotten at `until` unless it advertises again.
-    mutating func setHolder(_ index: Int, _ holder: NodeID?, until: Instant?, into actions: inout [Action]) {
-        routers[index].holderExpiresAt = until
-        guard routers[index].holder != holder || routers[index].externalHolder != nil else { return }
-        routers[index].holder = holder
-        siteGossip.isStale = true
-        rebalancer.resetTimer()
-        routers[index].externalHolder = nil
-        actions += routers[index].addresses.map { .log(.holderChanged($0, holder)) }
     }
 }

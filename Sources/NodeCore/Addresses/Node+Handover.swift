@@ -37,7 +37,7 @@ extension Node {
         _ index: Int, _ purpose: Handover.Purpose, onlyTo target: NodeID? = nil, after unresponsive: [NodeID] = [],
         at now: Instant, into actions: inout [Action]
     ) -> Bool {
-        guard configuration.mode == .sealed, unresponsive.count < Handover.maxSuccessors else { return false }
+        guard mode == .sealed, unresponsive.count < Handover.maxSuccessors else { return false }
         let successors = routers[index].successors(in: membershipView).filter {
             $0.address != nil && !unresponsive.contains($0.node) && (target ?? $0.node) == $0.node
         }
@@ -53,7 +53,7 @@ extension Node {
     private mutating func sendHandoverOffer(_ index: Int, into actions: inout [Action]) {
         guard let address = routers[index].handover?.successor.address else { return }
         send(
-            RouterReference(routers[index]).encoded(kind: MessageKind.handoverOffer), to: .address(address),
+            reference(to: index).encoded(kind: MessageKind.handoverOffer), to: .address(address),
             into: &actions)
     }
 
@@ -76,7 +76,7 @@ extension Node {
         actions += routers[index].addresses.map { .log(.handover($0, to: nil)) }
     }
 
-    private mutating func cancelHandover(_ index: Int) {
+    mutating func cancelHandover(_ index: Int) {
         routers[index].handover = nil
         routers[index].vrrp.handOver(to: nil)
     }
@@ -92,7 +92,7 @@ extension Node {
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant, into actions: inout [Action]
     ) {
         guard let index = routerIndex(of: payload) else { return }
-        let canTakeOver = isEligible(for: routers[index], at: now) && configuration.mode == .sealed
+        let canTakeOver = isEligible(for: routers[index], at: now) && mode == .sealed
         switch routers[index].vrrp.state {
         case .active: respondToLivenessQuery(from: source, into: &actions)
         case .backup where canTakeOver && [nil, sender.node].contains(routers[index].holder):
@@ -136,7 +136,7 @@ extension Node {
         else { return [] }
         var actions: [Action] = []
         send(
-            RouterReference(routers[index]).encoded(kind: MessageKind.handoverComplete), to: .address(successor),
+            reference(to: index).encoded(kind: MessageKind.handoverComplete), to: .address(successor),
             into: &actions)
         return actions
     }
@@ -147,13 +147,17 @@ extension Node {
         perform(routers[index].vrrp.restartAnnouncements(at: now), of: index, at: now, into: &actions)
     }
 
+    private func reference(to index: Int) -> RouterReference {
+        RouterReference(routers[index], virtualRouterID: sealedRouterID(index))
+    }
+
     /// The virtual router that a handover message refers to; nil, counted as ignored, if there is none.
     private mutating func routerIndex(of payload: [UInt8]) -> Int? {
         guard let reference = try? RouterReference(decoding: payload) else {
             ignored.increment("malformed hand-over")
             return nil
         }
-        guard let index = routers.firstIndex(where: { RouterReference($0) == reference }) else {
+        guard let index = routers.firstIndex(where: reference.matches) else {
             ignored.increment("hand-over of a virtual router that is not configured here")
             return nil
         }

@@ -36,9 +36,9 @@ extension Node {
 
     /// Keeps a lifeline open to every peer that holds a floating address.
     mutating func reconcileLifelines(into actions: inout [Action]) {
-        guard configuration.mode == .sealed else { return }
         let peers: [LifelinePeer] = membershipView.presentPeers.compactMap { member in
-            guard let address = member.address, routers.contains(where: { $0.holder == member.node }) else {
+            guard mode == .sealed, let address = member.address, routers.contains(where: { $0.holder == member.node })
+            else {
                 return nil
             }
             return LifelinePeer(node: member.node, address: address)
@@ -59,11 +59,11 @@ extension Node {
 
     /// Responds to a liveness query with an advertisement for each virtual router in which this node is Active.
     mutating func respondToLivenessQuery(from source: SocketAddress, into actions: inout [Action]) {
-        guard configuration.mode == .sealed else {
+        guard mode == .sealed else {
             return ignored.increment("question, but this node's mode is standard")
         }
-        for router in routers where router.vrrp.state == .active {
-            send(Self.encodeMessage(of: router.vrrp.ownAdvertisement), to: .address(source), into: &actions)
+        for index in routers.indices where routers[index].vrrp.state == .active {
+            send(encodeMessage(of: routers[index].vrrp.ownAdvertisement, index), to: .address(source), into: &actions)
         }
     }
 }

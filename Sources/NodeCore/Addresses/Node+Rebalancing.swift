@@ -39,7 +39,7 @@ struct AddressRebalancer: Sendable {
 extension Node {
     /// Moves at most one address, if a move is due. Called after every event.
     mutating func rebalanceAddresses(at now: Instant, into actions: inout [Action]) {
-        guard configuration.mode == .sealed, !configuration.preempt, !isDraining, !isStopping,
+        guard configuration.live.mode == .sealed, !configuration.live.preempt, !isDraining, !isStopping,
             let move = health.lacksData ? nextEvacuation(at: now) : nextMove(at: now)
         else { return rebalancer.resetTimer() }
         guard rebalancer.pollTimer(at: now) else { return }
@@ -60,7 +60,7 @@ extension Node {
 
     /// The next address to move and its successor; nil if the addresses are balanced or their holders are unsettled.
     private func nextMove(at now: Instant) -> (router: Int, successor: NodeID)? {
-        guard configuration.rebalancesAddresses, routers.count > 1 else { return nil }
+        guard configuration.live.rebalancesAddresses, routers.count > 1 else { return nil }
         let held = routers.indices.filter { routers[$0].vrrp.state == .active }
         guard held.count > 1, routers.allSatisfy({ $0.holder != nil && $0.handover == nil }) else { return nil }
         // Skip last-resort nodes, unless this node is one too: all nodes may be configured with that priority.

@@ -71,79 +71,71 @@ extension Node {
         _ advertisement: Advertisement, from source: IPAddress, at now: Instant
     ) -> [Action] {
         guard !isStopped else { return [] }
-        guard configuration.mode == .standard else {
+        guard mode == .standard else {
             ignored.increment("advertisement without a seal, but this node's mode is sealed")
             return []
         }
-        guard let index = routers.firstIndex(where: { $0.isTargeted(by: advertisement) }) else {
+        // A pending address has a holder only if that lists it.
+        let targets = routers.indices.filter {
+            routers[$0].isTargeted(by: advertisement)
+                && (!routers[$0].isPending || routers[$0].isListed(in: advertisement))
+        }
+        guard !targets.isEmpty else {
             ignored.increment("advertisement of a virtual router that is not configured here")
             return []
         }
         var actions: [Action] = []
-        let routerActions = routers[index].vrrp.receive(advertisement, from: TieBreaker(source), at: now).filter {
-            guard case .mismatchDetected(let mismatch) = $0 else { return true }
-            return standardMode.mismatchLimiter.record(mismatch, in: advertisement.virtualRouterID, from: source)
-        }
-        perform(routerActions, of: index, at: now, into: &actions)
-        if source != standardMode.primary[isIPv4: source.isIPv4] {
-            updateHolder(index, advertisement, source: source, at: now, into: &actions)
-        }
+        for index in targets { receive(advertisement, for: index, fromAddress: source, at: now, into: &actions) }
         reconcile(at: now, into: &actions)
         return actions
     }
 
-    /// Sets the source addresses of this node's advertisements. Without one, the node cannot hold the floating
-    /// addresses of that IP version.
-    public mutating func update(primary: PrimaryAddresses, at now: Instant) -> [Action] {
-        guard !isStopped, configuration.mode == .standard, primary != standardMode.primary else { return [] }
-        standardMode.primary = primary
-        for index in routers.indices {
-            guard let address = primary[isIPv4: routers[index].isIPv4] else { continue }
-            routers[index].vrrp.setTieBreaker(TieBreaker(address))
+    private mutating func receive(
+        _ advertisement: Advertisement, for index: Int, fromAddress source: IPAddress, at now: Instant,
+        into actions: inout [Action]
+    ) {
+        let member = membershipView.nodesByIP[source]
+        let routerActions = routers[index].vrrp.receive(advertisement, from: TieBreaker(source), at: now).filter {
+            guard case .mismatchDetected(let mismatch) = $0 else { return true }
+            return member == nil
+                && standardMode.mismatchLimiter.record(mismatch, in: advertisement.virtualRouterID, from: source)
         }
+        perform(routerActions, of: index, at: now, into: &actions)
+        guard source != standardMode.primary[isIPv4: source.isIPv4] else { return }
+        if member != nil { logMismatches(ofMember: advertisement, index, at: now, into: &actions) }
+        let sender = member.map(RivalRouter.Sender.node) ?? .external(source)
+        updateRival(index, advertisement, sender: sender, at: now)
+        updateHolder(index, advertisement, sender: sender, isSealed: false, at: now, into: &actions)
+    }
+
+    /// Sets the source addresses of this node's advertisements in standard mode. Without one, the node cannot hold the
+    /// floating addresses of that IP version, so set them before the mode changes.
+    public mutating func update(primary: PrimaryAddresses, at now: Instant) -> [Action] {
+        guard !isStopped, primary != standardMode.primary else { return [] }
+        standardMode.primary = primary
+        updateTieBreakers()
         return reconcileActions(at: now)
+    }
+
+    /// Gives each virtual router the tie-breaker of the mode in force.
+    mutating func updateTieBreakers() {
+        for index in routers.indices {
+            let primary = standardMode.primary[isIPv4: routers[index].isIPv4]
+            guard let tieBreaker = mode == .sealed ? TieBreaker(session.node) : primary.map({ TieBreaker($0) }) else {
+                continue
+            }
+            routers[index].vrrp.setTieBreaker(tieBreaker)
+        }
     }
 
     /// Whether this node has a source address for the virtual router's advertisements.
     func canAdvertise(_ router: FloatingRouter) -> Bool {
-        configuration.mode == .sealed || standardMode.primary[isIPv4: router.isIPv4] != nil
+        mode == .sealed || standardMode.primary[isIPv4: router.isIPv4] != nil
     }
 
     /// This node's position in the takeover order. Always 0 in standard mode, because other routers use the RFC's skew
     /// time.
     func rank(for router: FloatingRouter) -> Int {
-        configuration.mode == .sealed ? router.rank(of: session.node, in: membershipView) : 0
-    }
-
-    /// Updates the known holder from a plain advertisement, whose source need not be a member.
-    private mutating func updateHolder(
-        _ index: Int, _ advertisement: Advertisement, source: IPAddress, at now: Instant, into actions: inout [Action]
-    ) {
-        routers[index].lastPeerAdvertisementAt = now
-        guard routers[index].vrrp.state != .active else {
-            if advertisement.priority != Advertisement.resignationPriority { routers[index].recordOtherActive(at: now) }
-            return
-        }
-        let member = membershipView.nodesByIP[source]
-        if advertisement.priority == Advertisement.resignationPriority {
-            let isHolder = member.map { $0 == routers[index].holder } ?? (routers[index].externalHolder == source)
-            if isHolder { setHolder(index, nil, until: nil, into: &actions) }
-            return
-        }
-        for address in routers[index].addresses { conflicts.clearConflict(address.ip) }
-        let until = now.advanced(by: FloatingRouter.holderTimeout(advertisement.interval))
-        if let member { return setHolder(index, member, until: until, into: &actions) }
-        setExternalHolder(index, source, until: until, into: &actions)
-    }
-
-    /// Records and logs that a router outside the cluster holds the addresses.
-    private mutating func setExternalHolder(
-        _ index: Int, _ externalHolder: IPAddress, until: Instant, into actions: inout [Action]
-    ) {
-        routers[index].holderExpiresAt = until
-        routers[index].holder = nil
-        guard routers[index].externalHolder != externalHolder else { return }
-        routers[index].externalHolder = externalHolder
-        actions += routers[index].addresses.map { .log(.externalHolder($0, externalHolder)) }
+        mode == .sealed ? router.rank(of: session.node, in: membershipView) : 0
     }
 }

@@ -35,7 +35,7 @@ public struct OutgoingDHCPMessage: Hashable, Sendable {
 /// is searching for one. Two nodes that do so at once get the same address, because the server sees them as one client.
 struct LeaseManager: Sendable {
     /// The VRID of the leased address.
-    let virtualRouterID: UInt8
+    var virtualRouterID: UInt8
     var replica: LeaseReplica
     /// The DHCP client; nil while this node does not talk to the server.
     var client: DHCPClient?

@@ -67,11 +67,36 @@ extension Node {
 
     /// Discards the lease because this node has joined another cluster, whose members will send their own.
     mutating func resetLease(for key: ClusterKey, at now: Instant, into actions: inout [Action]) {
+        configuration.storedLease = nil
         guard let before = leaseManager else { return }
-        if let address = before.installedAddress { removeLeasedRouter(address, at: now, into: &actions) }
         var manager = LeaseManager(
             virtualRouterID: before.virtualRouterID, stored: nil, key: key, random: before.random)
         (manager.link, manager.linkProblem) = (before.link, before.linkProblem)
+        leaseManager = manager
+        regroupAddresses(in: mode, removingBecause: .leaseEnded, at: now, into: &actions)
+    }
+
+    /// Starts or stops using DHCP, as the settings say. The caller regroups the addresses.
+    ///
+    /// The lease isn't given back to the server. So if the change is undone, the address is back at once.
+    mutating func reconfigureLease(at now: Instant, into actions: inout [Action]) {
+        guard let routerID = configuration.live.leasedRouterID else {
+            if let record = leaseManager?.record { configuration.storedLease = record }
+            leaseManager = nil
+            return
+        }
+        var manager =
+            leaseManager
+            ?? LeaseManager(
+                virtualRouterID: routerID, stored: configuration.storedLease, key: keys.ring.newest.key,
+                random: SeededGenerator(seed: session.salt ^ UInt64(truncatingIfNeeded: now.nanoseconds)))
+        if leaseManager == nil, let record = configuration.storedLease, let lease = record.liveLease,
+            now < lease.expiresAt
+        {
+            manager.apply(record, into: &actions)
+        }
+        manager.virtualRouterID = routerID
+        manager.installedAddress = manager.address
         leaseManager = manager
     }
 
@@ -115,33 +140,9 @@ extension Node {
     /// Adds a virtual router for the leased address, and removes the one for a previous address.
     private mutating func reconcileLeasedRouter(at now: Instant, into actions: inout [Action]) {
         let leased = leaseManager?.address
-        if let before = leaseManager?.installedAddress, before != leased {
-            removeLeasedRouter(before, at: now, into: &actions)
-        }
-        if let leased { addLeasedRouter(leased, into: &actions) }
-    }
-
-    /// Adds the virtual router with a `.starting` fault, so that it stays idle until the daemon has probed for
-    /// conflicts.
-    private mutating func addLeasedRouter(_ address: FloatingAddress, into actions: inout [Action]) {
-        guard leaseManager?.installedAddress != address else { return }
-        leaseManager?.installedAddress = address
-        for var router in FloatingRouter.makeRouters(for: [address], configuration: configuration, node: session.node) {
-            _ = router.setFault(.starting, for: address.ip)
-            routers.append(router)
-        }
-        actions.append(.setFloatingAddresses(floatingAddresses))
-    }
-
-    private mutating func removeLeasedRouter(_ address: FloatingAddress, at now: Instant, into actions: inout [Action])
-    {
-        if let index = routers.firstIndex(where: { $0.contains(address.ip) }) {
-            perform(routers[index].vrrp.shutdown(reason: .leaseEnded, at: now), of: index, at: now, into: &actions)
-            routers.remove(at: index)
-        }
-        conflicts.forget(address.ip)
-        leaseManager?.installedAddress = nil
-        actions.append(.setFloatingAddresses(floatingAddresses))
+        guard leased != leaseManager?.installedAddress else { return }
+        leaseManager?.installedAddress = leased
+        regroupAddresses(in: mode, removingBecause: .leaseEnded, at: now, into: &actions)
     }
 
     private func isActive(for ip: IPAddress) -> Bool {

@@ -17,6 +17,9 @@ public struct ShareCapability: Hashable, Sendable {
     public var services: [UInt16] = []
     /// Whether the node may have client connections, because it is in service or still finishing some.
     public var isBusy = false
+    /// Whether load sharing was switched off, and the node may still have connections to an address that another node
+    /// holds. All nodes keep forwarding packets until none has any.
+    public var needsForwarding = false
 
     /// Creates a capability without services.
     public init(address: ShareAddress, weight: UInt8?) { (self.address, self.weight) = (address, weight) }

@@ -67,7 +67,7 @@ extension Node {
 
     /// Recomputes the share plan, passes a change to the daemon, and sends the announcements and probes that are due.
     mutating func reconcileSharing(at now: Instant, into actions: inout [Action]) {
-        guard configuration.mode == .sealed, sharing.capability != nil || sharing.plan != nil else { return }
+        guard sharing.capability != nil || sharing.plan != nil else { return }
         let plan = computeSharePlan(at: now)
         if plan != sharing.plan {
             sharing.plan = plan
@@ -86,7 +86,10 @@ extension Node {
         guard membershipView.hasPresentPeers || capability.hasServices || sharing.plan != nil else { return nil }
         // If no node shares, there is nothing to forward.
         let others = membershipView.presentPeers.compactMap { sharing.peers[$0.node]?.announcement }
-        guard capability.weight != nil || capability.hasServices || others.contains(where: \.isSharing) else {
+        let isNeededByPeers = others.contains {
+            $0.isSharing && ($0.distributesConnections || !$0.services.isEmpty || $0.needsForwarding)
+        }
+        guard capability.weight != nil || capability.hasServices || capability.needsForwarding || isNeededByPeers else {
             return nil
         }
         let ownWeight = acceptsNewConnections ? capability.weight ?? 1 : 0
@@ -152,6 +155,7 @@ extension Node {
         (announcement.isBusy, announcement.distributesConnections, announcement.endpointHash) = (
             capability.isBusy, capability.weight != nil, capability.endpointHash
         )
+        announcement.needsForwarding = capability.needsForwarding
         let own = session.node
         announcement.knownPeers = Set(
             (sharing.appliedPlan?.members ?? []).filter { $0.node != own }.map {

@@ -23,8 +23,8 @@ struct LeaseReportTests {
         let end = now.advanced(by: .seconds(seconds))
         var configuration = Node.Configuration(
             name: "pi", httpPort: 80, sealingKeys: SealingKeys(key), floatingAddresses: [])
-        configuration.leasedRouterID = 51
-        configuration.interval = 100
+        configuration.live.leasedRouterID = 51
+        configuration.live.interval = 100
         var node = Node(
             configuration, session: session, linkSecret: [UInt8](repeating: 1, count: 32), known: [],
             random: SeededGenerator(seed: 1), at: now)

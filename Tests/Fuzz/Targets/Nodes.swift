@@ -110,7 +110,7 @@ extension FuzzTarget {
             var configuration = Node.Configuration(
                 name: "here", httpPort: 80, sealingKeys: SealingKeys(TestNodes.key), floatingAddresses: [floating],
                 interval: 100)
-            configuration.leasedRouterID = 52
+            configuration.live.leasedRouterID = 52
             node = Node(
                 configuration, session: TestNodes.session(0), linkSecret: [UInt8](repeating: 1, count: 32), known: [],
                 random: SeededGenerator(seed: 1), at: now)

@@ -102,7 +102,7 @@ struct LeaseBench {
         var configuration = Node.Configuration(
             name: "n\(index)", httpPort: 80, sealingKeys: SealingKeys(key), floatingAddresses: [], interval: 100,
             seeds: places.map(\.address).filter { $0 != places[index].address })
-        configuration.leasedRouterID = 51
+        configuration.live.leasedRouterID = 51
         configuration.storedLease = places[index].stored
         // No two runs have one session.
         let session = Session(
