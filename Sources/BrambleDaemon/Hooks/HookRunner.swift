@@ -17,7 +17,7 @@ final class HookRunner: ThreadService {
         var isStopping = false
     }
 
-    private let hooks: Configuration.Hooks
+    private let settings: Mutex<Configuration.Hooks>
     private let nodeName: String
     private let daemonState: DaemonState
     private let logger: Logger
@@ -34,11 +34,25 @@ final class HookRunner: ThreadService {
         dropPrivileges: @escaping @Sendable () -> SystemError? = { Capabilities.dropAll() }
     ) throws(SystemError) {
         self.dropPrivileges = dropPrivileges
-        self.hooks = hooks
+        settings = Mutex(hooks)
         self.nodeName = nodeName
         self.daemonState = daemonState
         self.logger = logger
         wakeUp = try EventFD()
+    }
+
+    private var hooks: Configuration.Hooks { settings.withLock { $0 } }
+
+    /// Uses these settings for the hooks that start from now on. The status forgets the last result of a changed
+    /// command. Never blocks.
+    func update(_ new: Configuration.Hooks) {
+        let before = settings.withLock { hooks in
+            defer { hooks = new }
+            return hooks
+        }
+        let changed = HookKind.allCases.filter { $0.command(in: new) != $0.command(in: before) }
+        guard !changed.isEmpty else { return }
+        daemonState.update { for kind in changed { $0.hooks.lastResults[kind] = nil } }
     }
 
     /// Enqueues the hook for this event, if there is one. Never blocks.
@@ -94,20 +108,25 @@ final class HookRunner: ThreadService {
     /// Starts every hook that may run now. If privileges couldn't be dropped, reports each as not started instead.
     private func startPending(_ supervisor: inout HookSupervisor, unless privilegeError: SystemError?) {
         while let call = supervisor.queue.next() {
-            let now = MonotonicClock.now()
+            let (now, hooks) = (MonotonicClock.now(), self.hooks)
+            // The hook was removed from the settings while it waited.
+            guard !call.kind.command(in: hooks).isEmpty else {
+                supervisor.queue.markFinished(call.address)
+                continue
+            }
             let environment = call.environment(nodeName: nodeName, nodeID: supervisor.nodeID)
             if let privilegeError {
                 supervisor.queue.markFinished(call.address)
                 let reason = "it would have bramble's privileges: \(privilegeError)"
-                report(HookResult(call: call, outcome: .notStarted(reason), duration: .zero, endedAt: now))
+                report(HookResult(call: call, outcome: .notStarted(reason), duration: .zero, endedAt: now), of: hooks)
                 continue
             }
             do throws(SystemError) {
                 let child = try ChildProcess(call.kind.command(in: hooks), environment: environment)
-                supervisor.add(RunningHook(call, child, at: now, deadline: now.advanced(by: hooks.timeout)))
+                supervisor.add(RunningHook(call, child, settings: hooks, at: now))
             } catch {
                 supervisor.queue.markFinished(call.address)
-                report(HookResult(call: call, outcome: .init(error), duration: .zero, endedAt: now))
+                report(HookResult(call: call, outcome: .init(error), duration: .zero, endedAt: now), of: hooks)
             }
         }
     }
@@ -123,7 +142,8 @@ final class HookRunner: ThreadService {
             let run = supervisor.remove(index)
             report(
                 HookResult(
-                    call: run.call, outcome: outcome, duration: run.startedAt.duration(to: now), endedAt: now))
+                    call: run.call, outcome: outcome, duration: run.startedAt.duration(to: now), endedAt: now),
+                of: run.settings)
         }
     }
 
@@ -131,10 +151,12 @@ final class HookRunner: ThreadService {
         for line in lines { logger.info("hook \(call.kind.key) for \(call.address) says: \(line)") }
     }
 
-    /// Logs a result and records it for the status.
-    private func report(_ result: HookResult) {
-        daemonState.update { $0.hooks.record(result) }
-        let text = result.message(command: result.call.kind.command(in: hooks), timeout: hooks.timeout)
+    /// Logs the result of a hook that started with `settings`, and records it for the status unless the command has
+    /// changed since.
+    private func report(_ result: HookResult, of settings: Configuration.Hooks) {
+        let command = result.call.kind.command(in: settings)
+        if command == result.call.kind.command(in: hooks) { daemonState.update { $0.hooks.record(result) } }
+        let text = result.message(command: command, timeout: settings.timeout)
         if result.outcome == .succeeded { logger.info("\(text)") } else { logger.warning("\(text)") }
     }
 }

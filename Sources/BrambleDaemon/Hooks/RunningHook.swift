@@ -1,10 +1,13 @@
 internal import LinuxPlatform
+internal import Settings
 internal import Wire
 
 /// A running hook process, with its deadline and output.
 struct RunningHook {
     let call: HookCall
     let child: ChildProcess
+    /// The settings with which it started.
+    let settings: Configuration.Hooks
     let startedAt: Instant
     /// When the process is next signalled: first to terminate, then to kill it. Nil after both.
     private(set) var deadline: Instant?
@@ -17,11 +20,12 @@ struct RunningHook {
     /// The time between asking the process to terminate and killing it.
     static let gracePeriod = Duration.seconds(1)
 
-    init(_ call: HookCall, _ child: ChildProcess, at now: Instant, deadline: Instant) {
+    init(_ call: HookCall, _ child: ChildProcess, settings: Configuration.Hooks, at now: Instant) {
         self.call = call
         self.child = child
         startedAt = now
-        self.deadline = deadline
+        self.settings = settings
+        deadline = now.advanced(by: settings.timeout)
     }
 
     /// Reads new output lines, a few thousand bytes at a time, so that a hook that prints endlessly can't starve

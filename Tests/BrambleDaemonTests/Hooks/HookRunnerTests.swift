@@ -28,7 +28,7 @@ import Wire
     private func run(
         _ hooks: Configuration.Hooks,
         _ transitions: [(RouterState, RouterState, TransitionReason)] = [(.backup, .active, .activeSilent)],
-        refusal: SystemError? = nil
+        refusal: SystemError? = nil, changedTo changed: Configuration.Hooks? = nil
     ) async throws -> HookStats {
         let daemonState = DaemonState()
         let runner = try HookRunner(
@@ -41,6 +41,7 @@ import Wire
         for (from, to, reason) in transitions {
             runner.enqueueHook(.transition(address, from: from, to: to, reason), on: node)
         }
+        if let changed { runner.update(changed) }
         // A runner that is told to end runs what waits first.
         await withTaskGroup(of: Void.self) { group in
             group.addTask { try? await runner.run() }
@@ -54,6 +55,14 @@ import Wire
         hooks.onLeader = command
         hooks.timeout = deadline
         return hooks
+    }
+
+    @Test("a hook that waits while the settings change runs the new command, or none")
+    func changedSettings() async throws {
+        let replaced = try await run(hooks(["/bin/false"]), changedTo: hooks(["/bin/true"]))
+        #expect(replaced.lastResults[.leader]?.outcome == .succeeded)
+        let removed = try await run(hooks(["/bin/false"]), changedTo: hooks([]))
+        #expect(removed.counts.isEmpty)
     }
 
     @Test("where privileges cannot be given up, nothing is run with them, and that is said")
