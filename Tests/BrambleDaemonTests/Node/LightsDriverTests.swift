@@ -56,6 +56,21 @@ struct LightsDriverTests {
         #expect(contents.quietHours.status == .lit && contents.quietHours.hours == nil)
     }
 
+    @Test("other outputs take over the signal, and the old ones go dark")
+    func replacedOutputs() throws {
+        let (old, new) = (Lamp(), Lamp())
+        let daemonState = DaemonState()
+        let writer = try LightsWriter(daemonState: daemonState, logger: Self.quietLog) {
+            LightOutputs([.init("gpio") { old }], at: MonotonicClock.now())
+        }
+        writer.show(levels(green: true))
+        wait { old.shown.withLock { $0 == [true] } }
+        writer.replaceOutputs { LightOutputs([.init("act") { new }], at: MonotonicClock.now()) }
+        wait { new.shown.withLock { $0 == [true] } }
+        #expect(old.shown.withLock { $0 } == [true, false] && daemonState.snapshot.lightOutputNames == "act")
+        writer.stop()
+    }
+
     @Test("while a light hangs nobody waits for it, people are told, and only what is wanted last is shown then")
     func hanging() throws {
         let (daemonState, lamp) = (DaemonState(), Lamp())

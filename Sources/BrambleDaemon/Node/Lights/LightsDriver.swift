@@ -60,8 +60,18 @@ struct LightsDriver {
     /// Shows this signal from now on.
     mutating func show(_ signal: Signal, at now: Instant) { controller.show(signal, at: now) }
 
+    /// Applies the light settings that differ from `before`.
+    mutating func apply(_ configuration: Configuration, replacing before: Configuration, at now: Instant) {
+        let lights = configuration.lights
+        if lights.quietHours != before.lights.quietHours { setQuietHours(to: lights.quietHours, at: now) }
+        guard lights.output != before.lights.output else { return }
+        let triggerFile = configuration.node.ledTriggerFile
+        writer?.replaceOutputs { LightOutputs(lights.output, triggerFile: triggerFile, at: MonotonicClock.now()) }
+        shownLevels = nil
+    }
+
     /// Sets the hours in which the lights stay off; nil for none.
-    mutating func setQuietHours(to hours: QuietHours?, at now: Instant) {
+    private mutating func setQuietHours(to hours: QuietHours?, at now: Instant) {
         controller.setQuietHours(to: hours, at: now)
         nextClockCheck = hours == nil ? nil : now
     }

@@ -9,6 +9,8 @@ internal import Wire
 final class LightsWriter: Sendable {
     fileprivate struct State: Sendable {
         var desiredLevels: LightController.Levels?
+        /// Opens the outputs that replace the current ones.
+        var makeOutputs: (@Sendable () -> LightOutputs)?
         var isAvailable = false
         /// When the current write or open started; nil while the thread is idle.
         var busySince: Instant?
@@ -40,6 +42,9 @@ final class LightsWriter: Sendable {
 
     /// Requests that these levels be shown. Never blocks.
     func show(_ levels: LightController.Levels) { inbox.post { $0.desiredLevels = levels } }
+
+    /// Requests that the current outputs be turned off and released, and others be used. Never blocks.
+    func replaceOutputs(_ outputs: @escaping @Sendable () -> LightOutputs) { inbox.post { $0.makeOutputs = outputs } }
 
     /// Reports a problem if an operation has stalled. The thread clears the report when the operation finishes.
     func reportIfStalled(at now: Instant) {
@@ -78,8 +83,20 @@ private struct LightsWorker {
         var shown: LightController.Levels?
         while true {
             inbox.wakeUp.clear()
-            let state = inbox.withLock { $0 }
+            let state = inbox.withLock { state in
+                defer { state.makeOutputs = nil }
+                return state
+            }
             if state.isStopping { break }
+            if let makeOutputs = state.makeOutputs {
+                set(.dark, on: &outputs)
+                markBusy()
+                // Release them first, because the new outputs may use the same hardware.
+                outputs.close()
+                outputs = makeOutputs()
+                reportOutputChange(outputs)
+                shown = nil
+            }
             if let due = outputs.retryAt, due <= MonotonicClock.now() {
                 markBusy()
                 if outputs.openMissing(at: MonotonicClock.now()) {
