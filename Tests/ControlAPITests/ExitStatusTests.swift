@@ -21,4 +21,11 @@ struct ExitStatusTests {
         report.health.reasons.append("the store can't be read")
         #expect(report.exitStatus == 1)
     }
+
+    @Test("an address without a holder is never well, even if the daemon gives no warning")
+    func unheldAddress() {
+        var report = SampleReports.healthy
+        (report.floating[0].holderID, report.floating[0].holderName) = (nil, nil)
+        #expect(report.exitStatus == 1)
+    }
 }

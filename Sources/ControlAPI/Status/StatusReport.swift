@@ -75,8 +75,11 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case realTime = "real_time"
     }
 
-    /// Whether the node can serve and has no warnings and no site problem.
-    public var isHealthy: Bool { health.serving && warnings.isEmpty && site.problem == nil }
+    /// Whether the node can serve, has no warnings and no site problem, and each floating address has a holder.
+    public var isHealthy: Bool { health.serving && warnings.isEmpty && site.problem == nil && areAddressesHeld }
+
+    /// Whether each floating address has a holder. A daemon of an earlier version gives no warning otherwise.
+    private var areAddressesHeld: Bool { floating.allSatisfy(\.isHeld) }
 
     /// The exit code of `bramble status`: 0 if healthy, 3 if all problems concern release replication (see
     /// `SiteStatus.replicationProblems`), otherwise 1.
@@ -85,7 +88,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         let releaseProblems = Set(site.replicationProblems ?? [])
         let hasOnlyReleaseProblems =
             releaseProblems.isSuperset(of: warnings) && releaseProblems.isSuperset(of: health.reasons)
-            && site.problem == nil
+            && site.problem == nil && areAddressesHeld
         return hasOnlyReleaseProblems ? 3 : 1
     }
 }

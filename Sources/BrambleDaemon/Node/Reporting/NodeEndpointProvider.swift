@@ -36,11 +36,8 @@ struct NodeEndpointProvider {
         return endpoints
     }
 
-    /// The maximum age of the node's published state. The node thread publishes at least twice a second.
-    private static let maxStateAge = Duration.seconds(2)
-
     private static func isFresh(_ snapshot: DaemonState.Snapshot) -> Bool {
-        snapshot.nodeUpdatedAt.duration(to: MonotonicClock.now()) <= maxStateAge
+        !snapshot.isNodeStale(at: MonotonicClock.now())
     }
 
     /// Encodes a report as JSON. Returns no bytes on failure, which no client mistakes for a report.

@@ -28,6 +28,8 @@ enum StatusBuilder {
         warnings += KeyReporting.warnings(keys)
         warnings +=
             snapshot.networkWarnings + snapshot.configurationProblems + snapshot.systemNotices + addressWarnings(node)
+        warnings += AddressReporting.warnings(node, names, hasLeaseWarning: lease?.problem != nil)
+        if snapshot.isNodeStale(at: now) { warnings.append(AddressReporting.staleWarning) }
         warnings += node.problems.map { sentence($0.text) }
         let differences = ReleaseStatusBuilder.replicationWarnings(
             node, names, unreachablePeers: snapshot.unreachablePeers,
