@@ -93,8 +93,11 @@ public struct Configuration: Hashable, Sendable {
         /// The first label of the mDNS name for the floating addresses; nil to publish none.
         public var mdnsName: String? = "bramble"
 
+        /// Whether floating addresses are configured or will be leased.
+        public var hasAddresses: Bool { usesDHCP || !addresses.isEmpty }
+
         /// `mdnsName`, or nil if there is no floating address to publish it for.
-        public var publishedName: String? { usesDHCP || !addresses.isEmpty ? mdnsName : nil }
+        public var publishedName: String? { hasAddresses ? mdnsName : nil }
 
         /// Each address with the VRID of its virtual router.
         public var routers: [(address: IPAddress, routerID: UInt8)] {

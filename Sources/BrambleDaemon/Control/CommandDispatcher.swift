@@ -8,7 +8,6 @@ internal import Wire
 /// Executes the operator's commands on the node thread.
 final class CommandDispatcher {
     private let driver: NodeDriver
-    private let configuration: Configuration
     private let daemonState: DaemonState
     private let reloader: ConfigurationReloader
     /// The commands that wait for the other nodes to confirm their change.
@@ -16,11 +15,12 @@ final class CommandDispatcher {
 
     init(_ setup: NodeSetup, driver: NodeDriver) {
         self.driver = driver
-        (configuration, daemonState, reloader) = (setup.configuration, setup.daemonState, setup.reloader)
+        (daemonState, reloader) = (setup.daemonState, setup.reloader)
     }
 
     var nextDeadline: Instant? { confirmations.nextDeadline }
 
+    private var configuration: Configuration { driver.configuration }
     private var drains: DrainCommands { .init(driver: driver, preempts: configuration.floating.preempt) }
     private var apps: AppCommands { .init(driver: driver, daemonState: daemonState) }
     private var identify: IdentifyCommands { .init(driver: driver, areLightsOff: configuration.lights.output == .off) }

@@ -261,18 +261,11 @@ struct Bootstrap {
     private var nodeConfiguration: Node.Configuration {
         var node = Node.Configuration(
             name: configuration.node.name, httpPort: configuration.http.port, sealingKeys: keys.sealingKeys,
-            floatingAddresses: configuration.floating.routers.map {
-                FloatingAddress(ip: $0.address, virtualRouterID: $0.routerID)
-            },
-            priority: configuration.floating.priority, interval: configuration.floating.interval,
-            preempt: configuration.floating.preempt, seeds: configuration.cluster.peers)
+            floatingAddresses: [], seeds: configuration.cluster.peers)
+        node.live = configuration.liveSettings
         node.keyRing = keys.ring
         node.pairing = keys.pairing
         node.privatePagesFingerprint = configuration.privatePagesFingerprint
-        node.preemptDelay = configuration.floating.preemptDelay
-        node.rebalancesAddresses = configuration.floating.spreadsAddresses
-        node.mode = configuration.floating.mode == .standard ? .standard : .sealed
-        node.leasedRouterID = configuration.floating.leasedRouterID
         (node.storedSiteState, node.activeRelease) = (files.loadSharedState(), try? store.active)
         return node
     }

@@ -1,12 +1,13 @@
 internal import CLinux
 internal import Glibc
+internal import Synchronization
 public import Wire
 
 /// Raw IPv4 and IPv6 sockets for a link-local IP protocol such as VRRP.
 ///
 /// Packets are sent with a hop limit of 255 (RFC 5082 §3), and received packets report the hop limit they arrived with.
-/// No call blocks. Send errors are not fatal, because links go up and down.
-public final class AdvertisementSocket {
+/// Only `update` can block. Send errors are not fatal, because links go up and down.
+public final class AdvertisementSocket: Sendable {
     /// A received packet, without its IP header.
     public struct Packet: Hashable, Sendable {
         /// The bytes after the IP header and its options.
@@ -32,8 +33,7 @@ public final class AdvertisementSocket {
     private let groups: [IPAddress]
     private let ipv4Socket: Descriptor
     private let ipv6Socket: Descriptor?
-    private var joined: Set<Membership> = []
-    private var buffer = [UInt8](repeating: 0, count: maxPacketSize)
+    private let joined = Mutex<Set<Membership>>([])
 
     /// The largest advertisement (8 header bytes and 255 IPv6 addresses) plus the largest IPv4 header.
     private static let maxPacketSize = 8 + 255 * 16 + 60
@@ -66,8 +66,12 @@ public final class AdvertisementSocket {
     ///
     /// Call this whenever interfaces or addresses change: a recreated interface has a new index, and a group must be
     /// rejoined after an interface has lost its address family. Returns an error for each failed join; the next call
-    /// retries those.
+    /// retries those. This can wait for the kernel's RTNL lock, so it may be called on another thread.
     public func update(interfaces: [Interface]) -> [SystemError] {
+        joined.withLock { update(&$0, interfaces: interfaces) }
+    }
+
+    private func update(_ joined: inout Set<Membership>, interfaces: [Interface]) -> [SystemError] {
         let wanted = interfaces.filter(\.canMulticast).flatMap { interface in
             groups.filter { interface.sourceAddress(ipv4: $0.isIPv4) != nil }
                 .map { Membership(group: $0, interface: interface.index, name: interface.name) }
@@ -108,6 +112,7 @@ public final class AdvertisementSocket {
     }
 
     private func drain(_ descriptor: Int32, limit: Int, into result: inout Batch) {
+        var buffer = [UInt8](repeating: 0, count: Self.maxPacketSize)
         var source = bramble_endpoint()
         var destination = bramble_endpoint()
         var hopLimit: Int32 = 0

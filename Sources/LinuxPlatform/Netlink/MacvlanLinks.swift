@@ -6,6 +6,9 @@ internal import Glibc
 /// The macvlan holds the floating address and answers for it. It sends nothing else, because switches learn the MAC
 /// address's location from its frames. The parent interface must not answer for the address with its own MAC address.
 public final class MacvlanLinks {
+    /// The start of the name of each such interface.
+    public static let namePrefix = "bramble-v"
+
     private let socket: NetlinkSocket
     private var sequence: UInt32 = 0
 

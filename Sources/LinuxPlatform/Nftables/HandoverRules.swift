@@ -73,8 +73,8 @@ public struct HandoverRules: Hashable, Sendable {
     }
 
     private let table: String
-    /// How many seconds a locally started connection stays in the set: longer than any adoption lasts.
-    private let setTimeoutSeconds: Int64
+    /// The longest time that the next adoption lasts. A locally started connection stays in its set for longer.
+    public var maxAdoptionDuration: Duration
     private var adoptions: [Adoption] = []
     private var suppressions: [Suppression] = []
     private var lastAdoptionID = 0
@@ -82,7 +82,7 @@ public struct HandoverRules: Hashable, Sendable {
     /// Creates an empty rule set. `port` makes the table name unique among processes on one machine.
     public init(port: UInt16, maxAdoptionDuration: Duration) {
         table = "netdev bramble-\(port)"
-        setTimeoutSeconds = maxAdoptionDuration.components.seconds + 30
+        self.maxAdoptionDuration = maxAdoptionDuration
     }
 
     /// Whether no address is adopted or suppressed.
@@ -172,6 +172,7 @@ public struct HandoverRules: Hashable, Sendable {
         let client = "\(family) saddr . tcp sport"
         let ttl = adoption.ip.isIPv4 ? "ip ttl" : "ip6 hoplimit"
         let tcp = "meta l4proto tcp"
+        let setTimeoutSeconds = maxAdoptionDuration.components.seconds + 30
         let forward =
             "ether saddr set \(adoption.link.mac) ether daddr set \(adoption.formerHolder) fwd to \"\(adoption.link.name)\""
         var lines = [

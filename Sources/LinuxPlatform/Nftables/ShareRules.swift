@@ -177,7 +177,8 @@ struct IPFamilyRules {
             name,
             [
                 "type filter hook prerouting priority \(priority); policy accept;",
-                "iifname != \"\(rules.interfaceName)\" accept",
+                // After `virtual_mac` is switched on, packets of existing connections arrive at a virtual interface.
+                "iifname != \"\(rules.interfaceName)\" iifname != \"\(MacvlanLinks.namePrefix)*\" accept",
             ] + ports + extraRules, isBaseChain: true)
     }
 

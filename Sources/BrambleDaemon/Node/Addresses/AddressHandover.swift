@@ -32,36 +32,35 @@ final class AddressHandover {
     private let addresses: LocalAddresses
     private let sharing: LoadSharing
     private let drain: DrainController
-    private let configuration: Configuration
+    private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let logger: Logger
-    /// Nil if handover doesn't apply to this configuration, or its thread couldn't be started.
-    private let manager: HandoverManager?
+    /// Nil until the settings allow a handover, or if its thread couldn't be started.
+    private var manager: HandoverManager?
     /// The addresses that have moved to another node but stay here until their open connections finish.
     private var lingering: [IPAddress: LingeringAddress] = [:]
 
     init(
         _ setup: NodeSetup, driver: NodeDriver, interfaceManager: InterfaceManager, network: NetworkState,
-        addresses: LocalAddresses, sharing: LoadSharing, drain: DrainController, manager: HandoverManager?
+        addresses: LocalAddresses, sharing: LoadSharing, drain: DrainController
     ) {
         (self.driver, self.interfaceManager) = (driver, interfaceManager)
         (self.network, self.addresses) = (network, addresses)
-        (self.sharing, self.drain, self.manager) = (sharing, drain, manager)
-        (configuration, mailbox, logger) = (setup.configuration, setup.mailbox, setup.logger)
+        (self.sharing, self.drain) = (sharing, drain)
+        (daemonState, mailbox, logger) = (setup.daemonState, setup.mailbox, setup.logger)
+        startManagerIfNeeded()
     }
 
-    /// Starts the handover thread; nil if handover doesn't apply to this configuration or the thread can't start.
-    static func makeManager(_ setup: NodeSetup) -> HandoverManager? {
-        // With a virtual MAC address, two nodes would send from the same MAC address and confuse the switch.
-        guard setup.hasFloatingAddresses, setup.nodeConfiguration.mode == .sealed,
-            !setup.configuration.floating.usesVirtualMAC
-        else { return nil }
-        let maxDuration = setup.configuration.http.drainTimeout + Node.drainCloseMargin + .seconds(1)
-        return try? HandoverManager(
-            port: setup.configuration.cluster.port, maxDuration: maxDuration, mailbox: setup.mailbox,
-            daemonState: setup.daemonState,
-            logger: setup.logger)
+    /// Starts the handover thread, if the settings allow a handover for the first time.
+    func startManagerIfNeeded() {
+        let floating = driver.configuration.floating
+        guard manager == nil, floating.hasAddresses, floating.mode == .sealed, !floating.usesVirtualMAC else { return }
+        manager = try? HandoverManager(
+            port: driver.configuration.cluster.port, mailbox: mailbox, daemonState: daemonState, logger: logger)
     }
+
+    /// How long connections may stay at a former holder.
+    private var lingerDuration: Duration { driver.configuration.http.drainTimeout + Node.drainCloseMargin }
 
     /// Whether no address lingers.
     var isIdle: Bool { lingering.isEmpty }
@@ -72,6 +71,8 @@ final class AddressHandover {
         lingering.values.map { min($0.deadline, $0.renewAt, $0.suppressionDeadline ?? $0.deadline) }.min()
     }
 
+    /// The link for an interface. Nil for one with a virtual MAC address, where there is no handover: two nodes would send
+    /// from the same MAC address and confuse the switch.
     private func handoverLink(on index: UInt32?) -> HandoverRules.Link? {
         network.interfaces.first { $0.index == index }.flatMap {
             HandoverRules.Link($0, floating: Set(driver.floatingAddresses.map(\.ip)))
@@ -85,7 +86,10 @@ final class AddressHandover {
         guard let manager, let link = handoverLink(on: addresses.targetInterface(of: address)?.index) else {
             return mailbox.post(.adopted(address.ip))
         }
-        manager.post(.adopt(address.ip, on: link, from: holder.ip, sharedPorts: sharing.sharedPorts(at: address.ip)))
+        manager.post(
+            .adopt(
+                address.ip, on: link, from: holder.ip, sharedPorts: sharing.sharedPorts(at: address.ip),
+                duration: lingerDuration + .seconds(1)))
     }
 
     /// Tells the node that forwarding to the former holder is set up, so that it can claim the address.
@@ -118,7 +122,7 @@ final class AddressHandover {
             return driver.perform(driver.node.didRelinquish(address.ip))
         }
         let now = MonotonicClock.now()
-        let deadline = now.advanced(by: configuration.http.drainTimeout + Node.drainCloseMargin)
+        let deadline = now.advanced(by: lingerDuration)
         addresses.detach(address.ip)
         lingering[address.ip] = LingeringAddress(
             interface: interface, startedAt: now, deadline: deadline,
@@ -181,7 +185,7 @@ final class AddressHandover {
 
     /// Releases the lingering addresses that are no longer floating.
     func releaseLostAddresses() {
-        // An address whose DHCP lease is lost may go to another host, so release it despite open connections.
+        // The address may go to another host, so release it despite open connections.
         for ip in Array(lingering.keys) where !driver.isFloating(ip) { stopLingering(ip) }
     }
 

@@ -9,19 +9,19 @@ final class ConflictMonitor {
     private let driver: NodeDriver
     private let network: NetworkState
     private let addresses: LocalAddresses
-    private let configuration: Configuration
     private let logger: Logger
     private let announcer: AddressAnnouncer?
     /// Nil if packet sockets aren't permitted; address conflicts then go undetected.
     private var probe: ConflictProbe?
 
     init(
-        _ setup: NodeSetup, driver: NodeDriver, network: NetworkState, addresses: LocalAddresses,
-        announcer: AddressAnnouncer?, probe: ConflictProbe?
+        _ setup: NodeSetup, driver: NodeDriver, interfaceManager: InterfaceManager, network: NetworkState,
+        addresses: LocalAddresses, announcer: AddressAnnouncer?, probe: ConflictProbe?
     ) {
         (self.driver, self.network) = (driver, network)
         (self.addresses, self.announcer, self.probe) = (addresses, announcer, probe)
-        (configuration, logger) = (setup.configuration, setup.logger)
+        logger = setup.logger
+        self.probe?.runBlocking = { interfaceManager.run($0) }
     }
 
     var nextDeadline: Instant? { probe?.nextDeadline }
@@ -62,7 +62,7 @@ final class ConflictMonitor {
 
     /// Whether other holders of an address may reply with its virtual router's MAC address.
     private var usesVirtualMACs: Bool {
-        network.virtualMACs != nil || configuration.floating.mode == .standard
+        network.virtualMACs != nil || driver.configuration.floating.mode == .standard
     }
 
     /// Sends the conflict probes that are due, and tells the node who replied when a round ends.

@@ -18,10 +18,15 @@ struct ConflictProbe {
     }
 
     private let arp: ARPWatcher
-    /// The IPv4 addresses being monitored. They change when a DHCP server leases one.
-    private var monitoredIPv4: [UInt32] = []
-    /// Receives IPv6 neighbour discovery (NDP) packets; nil without IPv6 addresses.
-    private let neighbours: NeighbourWatcher?
+    private let poller: Poller
+    private let token: Poller.Token
+    /// The addresses being monitored.
+    private var monitored: [IPAddress] = []
+    /// Receives IPv6 neighbour discovery (NDP) packets; nil until there is an IPv6 address. It then stays open, because
+    /// closing a packet socket blocks.
+    private var neighbours: NeighbourWatcher?
+    /// Runs a call that may block.
+    var runBlocking: (@escaping @Sendable () -> Void) -> Void = { $0() }
     /// The nonce that distinguishes this cluster's IPv6 probes from those of other hosts.
     private var nonce: [UInt8] = []
     /// The nonces of all known keys, because members may still probe with an older key's nonce.
@@ -34,19 +39,25 @@ struct ConflictProbe {
 
     /// Nonces derive from the key ring rather than a node ID, which other members don't know until they have met.
     init(for addresses: [IPAddress], of ring: KeyRing, poller: Poller, token: Poller.Token) throws(SystemError) {
-        let ipv6 = addresses.filter { !$0.isIPv4 }
+        (self.poller, self.token) = (poller, token)
         arp = try ARPWatcher()
-        // With IPv6 disabled, no IPv6 address is held, so none can conflict.
-        neighbours = ipv6.isEmpty ? nil : try? NeighbourWatcher(for: ipv6)
-        monitoredIPv4 = Self.ipv4Addresses(addresses)
         updateNonces(ring)
-        try arp.listen(for: monitoredIPv4)
+        try listen(for: addresses)
         try poller.add(arp.descriptor, token: token)
-        if let neighbours { try poller.add(neighbours.descriptor, token: token) }
     }
 
-    private static func ipv4Addresses(_ addresses: [IPAddress]) -> [UInt32] {
-        addresses.compactMap { if case .v4(let ip) = $0 { ip } else { nil } }
+    /// Sets the addresses whose packets the sockets receive.
+    private mutating func listen(for addresses: [IPAddress]) throws(SystemError) {
+        try arp.listen(for: addresses.compactMap { if case .v4(let ip) = $0 { ip } else { nil } })
+        let ipv6 = addresses.filter { !$0.isIPv4 }
+        if let neighbours {
+            try neighbours.listen(for: ipv6)
+        } else if !ipv6.isEmpty, let watcher = try? NeighbourWatcher(for: ipv6) {
+            // With IPv6 disabled there is no watcher. No IPv6 address is held then, so none can conflict.
+            try poller.add(watcher.descriptor, token: token)
+            neighbours = watcher
+        }
+        monitored = addresses
     }
 
     /// Derives the nonces from the keys: the newest for sending, all of them for recognizing members' probes.
@@ -56,15 +67,12 @@ struct ConflictProbe {
         nonce = clusterNonces.first ?? []
     }
 
-    /// Sets the monitored IPv4 addresses; the IPv6 ones are fixed at creation. A removed address is probed again if it
-    /// returns, because another host may have taken it.
+    /// Sets the monitored addresses. A removed address is probed again if it returns, because another host may have
+    /// taken it.
     mutating func monitor(_ addresses: [IPAddress]) throws(SystemError) {
         probedInterfaces = probedInterfaces.filter { addresses.contains($0.key) }
         targets.removeAll { !addresses.contains($0.ip) }
-        let ipv4 = Self.ipv4Addresses(addresses)
-        guard ipv4 != monitoredIPv4 else { return }
-        try arp.listen(for: ipv4)
-        monitoredIPv4 = ipv4
+        if addresses != monitored { try listen(for: addresses) }
     }
 
     /// When `advance` is to be called.
@@ -101,7 +109,7 @@ struct ConflictProbe {
     }
 
     private mutating func add(_ target: ConflictProbeTarget) {
-        neighbours?.join(target.ip, on: target.interface.index)
+        if let neighbours, !target.ip.isIPv4 { runBlocking { neighbours.join(target.ip, on: target.interface.index) } }
         targets.append(target)
         // Keep the order independent of the configuration's order.
         targets.sort { "\($0.ip)" < "\($1.ip)" }

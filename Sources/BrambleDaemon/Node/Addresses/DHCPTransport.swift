@@ -11,7 +11,6 @@ final class DHCPTransport {
     private let poller: Poller
     private let interfaceManager: InterfaceManager
     private let network: NetworkState
-    private let configuration: Configuration
     private let logger: Logger
     private var socket: DHCPSocket?
     /// Requests to send once the socket has been opened. All have the same source MAC address.
@@ -25,7 +24,7 @@ final class DHCPTransport {
     ) {
         (self.driver, self.poller) = (driver, poller)
         (self.interfaceManager, self.network) = (interfaceManager, network)
-        (configuration, logger) = (setup.configuration, setup.logger)
+        logger = setup.logger
     }
 
     /// Updates the node's link after the interfaces have changed. A socket that couldn't be opened may work now.
@@ -36,7 +35,7 @@ final class DHCPTransport {
 
     /// Tells the node which link to use for DHCP: the configured interface, or else the first suitable one.
     private func updateLeaseLink(at now: Instant) {
-        guard configuration.floating.usesDHCP else { return }
+        guard driver.configuration.floating.usesDHCP else { return closeSocket() }
         guard problem == nil, let interface = leaseInterface, let ownMAC = interface.mac else {
             let problem = problem ?? "no interface has both a link and an IPv4 address of its own"
             driver.perform(driver.node.setLeaseLink(nil, problem: problem, at: now))
@@ -53,7 +52,7 @@ final class DHCPTransport {
     }
 
     private var leaseInterface: Interface? {
-        let named = configuration.floating.interface
+        let named = driver.configuration.floating.interface
         return DHCPInterfaceSelector.choose(
             named: named, among: named == nil ? network.gossipInterfaces : network.interfaces)
     }

@@ -8,8 +8,8 @@ internal import Wire
 /// Without a packet filter, every job is immediately reported as not done.
 final class HandoverManager: Sendable {
     enum Job: Sendable {
-        /// Temporarily forward the address's existing connections to its former holder, except those to `shared` ports.
-        case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress, sharedPorts: [UInt16])
+        /// Temporarily forward the address's existing connections to its former holder, except those to `sharedPorts`.
+        case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress, sharedPorts: [UInt16], duration: Duration)
         /// Stop replying to ARP and NDP for the address, and periodically report its number of open connections.
         case suppressARP(IPAddress, on: HandoverRules.Link)
         /// Undo `suppressARP`.
@@ -19,17 +19,14 @@ final class HandoverManager: Sendable {
 
     fileprivate let inbox: Inbox<[Job]>
 
-    /// Starts the thread. `port` is the gossip port; `maxDuration` limits how long connections stay at a former holder.
-    init(port: UInt16, maxDuration: Duration, mailbox: Mailbox, daemonState: DaemonState, logger: Logger)
+    /// Starts the thread. `port` is the gossip port.
+    init(port: UInt16, mailbox: Mailbox, daemonState: DaemonState, logger: Logger)
         throws(SystemError)
     {
         inbox = try Inbox([])
         let manager = self
         _ = try NamedThread(name: "bramble-handover") {
-            HandoverWorker(
-                manager, port: port, maxDuration: maxDuration, mailbox: mailbox, daemonState: daemonState,
-                logger: logger
-            ).run()
+            HandoverWorker(manager, port: port, mailbox: mailbox, daemonState: daemonState, logger: logger).run()
         }
     }
 
@@ -47,7 +44,6 @@ final class HandoverManager: Sendable {
 /// Executes the jobs of `HandoverManager`. Confined to its thread.
 private final class HandoverWorker {
     private let manager: HandoverManager
-    private let maxDuration: Duration
     private let mailbox: Mailbox
     private let logger: Logger
     private let filter: Nftables?
@@ -68,15 +64,11 @@ private final class HandoverWorker {
     /// connections of any kind, and this thread preempts most others.
     private static let countIntervalFactor = 20
 
-    init(
-        _ manager: HandoverManager, port: UInt16, maxDuration: Duration, mailbox: Mailbox, daemonState: DaemonState,
-        logger: Logger
-    ) {
+    init(_ manager: HandoverManager, port: UInt16, mailbox: Mailbox, daemonState: DaemonState, logger: Logger) {
         self.manager = manager
-        self.maxDuration = maxDuration
         self.mailbox = mailbox
         self.logger = logger
-        emptyRules = HandoverRules(port: port, maxAdoptionDuration: maxDuration)
+        emptyRules = HandoverRules(port: port, maxAdoptionDuration: .zero)
         rules = emptyRules
         do {
             filter = try Self.makeVerifiedFilter(emptyRules)
@@ -124,7 +116,8 @@ private final class HandoverWorker {
 
     private func execute(_ job: HandoverManager.Job) {
         switch job {
-        case .adopt(let ip, let link, let holder, let sharedPorts):
+        case .adopt(let ip, let link, let holder, let sharedPorts, let duration):
+            rules.maxAdoptionDuration = duration
             adopt(ip, on: link, from: holder, sharedPorts: sharedPorts)
             mailbox.post(.adopted(ip))
         case .suppressARP(let ip, let link):
@@ -143,7 +136,7 @@ private final class HandoverWorker {
 
     private func adopt(_ ip: IPAddress, on link: HandoverRules.Link, from holder: IPAddress, sharedPorts: [UInt16]) {
         guard filter != nil else { return }
-        let startedAt = MonotonicClock.now()
+        let (startedAt, duration) = (MonotonicClock.now(), rules.maxAdoptionDuration)
         let holderMAC: MACAddress?
         do {
             holderMAC = try link.neighbourMAC(holder)
@@ -162,7 +155,7 @@ private final class HandoverWorker {
         updateRules { $0.adopt(ip, on: link, from: holderMAC, localClients: localClients, sharedPorts: sharedPorts) }
         guard rules.isAdopted(ip) else { return }
         let now = MonotonicClock.now()
-        adoptionDeadlines[ip] = now.advanced(by: maxDuration)
+        adoptionDeadlines[ip] = now.advanced(by: duration)
         logger.debug("connections to \(ip) stay at \(holder); prepared in \(startedAt.duration(to: now))")
     }
 

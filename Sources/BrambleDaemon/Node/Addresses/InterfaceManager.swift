@@ -13,13 +13,20 @@ final class InterfaceManager: Sendable {
     /// The pending work, in the order in which it is executed.
     struct PendingRequests: Sendable {
         var addresses = AddressRequestQueue()
-        /// The floating addresses for a requested listing of the interfaces; nil if none is requested.
-        var refresh: [FloatingAddress]?
+        var calls: [@Sendable () -> Void] = []
+        var refresh: RefreshRequest?
         var dhcpSocket: DHCPSocketRequest?
         var isStopping = false
         /// Whether the wait for the thread has timed out. The thread must then change nothing, because the daemon may
         /// have restarted in this process.
         var isAbandoned = false
+    }
+
+    /// A request to list the interfaces, with the settings in force.
+    struct RefreshRequest: Sendable {
+        var selector: InterfaceSelector
+        /// The addresses that need an interface with a virtual MAC address; nil if `virtual_mac` is off.
+        var virtualMACAddresses: [FloatingAddress]?
     }
 
     /// A request to open or close the DHCP socket.
@@ -44,8 +51,9 @@ final class InterfaceManager: Sendable {
         let inbox = try Inbox(PendingRequests())
         self.inbox = inbox
         let worker = InterfaceWorker(
-            inbox, configuration, groups: groups, announcer: announcer, addresses: try FloatingAddresses(),
-            virtualMACs: configuration.floating.usesVirtualMAC ? try VirtualMACInterfaces() : nil, mailbox: mailbox,
+            inbox, groups: configuration.cluster.unicastOnly ? nil : groups, announcer: announcer,
+            addresses: try FloatingAddresses(),
+            virtualMACs: try VirtualMACInterfaces(), mailbox: mailbox,
             logger: logger)
         _ = try NamedThread(name: "bramble-network") { worker.run(removing: leftovers) }
     }
@@ -71,7 +79,10 @@ final class InterfaceManager: Sendable {
     func release(_ binding: AddressBinding) { inbox.post { $0.addresses.release(binding) } }
 
     /// Requests a listing of the interfaces, after all pending address changes.
-    func refresh(for floating: [FloatingAddress]) { inbox.post { $0.refresh = floating } }
+    func refresh(_ request: RefreshRequest) { inbox.post { $0.refresh = request } }
+
+    /// Requests a call that may wait for the RTNL lock, such as joining a multicast group.
+    func run(_ call: @escaping @Sendable () -> Void) { inbox.post { $0.calls.append(call) } }
 
     /// Requests that the DHCP socket be opened, replacing any other, or closed. The caller must first drop its
     /// reference to the old socket.
@@ -98,11 +109,11 @@ struct InterfaceSnapshot: Sendable {
 /// Executes the requests of `InterfaceManager`. Confined to its thread.
 private final class InterfaceWorker {
     private let inbox: Inbox<InterfaceManager.PendingRequests>
-    private let configuration: Configuration
-    private let groups: GossipGroups
+    /// Nil if gossip uses no multicast.
+    private let groups: GossipGroups?
     private let announcer: AddressAnnouncer?
     private let addresses: FloatingAddresses
-    private var virtualMACs: VirtualMACInterfaces?
+    private var virtualMACs: VirtualMACInterfaces
     private let mailbox: Mailbox
     private let logger: Logger
     /// The addresses that the kernel has added.
@@ -114,12 +125,11 @@ private final class InterfaceWorker {
     private static let realTimePriority: Int32 = 19
 
     init(
-        _ inbox: Inbox<InterfaceManager.PendingRequests>, _ configuration: Configuration, groups: GossipGroups,
-        announcer: AddressAnnouncer?, addresses: FloatingAddresses, virtualMACs: VirtualMACInterfaces?,
+        _ inbox: Inbox<InterfaceManager.PendingRequests>, groups: GossipGroups?,
+        announcer: AddressAnnouncer?, addresses: FloatingAddresses, virtualMACs: VirtualMACInterfaces,
         mailbox: Mailbox, logger: Logger
     ) {
         self.inbox = inbox
-        self.configuration = configuration
         self.groups = groups
         self.announcer = announcer
         self.addresses = addresses
@@ -134,8 +144,10 @@ private final class InterfaceWorker {
         while true {
             inbox.wakeUp.clear()
             while let step = inbox.withLock({ $0.isAbandoned ? nil : $0.addresses.next() }) { execute(step) }
-            if let floating = inbox.withLock({ $0.takeRefresh() }) {
-                listInterfaces(for: floating)
+            if let call = inbox.withLock({ $0.takeCall() }) {
+                call()
+            } else if let request = inbox.withLock({ $0.takeRefresh() }) {
+                listInterfaces(request)
             } else if let request = inbox.withLock({ $0.takeDHCPSocketRequest() }) {
                 execute(request)
             } else if inbox.withLock({ $0.isStopping && ($0.isAbandoned || $0.addresses.isEmpty) }) {
@@ -144,7 +156,7 @@ private final class InterfaceWorker {
                 _ = inbox.wakeUp.wait(until: Instant(nanoseconds: .max))
             }
         }
-        if virtualMACs != nil, !inbox.withLock(\.isAbandoned) { removeVirtualMACs() }
+        if virtualMACs.isInUse, !inbox.withLock(\.isAbandoned) { removeVirtualMACs() }
         inbox.markStopped()
     }
 
@@ -183,22 +195,23 @@ private final class InterfaceWorker {
         }
     }
 
-    private func listInterfaces(for floating: [FloatingAddress]) {
+    private func listInterfaces(_ request: InterfaceManager.RefreshRequest) {
         let interfaces: [Interface]
         do throws(SystemError) {
             let allInterfaces = try InterfaceList.current()
             interfaces = allInterfaces.filter { !VirtualMACInterfaces.isVirtual($0) }
-            virtualMACs?.reconcile(floating, allInterfaces: allInterfaces, at: MonotonicClock.now()) {
-                [interfaceSelector] in
-                interfaceSelector.interface(for: $0, in: interfaces)
-            }
+            virtualMACs.reconcile(
+                request.virtualMACAddresses ?? [], allInterfaces: allInterfaces, at: MonotonicClock.now()
+            ) { request.selector.interface(for: $0, in: interfaces) }
         } catch {
             return mailbox.post(.interfacesListed(.failure(error)))
         }
-        mailbox.post(
-            .interfacesListed(.success(InterfaceSnapshot(interfaces: interfaces, virtualMACs: virtualMACs?.state))))
-        guard !configuration.cluster.unicastOnly else { return }
-        for error in groups.join(on: interfaceSelector.gossipInterfaces(interfaces)) { logger.warning("\(error)") }
+        let state = request.virtualMACAddresses == nil ? nil : virtualMACs.state
+        mailbox.post(.interfacesListed(.success(InterfaceSnapshot(interfaces: interfaces, virtualMACs: state))))
+        let errors =
+            virtualMACs.removeUnused(keeping: Set(assigned.map(\.interface)))
+            + (groups?.join(on: request.selector.gossipInterfaces(interfaces)) ?? [])
+        for error in errors { logger.warning("\(error)") }
     }
 
     private func execute(_ request: InterfaceManager.DHCPSocketRequest) {
@@ -213,8 +226,6 @@ private final class InterfaceWorker {
         }
     }
 
-    private var interfaceSelector: InterfaceSelector { InterfaceSelector(configuration) }
-
     /// Removes what an earlier process left behind. The addresses would expire by themselves, but this node could send
     /// the LAN conflicting information before that.
     private func removeLeftovers(_ leftovers: Set<IPAddress>) {
@@ -228,16 +239,17 @@ private final class InterfaceWorker {
 
     /// Removes the interfaces with virtual MAC addresses: an earlier run's at startup, and this run's at shutdown.
     private func removeVirtualMACs(_ allInterfaces: [Interface]? = nil) {
-        guard let allInterfaces = allInterfaces ?? (try? InterfaceList.current()),
-            allInterfaces.contains(where: VirtualMACInterfaces.isVirtual)
-        else { return }
-        var macInterfaces = virtualMACs ?? (try? VirtualMACInterfaces())
-        for error in macInterfaces?.removeAll(allInterfaces) ?? [] { logger.warning("\(error)") }
+        guard let allInterfaces = allInterfaces ?? (try? InterfaceList.current()) else { return }
+        for error in virtualMACs.removeAll(allInterfaces) { logger.warning("\(error)") }
     }
 }
 
 extension InterfaceManager.PendingRequests {
-    fileprivate mutating func takeRefresh() -> [FloatingAddress]? {
+    fileprivate mutating func takeCall() -> (@Sendable () -> Void)? {
+        isStopping || calls.isEmpty ? nil : calls.removeFirst()
+    }
+
+    fileprivate mutating func takeRefresh() -> InterfaceManager.RefreshRequest? {
         defer { refresh = nil }
         return isStopping ? nil : refresh
     }

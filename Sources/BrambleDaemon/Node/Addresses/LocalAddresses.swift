@@ -69,8 +69,10 @@ final class LocalAddresses {
     /// Adds or renews an address. `willClaim` runs once its interface is known, before the kernel is asked.
     func claim(_ address: FloatingAddress, at now: Instant, willClaim: (AddressBinding) -> Void) {
         let interface = targetInterface(of: address)
-        // The address's network has moved to another interface, so remove it from the old one.
-        if let current = held[address.ip], current.interface != interface?.index { release(address.ip) }
+        // An address that moves to another interface leaves the old one last, so that its connections continue.
+        let previous = held[address.ip].flatMap { $0.interface == interface?.index ? nil : $0.interface }
+        if previous != nil { held[address.ip] = nil }
+        defer { if let previous { release(AddressBinding(ip: address.ip, interface: previous)) } }
         guard let interface else {
             return mailbox.post(
                 .claimFailed(address.ip, on: nil, network.outsideNetworkMessage(address.ip)))
@@ -117,7 +119,13 @@ final class LocalAddresses {
 
     func release(_ ip: IPAddress) {
         guard let entry = held.removeValue(forKey: ip) else { return }
-        interfaceManager.release(AddressBinding(ip: ip, interface: entry.interface))
+        release(AddressBinding(ip: ip, interface: entry.interface))
+    }
+
+    private func release(_ binding: AddressBinding) {
+        interfaceManager.release(binding)
+        // Virtual interfaces aren't listed. The next listing removes this one if it is no longer needed.
+        if !network.interfaces.contains(where: { $0.index == binding.interface }) { network.refresh() }
     }
 
     /// Stops tracking an address but leaves it on its interface, for a handover.

@@ -10,9 +10,9 @@ final class NetworkState {
     private let interfaceManager: InterfaceManager
     private let daemonState: DaemonState
     private let logger: Logger
-    let selector: InterfaceSelector
     private(set) var interfaces: [Interface] = []
     /// The state of the macvlan interfaces that carry the virtual routers' MAC addresses; nil if virtual MACs are off.
+    /// After a change of the settings, the old interfaces stay in use until the next listing.
     private(set) var virtualMACs: VirtualMACInterfaces.State?
     /// Whether the first listing has finished or failed. Until then, an empty list means nothing.
     private(set) var isInitialized = false
@@ -28,16 +28,19 @@ final class NetworkState {
     init(_ setup: NodeSetup, driver: NodeDriver, interfaceManager: InterfaceManager) {
         (self.driver, self.interfaceManager) = (driver, interfaceManager)
         (daemonState, logger) = (setup.daemonState, setup.logger)
-        selector = InterfaceSelector(setup.configuration)
         virtualMACs = setup.configuration.floating.usesVirtualMAC ? VirtualMACInterfaces.State() : nil
     }
 
+    var selector: InterfaceSelector { InterfaceSelector(driver.configuration) }
     var gossipInterfaces: [Interface] { selector.gossipInterfaces(interfaces) }
 
     /// Requests a new listing of the interfaces. The kernel may be slow, so the result arrives through the mailbox.
     func refresh() {
         retryAt = nil
-        interfaceManager.refresh(for: driver.floatingAddresses)
+        interfaceManager.refresh(
+            .init(
+                selector: selector,
+                virtualMACAddresses: driver.configuration.floating.usesVirtualMAC ? driver.floatingAddresses : nil))
     }
 
     /// Stores the result of listing the interfaces. Returns whether the listing succeeded.

@@ -9,28 +9,42 @@ internal import Wire
 /// of encrypted ("sealed") datagrams.
 final class StandardModeVRRP {
     private let driver: NodeDriver
+    private let poller: Poller
+    private let interfaceManager: InterfaceManager
     private let addresses: LocalAddresses
-    private let configuration: Configuration
+    private let daemonState: DaemonState
     private let logger: Logger
-    /// The VRRP sockets of standard mode; nil in sealed mode, or if raw sockets aren't permitted.
+    /// The VRRP sockets; nil until standard mode is first used, or if raw sockets aren't permitted. Back in sealed mode
+    /// they stay open, in no multicast group, because closing them can block.
     private var transport: VRRPTransport?
+    /// The warning that the sockets couldn't be opened.
+    private var warning: String?
 
-    init(_ setup: NodeSetup, driver: NodeDriver, addresses: LocalAddresses, transport: VRRPTransport?) {
-        (self.driver, self.addresses, self.transport) = (driver, addresses, transport)
-        (configuration, logger) = (setup.configuration, setup.logger)
+    init(
+        _ setup: NodeSetup, driver: NodeDriver, poller: Poller, interfaceManager: InterfaceManager,
+        addresses: LocalAddresses
+    ) {
+        (self.driver, self.poller) = (driver, poller)
+        (self.interfaceManager, self.addresses) = (interfaceManager, addresses)
+        (daemonState, logger) = (setup.daemonState, setup.logger)
     }
 
-    /// Opens the VRRP sockets in standard mode. If that fails, the node still serves but never leads.
-    static func makeTransport(_ setup: NodeSetup) -> VRRPTransport? {
-        guard setup.configuration.floating.mode == .standard else { return nil }
+    private var isEnabled: Bool { driver.configuration.floating.mode == .standard }
+
+    /// Opens the VRRP sockets, once per change to standard mode. If that fails, the node still serves but never leads.
+    private func openTransportIfNeeded() {
+        if !isEnabled, let old = warning.take() { daemonState.update { $0.warnings.removeAll { $0 == old } } }
+        guard isEnabled, transport == nil, warning == nil else { return }
         do throws(SystemError) {
-            return try VRRPTransport(setup.configuration)
+            let opened = try VRRPTransport(driver.configuration)
+            for descriptor in opened.descriptors { try poller.add(descriptor, token: WakeSource.advertisements.token) }
+            transport = opened
         } catch {
-            let warning =
+            let text =
                 "this node can't become leader, because [floating] mode = \"standard\" doesn't work here: \(error)"
-            setup.daemonState.update { $0.warnings.append(warning) }
-            setup.logger.error("\(warning)")
-            return nil
+            warning = text
+            daemonState.update { $0.warnings.append(text) }
+            logger.error("\(text)")
         }
     }
 
@@ -38,15 +52,17 @@ final class StandardModeVRRP {
     var drops: [String: UInt64] { transport?.drops ?? [:] }
 
     /// Joins the VRRP multicast groups on the floating addresses' current interfaces, and tells the node the source
-    /// addresses of its advertisements. Called when interfaces or addresses change.
+    /// addresses of its advertisements. Called when interfaces, addresses or settings change.
     func update(at now: Instant) {
+        openTransportIfNeeded()
         guard transport != nil else { return }
+        let floating = Set(driver.floatingAddresses.map(\.ip))
         var baseInterfaces: [IPAddress: Interface] = [:]
-        for address in driver.floatingAddresses { baseInterfaces[address.ip] = addresses.baseInterface(of: address.ip) }
-        for error in transport?.update(
-            baseInterfaces: baseInterfaces, floating: Set(driver.floatingAddresses.map(\.ip))) ?? []
-        {
-            logger.warning("\(error)")
+        for ip in floating where isEnabled { baseInterfaces[ip] = addresses.baseInterface(of: ip) }
+        if let join = transport?.update(baseInterfaces: baseInterfaces, floating: floating) {
+            interfaceManager.run { [logger] in
+                for error in join() { logger.warning("\(error)") }
+            }
         }
         driver.perform(driver.node.update(primary: transport?.primaryAddresses ?? PrimaryAddresses(), at: now))
     }
@@ -60,12 +76,13 @@ final class StandardModeVRRP {
 
     /// Sends an advertisement. Errors are only traced, because networks come and go and advertisements are repeated.
     func advertise(_ advertisement: Advertisement) {
-        for error in transport?.send(advertisement) ?? [] { logger.trace("\(error)") }
+        let checksum = driver.configuration.floating.checksum
+        for error in transport?.send(advertisement, checksum: checksum) ?? [] { logger.trace("\(error)") }
     }
 
     /// Returns why this node can't advertise a floating address in standard mode, and so must not hold it.
     func advertisingProblem(of ip: IPAddress, on interface: Interface) -> Health.Reason? {
-        guard configuration.floating.mode == .standard else { return nil }
+        guard isEnabled else { return nil }
         guard let transport else {
             return .cannotClaim(
                 "[floating] mode = \"standard\" needs raw sockets, and this process isn't allowed to open them")

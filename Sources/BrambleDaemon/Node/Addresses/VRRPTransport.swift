@@ -13,7 +13,6 @@ struct VRRPTransport {
     }
 
     private let socket: AdvertisementSocket
-    private let checksumCoverage: IPv4ChecksumCoverage
     /// The unicast recipients of advertisements; nil to use multicast.
     private let unicastPeers: [IPAddress]?
     /// At most one per IP version, because a virtual router is on one link.
@@ -26,7 +25,6 @@ struct VRRPTransport {
         socket = try AdvertisementSocket(
             protocolNumber: Advertisement.protocolNumber,
             groups: [Advertisement.multicastIPv4, Advertisement.multicastIPv6])
-        checksumCoverage = configuration.floating.checksum == .message ? .messageOnly : .pseudoHeader
         unicastPeers = configuration.cluster.unicastOnly ? configuration.cluster.peers.map(\.ip) : nil
     }
 
@@ -39,9 +37,11 @@ struct VRRPTransport {
             ipv4: egresses.first { $0.source.isIPv4 }?.source, ipv6: egresses.first { !$0.source.isIPv4 }?.source)
     }
 
-    /// Chooses the outgoing interfaces and joins the multicast groups on them. `baseInterfaces` maps each floating
-    /// address to its interface, if it has one. Returns the errors from joining.
-    mutating func update(baseInterfaces: [IPAddress: Interface], floating: Set<IPAddress>) -> [SystemError] {
+    /// Chooses the outgoing interfaces. `baseInterfaces` maps each floating address to its interface, if it has one.
+    /// - Returns: The call that joins the multicast groups on them and returns the errors. It may block.
+    mutating func update(baseInterfaces: [IPAddress: Interface], floating: Set<IPAddress>)
+        -> @Sendable () -> [SystemError]
+    {
         egresses = [true, false].compactMap { isIPv4 in
             let addresses = baseInterfaces.filter { $0.key.isIPv4 == isIPv4 }
             // If the addresses are on different links, the lowest one decides: arbitrary, but deterministic.
@@ -50,22 +50,23 @@ struct VRRPTransport {
             else { return nil }
             return Egress(interface: base.index, source: source.ip)
         }
-        guard unicastPeers == nil else { return socket.update(interfaces: []) }
-        let links = Set(egresses.map(\.interface))
+        let links = unicastPeers == nil ? Set(egresses.map(\.interface)) : []
         let interfaces = Dictionary(
             baseInterfaces.values.map { ($0.index, $0) }, uniquingKeysWith: { first, _ in first })
-        return socket.update(interfaces: links.sorted().compactMap { interfaces[$0] })
+        let joined = links.sorted().compactMap { interfaces[$0] }
+        return { [socket] in socket.update(interfaces: joined) }
     }
 
     /// Sends an advertisement to the multicast group, or to each unicast peer of its IP version. Returns the send
     /// errors.
-    func send(_ advertisement: Advertisement) -> [SystemError] {
+    func send(_ advertisement: Advertisement, checksum: Configuration.Floating.Checksum) -> [SystemError] {
         let isIPv4 = advertisement.addresses.first?.isIPv4 == true
         guard let egress = egresses.first(where: { $0.source.isIPv4 == isIPv4 }) else { return [] }
         let group = isIPv4 ? Advertisement.multicastIPv4 : Advertisement.multicastIPv6
         return (unicastPeers?.filter { $0.isIPv4 == isIPv4 } ?? [group]).compactMap { destination in
             let checksumMode = ChecksumMode.packet(
-                source: egress.source, destination: destination, coverage: checksumCoverage)
+                source: egress.source, destination: destination,
+                coverage: checksum == .message ? .messageOnly : .pseudoHeader)
             return socket.send(
                 advertisement.encoded(checksum: checksumMode), from: egress.source, to: destination,
                 interface: egress.interface)

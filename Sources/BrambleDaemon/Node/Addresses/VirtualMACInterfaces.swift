@@ -16,7 +16,7 @@ struct VirtualMACInterfaces {
         }
 
         /// The name of the router's macvlan interface.
-        var name: String { "\(VirtualMACInterfaces.prefix)\(isIPv4 ? 4 : 6)-\(id)" }
+        var name: String { "\(MacvlanLinks.namePrefix)\(isIPv4 ? 4 : 6)-\(id)" }
 
         static func < (left: Router, right: Router) -> Bool { left.name < right.name }
     }
@@ -34,22 +34,26 @@ struct VirtualMACInterfaces {
         let retryAt: Instant?
     }
 
-    private static let prefix = "bramble-v"
     /// A failed attempt creates and removes an interface, which triggers a refresh. Without this delay, retries would
     /// loop forever.
     private static let retryDelay = Duration.seconds(5)
 
     /// A snapshot of the virtual interfaces and their errors, for the node thread.
     struct State: Sendable {
+        /// The router of each address at the last listing. An address whose VRID changes stays on its old interface
+        /// until the new one exists.
+        fileprivate var routers: [IPAddress: Router] = [:]
         fileprivate var created: [Router: CreatedInterface] = [:]
         fileprivate var problems: [Router: Problem] = [:]
 
         /// Returns the virtual interface for a floating address; nil while there is none.
-        func interface(of address: FloatingAddress) -> Interface? { created[Router(address)]?.interface }
+        func interface(of address: FloatingAddress) -> Interface? {
+            routers[address.ip].flatMap { created[$0]?.interface }
+        }
 
         /// Returns why this node can't hold the address with its virtual MAC address; nil if it can.
         func unavailableReason(of address: FloatingAddress) -> Health.Reason? {
-            if let problem = problems[Router(address)] { return .cannotClaim(problem.message) }
+            if let router = routers[address.ip], let problem = problems[router] { return .cannotClaim(problem.message) }
             return interface(of: address) == nil ? .starting : nil
         }
 
@@ -62,8 +66,11 @@ struct VirtualMACInterfaces {
 
     init() throws(SystemError) { links = try MacvlanLinks() }
 
+    /// Whether this run may have interfaces to remove.
+    var isInUse: Bool { !state.routers.isEmpty || !state.created.isEmpty }
+
     /// Whether Bramble created this interface, in this run or an earlier one. It carries only its floating address.
-    static func isVirtual(_ interface: Interface) -> Bool { interface.name.hasPrefix(prefix) }
+    static func isVirtual(_ interface: Interface) -> Bool { interface.name.hasPrefix(MacvlanLinks.namePrefix) }
 
     /// Creates the missing virtual interfaces, including those that vanished with their base interface. `allInterfaces`
     /// lists all current interfaces.
@@ -71,7 +78,8 @@ struct VirtualMACInterfaces {
         _ addresses: [FloatingAddress], allInterfaces: [Interface], at now: Instant,
         baseInterface: (IPAddress) -> Interface?
     ) {
-        let routers = Set(addresses.map(Router.init))
+        state.routers = Dictionary(addresses.map { ($0.ip, Router($0)) }, uniquingKeysWith: { first, _ in first })
+        let routers = Set(state.routers.values)
         state.problems = state.problems.filter { routers.contains($0.key) }
         state.created = state.created.filter { $0.value.interface.exists(in: allInterfaces) }
         for address in addresses {
@@ -121,6 +129,14 @@ struct VirtualMACInterfaces {
     static func wirelessMessage(_ name: String) -> String {
         "\(name) is a Wi-Fi interface, which can't have a second MAC address. Set [floating] virtual_mac = false, or "
             + "use a wired interface"
+    }
+
+    /// Removes the interfaces that no address needs any more, except those with the indices in `occupied`.
+    mutating func removeUnused(keeping occupied: Set<UInt32>) -> [SystemError] {
+        let needed = Set(state.routers.values)
+        let unused = state.created.filter { !needed.contains($0.key) && !occupied.contains($0.value.interface.index) }
+        for router in unused.keys { state.created[router] = nil }
+        return unused.values.compactMap { links.remove($0.interface) }
     }
 
     /// Removes all virtual interfaces, including those left by an earlier run.

@@ -9,7 +9,6 @@ internal import Wire
 final class DrainController {
     private let driver: NodeDriver
     private let sharing: LoadSharing
-    private let configuration: Configuration
     private let files: NodeFiles
     private let fileWriter: NodeFileWriter
     private let daemonState: DaemonState
@@ -25,7 +24,7 @@ final class DrainController {
 
     init(_ setup: NodeSetup, driver: NodeDriver, sharing: LoadSharing) {
         (self.driver, self.sharing) = (driver, sharing)
-        (configuration, files, fileWriter) = (setup.configuration, setup.files, setup.fileWriter)
+        (files, fileWriter) = (setup.files, setup.fileWriter)
         (daemonState, fetcher, logger) = (setup.daemonState, setup.fetcher, setup.logger)
         drainSwitch = setup.drain
     }
@@ -62,7 +61,8 @@ final class DrainController {
     /// Starts a graceful stop. `lingeringUntil` is the last deadline of the addresses that already linger.
     func stop(lingeringUntil: Instant?, at now: Instant) {
         drainSwitch.set(.bounded)
-        let drainActions = driver.node.prepareToStop(drainTimeout: configuration.http.drainTimeout, at: now)
+        let drainTimeout = driver.configuration.http.drainTimeout
+        let drainActions = driver.node.prepareToStop(drainTimeout: drainTimeout, at: now)
         if let lingeringUntil { driver.node.postponeStop(until: lingeringUntil) }
         if let drainActions {
             driver.perform(drainActions)

@@ -16,8 +16,8 @@ final class Mailbox: Sendable {
         case selfCheckFinished(SelfCheckResult)
         /// The reloaded configuration contains these cluster keys.
         case setConfiguredKeys(SealingKeys)
-        /// The lights stay off during these hours from now on.
-        case setQuietHours(QuietHours?)
+        /// These settings are in force from now on.
+        case setConfiguration(Configuration)
         /// Writing the key ring to disk has succeeded (true) or failed.
         case keysStored(KeyRing, Bool)
         /// Writing the pairing record to disk has succeeded (true) or failed.
@@ -37,8 +37,8 @@ final class Mailbox: Sendable {
         case sharingSupportChecked(String?)
         /// `ShareRuleManager` has applied this plan; nil if the node isn't sharing.
         case sharePlanApplied(SharePlan?)
-        /// The number of open connections to the shared addresses during shutdown; nil if unknown.
-        case sharedConnectionCount(Int?)
+        /// The number of open connections to each shared address, while they are being counted; nil if unknown.
+        case sharedConnectionCounts([IPAddress: Int]?)
         /// The kernel has added a floating address for which the node wanted confirmation.
         case claimConfirmed(AddressBinding)
         /// A floating address couldn't be added, for this reason. The interface is nil if no network contains the
@@ -96,7 +96,7 @@ extension Mailbox: SettingsSubscriber {
                 if let keys = $0 { self.post(.setConfiguredKeys(keys)) }
             },
             SettingsSubscription(to: \.privatePagesFingerprint) { self.post(.setPrivatePagesFingerprint($0)) },
-            SettingsSubscription(to: \.lights.quietHours) { self.post(.setQuietHours($0)) },
+            SettingsSubscription(to: \.self) { self.post(.setConfiguration($0)) },
         ]
     }
 }

@@ -1,5 +1,6 @@
 internal import LinuxPlatform
 internal import NodeCore
+internal import Settings
 internal import Wire
 
 /// Executes the node's actions and publishes its state.
@@ -14,11 +15,13 @@ protocol ActionExecutor: AnyObject {
 /// from a closure that has `inout` access to the node or to a component's property: overlapping access traps.
 final class NodeDriver {
     var node: Node
+    /// The settings in force on the node thread. They change at run time, so read them here instead of keeping a copy.
+    var configuration: Configuration
     /// Weak, because the executor owns the driver.
     weak var executor: (any ActionExecutor)?
     private var actionQueue = ActionQueue()
 
-    init(_ node: Node) { self.node = node }
+    init(_ node: Node, _ configuration: Configuration) { (self.node, self.configuration) = (node, configuration) }
 
     var floatingAddresses: [FloatingAddress] { node.floatingAddresses }
 

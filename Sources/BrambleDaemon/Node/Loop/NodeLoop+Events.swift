@@ -17,7 +17,7 @@ extension NodeLoop {
             watchdog.record(result, at: now)
             health.update(at: now)
         case .setConfiguredKeys(let sealingKeys): keys.applyConfiguredKeys(sealingKeys, at: now)
-        case .setQuietHours(let hours): lights.setQuietHours(to: hours, at: now)
+        case .setConfiguration(let configuration): apply(configuration, at: now)
         case .keysStored(let ring, let isStored): keys.handleKeysStored(ring, isStored, at: now)
         case .pairingStored(let record, let isStored): keys.handlePairingStored(record, isStored, at: now)
         case .identityRenewed(let identity): restartNode(identity, at: now)
@@ -27,7 +27,9 @@ extension NodeLoop {
         case .services(let services, let localPorts): sharing.updateServices(services, localPorts: localPorts, at: now)
         case .sharingSupportChecked(let problem): sharing.handleSupportCheck(problem, at: now)
         case .sharePlanApplied(let plan): driver.perform(driver.node.didApplySharePlan(plan, at: now))
-        case .sharedConnectionCount(let count): drain.handleConnectionCount(count, at: now)
+        case .sharedConnectionCounts(let counts):
+            sharing.handleConnectionCounts(counts, at: now)
+            drain.handleConnectionCount(counts?.values.reduce(0, +), at: now)
         case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)
         case .claimFailed(let ip, let interface, let problem):
             if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { health.update(at: now) }
@@ -76,11 +78,29 @@ extension NodeLoop {
         addresses.reportRemovedAddresses(at: now)
     }
 
-    /// Handles a change in the set of floating addresses.
+    /// Puts new settings in force on the node thread.
+    private func apply(_ configuration: Configuration, at now: Instant) {
+        let before = driver.configuration
+        guard configuration != before else { return }
+        driver.configuration = configuration
+        setup.hooks.update(configuration.hooks)
+        lights.apply(configuration, replacing: before, at: now)
+        guard
+            configuration.floating != before.floating || configuration.sharedPorts != before.sharedPorts
+        else { return }
+        sharing.handleConfigurationChange(from: before, at: now)
+        handover.startManagerIfNeeded()
+        // Without a source address for standard mode, the node would resign.
+        if configuration.floating.mode == .standard { standardMode.update(at: now) }
+        driver.perform(driver.node.reconfigure(configuration.liveSettings, at: now))
+        handleFloatingAddressChange(at: now)
+    }
+
+    /// Handles a change of the floating addresses or their settings.
     func handleFloatingAddressChange(at now: Instant) {
-        reconcileNetwork(at: now)
-        // New addresses may need a virtual interface.
-        if network.virtualMACs != nil { network.refresh() }
+        if network.isInitialized { reconcileNetwork(at: now) }
+        // Virtual interfaces may have to be created or removed.
+        if network.virtualMACs != nil || driver.configuration.floating.usesVirtualMAC { network.refresh() }
     }
 
     /// Updates everything that depends on the current interfaces.

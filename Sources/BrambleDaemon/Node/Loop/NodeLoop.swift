@@ -76,36 +76,23 @@ final class NodeLoop {
             setup.daemonState.update { $0.warnings.append(warning) }
             setup.logger.warning("\(warning)")
         }
-        driver = NodeDriver(setup.makeNode(at: now))
+        driver = NodeDriver(setup.makeNode(at: now), setup.configuration)
         lights = LightsDriver(
             configuration: setup.configuration.lights, triggerFile: setup.configuration.node.ledTriggerFile,
             daemonState: setup.daemonState,
             logger: setup.logger)
         watchdog = Watchdog(interval: Systemd.hasNotifySocket ? Systemd.watchdogInterval() : nil, at: now)
-        let (handoverManager, ruleManager) = (AddressHandover.makeManager(setup), LoadSharing.makeRuleManager(setup))
-        // These two threads retain their managers, so they don't stop on deinitialization as the others do.
-        var isInitialized = false
-        defer {
-            if !isInitialized {
-                handoverManager?.post(.stop)
-                ruleManager?.stop()
-            }
-        }
         let conflictProbe = try? ConflictProbe(
-            for: setup.nodeConfiguration.floatingAddresses.map(\.ip), of: driver.node.keyRing, poller: poller,
+            for: driver.floatingAddresses.map(\.ip), of: driver.node.keyRing, poller: poller,
             token: WakeSource.addressClaims.token)
-        lifelines = Lifelines(port: gossip.port, floating: Set(setup.nodeConfiguration.floatingAddresses.map(\.ip)))
+        lifelines = Lifelines(port: gossip.port, floating: Set(driver.floatingAddresses.map(\.ip)))
         if let problem = lifelines.problem {
             setup.daemonState.update { $0.warnings.append(problem) }
             setup.logger.warning("\(problem)")
         }
-        let vrrpTransport = StandardModeVRRP.makeTransport(setup)
         try poller.add(setup.mailbox.wakeUp.descriptor, token: WakeSource.mailbox.token)
         for (descriptor, source) in zip(gossip.descriptors, [WakeSource.gossip4, .gossip6]) {
             try poller.add(descriptor, token: source.token)
-        }
-        for descriptor in vrrpTransport?.descriptors ?? [] {
-            try poller.add(descriptor, token: WakeSource.advertisements.token)
         }
         try poller.add(monitor.descriptor, token: WakeSource.network.token)
         interfaceManager = try InterfaceManager(
@@ -116,18 +103,21 @@ final class NodeLoop {
         commands = CommandDispatcher(setup, driver: driver)
         network = NetworkState(setup, driver: driver, interfaceManager: interfaceManager)
         addresses = LocalAddresses(setup, driver: driver, interfaceManager: interfaceManager, network: network)
-        standardMode = StandardModeVRRP(setup, driver: driver, addresses: addresses, transport: vrrpTransport)
+        standardMode = StandardModeVRRP(
+            setup, driver: driver, poller: poller, interfaceManager: interfaceManager, addresses: addresses)
         conflicts = ConflictMonitor(
-            setup, driver: driver, network: network, addresses: addresses, announcer: announcer, probe: conflictProbe)
+            setup, driver: driver, interfaceManager: interfaceManager, network: network, addresses: addresses,
+            announcer: announcer, probe: conflictProbe)
         health = HealthReporter(
             driver: driver, network: network, addresses: addresses, standardMode: standardMode, conflicts: conflicts)
         dhcp = DHCPTransport(
             setup, driver: driver, poller: poller, interfaceManager: interfaceManager, network: network)
-        sharing = LoadSharing(setup, driver: driver, addresses: addresses, ruleManager: ruleManager)
+        // The threads of `sharing` and `handover` run until `tearDown`, so nothing below may throw.
+        sharing = LoadSharing(setup, driver: driver, addresses: addresses)
         drain = DrainController(setup, driver: driver, sharing: sharing)
         handover = AddressHandover(
             setup, driver: driver, interfaceManager: interfaceManager, network: network, addresses: addresses,
-            sharing: sharing, drain: drain, manager: handoverManager)
+            sharing: sharing, drain: drain)
         gossipTransport = GossipTransport(setup, driver: driver, gossip: gossip, network: network, sharing: sharing)
         lifelineHandler = LifelineHandler(
             setup, driver: driver, poller: poller, gossipTransport: gossipTransport, lifelines: lifelines)
@@ -137,7 +127,6 @@ final class NodeLoop {
             setup, driver: driver, gossip: gossip, addresses: addresses, standardMode: standardMode,
             gossipTransport: gossipTransport, lifelines: lifelines)
         driver.executor = self
-        isInitialized = true
     }
 
     /// Runs until it is asked to stop.
@@ -244,6 +233,7 @@ final class NodeLoop {
         portProbes.handleEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)
         dhcp.closeIdleSocket()
         handover.advance(at: now)
+        sharing.expireRetiredPorts(at: now)
         setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
         commands.respondToConfirmed(at: now)
         lights.update(at: now)

@@ -8,6 +8,7 @@ internal import Wire
 
 /// The configuration and dependencies that the node thread starts with.
 struct NodeSetup: Sendable {
+    /// The settings at startup. For those that need no restart, use `NodeDriver.configuration`.
     var configuration: Configuration
     var nodeConfiguration: Node.Configuration
     /// The node's ID and boot counter at startup.
@@ -29,11 +30,6 @@ struct NodeSetup: Sendable {
     var programs: ProgramDeployer
     var shutdown: Shutdown
     var logger: Logger
-
-    /// Whether floating addresses are configured or will be leased.
-    var hasFloatingAddresses: Bool {
-        !nodeConfiguration.floatingAddresses.isEmpty || nodeConfiguration.leasedRouterID != nil
-    }
 
     /// Creates the node for the daemon's initial session.
     func makeNode(at now: Instant) -> Node { makeNode(session, nodeConfiguration, at: now) }

@@ -16,12 +16,16 @@ final class ShareRuleManager: Sendable {
         /// The name of the addresses' interface.
         var interfaceName: String
         var services: [Configuration.Service]
+        /// The web server's ports.
+        var webPorts: [UInt16]
+        var sharesByConnection: Bool
     }
 
     fileprivate struct PendingRequests: Sendable {
         /// Nil if nothing has changed; `.some(nil)` to stop sharing.
         var desired: DesiredState??
-        var isCounting = false
+        /// Whether connections are counted often, for a shutdown, or rarely, after load sharing was switched off.
+        var isCounting = (forShutdown: false, forWindDown: false)
         var isStopping = false
     }
 
@@ -29,20 +33,23 @@ final class ShareRuleManager: Sendable {
     /// How long to wait for the rules to be removed. After that, `bramble tidy` removes them.
     private static let stopTimeout = Duration.milliseconds(1000)
 
-    /// Starts the thread, which first checks whether the kernel supports load sharing.
-    init(_ configuration: Configuration, mailbox: Mailbox, logger: Logger) throws(SystemError) {
+    /// Starts the thread, which first checks whether the kernel supports load sharing. `port` is the gossip port.
+    init(port: UInt16, mailbox: Mailbox, logger: Logger) throws(SystemError) {
         inbox = try Inbox(PendingRequests())
         let manager = self
         _ = try NamedThread(name: "bramble-share") {
-            ShareRuleWorker(manager, configuration, mailbox: mailbox, logger: logger).run()
+            ShareRuleWorker(manager, port: port, mailbox: mailbox, logger: logger).run()
         }
     }
 
     /// Requests that this state replace the installed one; nil stops sharing.
     func apply(_ desired: DesiredState?) { inbox.post { $0.desired = .some(desired) } }
 
-    /// Starts reporting the number of open connections to the addresses periodically.
-    func startCountingConnections() { inbox.post { $0.isCounting = true } }
+    /// Starts reporting the number of open connections to the addresses periodically, for a shutdown.
+    func startCountingConnections() { inbox.post { $0.isCounting.forShutdown = true } }
+
+    /// Starts or stops reporting that number once a second.
+    func setCountsForWindDown(_ isCounting: Bool) { inbox.post { $0.isCounting.forWindDown = isCounting } }
 
     /// Tells the thread to remove all rules and routes and exit.
     func stop() { inbox.post { $0.isStopping = true } }
@@ -56,8 +63,6 @@ private final class ShareRuleWorker {
     private let manager: ShareRuleManager
     /// The gossip port, which also names the nftables tables and the routing table.
     private let port: UInt16
-    private let webPorts: [UInt16]
-    private let sharesByConnection: Bool
     private let mailbox: Mailbox
     private let logger: Logger
     private var filter: Nftables?
@@ -69,19 +74,18 @@ private final class ShareRuleWorker {
     private var knownNodes: [IPAddress] = []
     /// The state that failed to install, and when to retry it.
     private var failed: (desired: ShareRuleManager.DesiredState, retryAt: Instant)?
-    private var nextCountAt = Instant(nanoseconds: .max)
+    /// When the last count of the connections ended, and how long it took.
+    private var lastCount = (endedAt: Instant.zero, duration: Duration.zero)
     private var nextRepairAt = Instant.zero
 
     private static let maxKnownNodes = 128
     private static let repairInterval = Duration.seconds(1)
     private static let retryDelay = Duration.seconds(5)
-    private static let minCountInterval = Duration.milliseconds(100)
+    private static let minCountInterval = (shutdown: Duration.milliseconds(100), windDown: Duration.seconds(1))
 
-    init(_ manager: ShareRuleManager, _ configuration: Configuration, mailbox: Mailbox, logger: Logger) {
+    init(_ manager: ShareRuleManager, port: UInt16, mailbox: Mailbox, logger: Logger) {
         self.manager = manager
-        port = configuration.cluster.port
-        webPorts = configuration.sharedPorts
-        sharesByConnection = configuration.floating.shareBy == .connection
+        self.port = port
         self.mailbox = mailbox
         self.logger = logger
     }
@@ -98,12 +102,10 @@ private final class ShareRuleWorker {
             if requests.isStopping { break }
             let now = MonotonicClock.now()
             if let failed, failed.retryAt <= now { reconcile(failed.desired) }
-            if requests.isCounting, nextCountAt == Instant(nanoseconds: .max) || nextCountAt <= now {
-                countConnections(at: now)
-            }
+            if let due = nextCountAt(for: requests), due <= now { countConnections(at: now) }
             if nextRepairAt <= now { repair(at: now) }
-            let next = current == nil ? failed?.retryAt : nextRepairAt
-            _ = manager.inbox.wakeUp.wait(until: min(next ?? nextCountAt, nextCountAt))
+            let deadlines = [current == nil ? failed?.retryAt : nextRepairAt, nextCountAt(for: requests)]
+            _ = manager.inbox.wakeUp.wait(until: deadlines.compactMap { $0 }.min() ?? Instant(nanoseconds: .max))
         }
         uninstall()
         manager.inbox.markStopped()
@@ -119,7 +121,7 @@ private final class ShareRuleWorker {
             let hop = ShareRules.NextHop(ipv4: .v4(0xC000_0202), ipv6: .v6(0xFE80 << 48, 2))
             let testRules = ShareRules(
                 port: port, addresses: testAddresses, interfaceName: "lo", nextHops: [hop, hop], ownIndex: 0,
-                groups: [.init(ports: webPorts, ring: [0, 1], owners: [0, 1])], ownerTTL: SharePlan.ownerTTL)
+                groups: [.init(ports: [80], ring: [0, 1], owners: [0, 1])], ownerTTL: SharePlan.ownerTTL)
             try filter.run(testRules.commands)
             try filter.run(ShareRules.removalCommands(port: port))
             self.filter = filter
@@ -191,7 +193,7 @@ private final class ShareRuleWorker {
 
     private func makeRules(_ desired: ShareRuleManager.DesiredState, _ ownIndex: Int) -> ShareRules {
         let plan = desired.plan
-        let web = ShareRules.PortGroup(ports: webPorts, ring: plan.ring, owners: plan.slotOwners())
+        let web = ShareRules.PortGroup(ports: desired.webPorts, ring: plan.ring, owners: plan.slotOwners())
         var services = desired.services.map { (port: $0.port, target: $0.targetPort) }
         // While new settings are rolled out node by node, this node may not know all services yet.
         let unknownPorts = Set(plan.members.flatMap(\.services)).subtracting(services.map(\.port))
@@ -205,17 +207,23 @@ private final class ShareRuleWorker {
             port: port, addresses: desired.addresses, interfaceName: desired.interfaceName,
             nextHops: plan.members.map { .init(ipv4: $0.address.ipv4, ipv6: $0.address.ipv6) }, ownIndex: ownIndex,
             groups: [web] + groups, ownerTTL: SharePlan.ownerTTL)
-        (rules.hashesClientPort, rules.knownNodes) = (sharesByConnection, knownNodes)
+        (rules.hashesClientPort, rules.knownNodes) = (desired.sharesByConnection, knownNodes)
         return rules
     }
 
     private func countConnections(at now: Instant) {
         let connections = try? SocketDiagnostics.activeConnections(
-            to: Set(current?.addresses ?? []), ports: Set(webPorts))
-        mailbox.post(.sharedConnectionCount(connections.map { $0.values.reduce(0) { $0 + $1.count } }))
-        // Count less often if counting is slow.
+            to: Set(current?.addresses ?? []), ports: Set(current?.webPorts ?? []))
+        mailbox.post(.sharedConnectionCounts(connections?.mapValues(\.count)))
         let end = MonotonicClock.now()
-        nextCountAt = end.advanced(by: max(Self.minCountInterval, now.duration(to: end) * 20))
+        lastCount = (end, now.duration(to: end))
+    }
+
+    /// When to count the connections next, less often if counting is slow; nil if no count is wanted.
+    private func nextCountAt(for requests: ShareRuleManager.PendingRequests) -> Instant? {
+        guard requests.isCounting.forShutdown || requests.isCounting.forWindDown else { return nil }
+        let interval = requests.isCounting.forShutdown ? Self.minCountInterval.shutdown : Self.minCountInterval.windDown
+        return lastCount.endedAt.advanced(by: max(interval, lastCount.duration * 20))
     }
 
     /// Removes all installed rules and routes, and the routes that a failed installation may have added for
