@@ -46,16 +46,18 @@ extension SettingDefinition {
     /// `[floating]`
     static let floating: [Self] = [
         Self(
-            "floating.mode", \.floating.mode, .choice,
+            "floating.mode", \.floating.mode, .choice, [.reloadable],
             help: "`\"sealed\"` is encrypted, and for Bramble only. `\"standard\"` is plain VRRP, for [keepalived or "
                 + "a router](keepalived.md)",
             comment: "\"sealed\": nobody without the cluster key can fake the nodes' messages. \"standard\": "
                 + "keepalived or a router can take part."),
         Self(
-            "floating.addresses", .list, alternativeKey: "address", read: { $0.readFloatingAddresses(&$1) },
+            "floating.addresses", .list, [.reloadable], alternativeKey: "address",
+            read: { $0.readFloatingAddresses(&$1) },
             format: {
                 TOMLNode.list(($0.floating.usesDHCP ? ["auto"] : []) + $0.floating.addresses.map(\.description))
             },
+            copy: { ($0.floating.addresses, $0.floating.usesDHCP) = ($1.floating.addresses, $1.floating.usesDHCP) },
             help: "the [floating addresses](pis.md#the-floating-address), IPv4 or IPv6. `\"auto\"` asks your router "
                 + "for one, `[]` means none. For just one, `address = \"192.168.1.250\"` works too",
             comment: "The address of your site; a running node always has it. \"auto\" asks your router for one. You "
@@ -67,65 +69,67 @@ extension SettingDefinition {
             help: "the interface that gets the floating addresses. Normally it's the one in the same network",
             comment: "The network interface for these addresses. Default: the one in the same network."),
         Self(
-            "floating.priority", \.floating.priority, .integer(1...254), [.node],
+            "floating.priority", \.floating.priority, .integer(1...254), [.node, .reloadable],
             help: "who takes over when the leader is gone: the node with the highest number, from 1 to 254",
             comment: "Which node leads first: the one with the highest priority, 1 to 254."),
         Self(
-            "floating.interval", \.floating.interval, .centiseconds,
+            "floating.interval", \.floating.interval, .centiseconds, [.reloadable],
             help: "how often the leader says that it's alive, from 10 ms to 40.95 s. Use `\"200ms\"` over Wi-Fi",
             comment: "How often the leader tells the other nodes that it is alive, \"10ms\" to \"40s\". Over Wi-Fi, "
                 + "\"200ms\" is better."),
         Self(
-            "floating.preempt", \.floating.preempt, .boolean,
+            "floating.preempt", \.floating.preempt, .boolean, [.reloadable],
             help: "whether a node with a higher priority also takes over from a healthy leader",
             comment: "Whether a node with a higher priority takes over from a healthy leader, and how long it waits "
                 + "before it does."),
         Self(
             "floating.preempt_delay", \.floating.preemptDelay, .duration(from: .zero, to: .seconds(1000)),
+            [.reloadable],
             help: "with `preempt`, how long that node waits before it takes over"),
         Self(
-            "floating.router_id", \.floating.routerID, .integer(1...255),
+            "floating.router_id", \.floating.routerID, .integer(1...255), [.reloadable],
             help: "the VRRP group number (VRID) of the first floating address. The others count up from there. In "
                 + "standard mode, all have the same",
             comment: "The VRRP number (VRID) of the first address; each further address has the next one. In standard "
                 + "mode, all share it."),
         Self(
-            "floating.checksum", \.floating.checksum, .choice,
+            "floating.checksum", \.floating.checksum, .choice, [.reloadable],
             help: "in standard mode, how the IPv4 checksum is calculated: like keepalived does, or with `\"message\"` "
                 + "[like the RFC says](keepalived.md#what-to-watch-out-for)",
             comment: "In standard mode, what the IPv4 checksum covers: \"pseudo_header\" (like keepalived) or "
                 + "\"message\"."),
         Self(
-            "floating.spread", \.floating.spreadsAddresses, .boolean,
+            "floating.spread", \.floating.spreadsAddresses, .boolean, [.reloadable],
             help: "spreads several floating addresses evenly across the nodes. If a node has too many, one address "
                 + "moves every few seconds until they're evenly spread. Has no effect with `preempt` or in standard "
                 + "mode",
             comment: "Whether to spread several addresses over the nodes."),
         Self(
-            "floating.share", \.floating.sharesLoad, .boolean,
+            "floating.share", \.floating.sharesLoad, .boolean, [.reloadable],
             help: "whether [all nodes answer](#all-nodes-answer) at the floating address",
             comment: "Whether all nodes on a cable answer visitors at the address, and how many visitors this node "
                 + "gets: with 2, it gets twice as\nmany as a node with 1."),
         Self(
-            "floating.share_by", \.floating.shareBy, .choice,
+            "floating.share_by", \.floating.shareBy, .choice, [.reloadable],
             help: "`\"visitor\"` picks a node for each visitor's address, `\"connection\"` for each connection",
             comment: "What is shared: each \"visitor\" always gets to the same node, or each \"connection\" to any."),
         Self(
-            "floating.weight", \.floating.weight, .integer(1...100), [.node],
+            "floating.weight", \.floating.weight, .integer(1...100), [.node, .reloadable],
             help: "how many visitors this node gets compared to the others, from 1 to 100. Give a faster Pi more"),
         Self(
-            "floating.virtual_mac", \.floating.usesVirtualMAC, .boolean,
+            "floating.virtual_mac", \.floating.usesVirtualMAC, .boolean, [.reloadable],
             help: "gives the floating address [a MAC address of its own](#a-mac-address-for-the-floating-address)",
             comment: "Whether the address keeps the same MAC address when it moves to another node. Only for wired "
                 + "interfaces."),
         Self(
-            "floating.track_interfaces", \.floating.trackInterfaces, .list(SettingParser.interfaceName), [.node],
+            "floating.track_interfaces", \.floating.trackInterfaces, .list(SettingParser.interfaceName),
+            [.node, .reloadable],
             help: "interfaces that must have a link, besides the one with the floating address: `[\"eth1\"]`",
             comment: "Other interfaces that must be connected, too, such as [\"eth1\"]. For each one that is down, "
                 + "the node's priority drops by\ntrack_weight; with 0, the node can't have the address until the "
                 + "interface is back."),
         Self(
-            "floating.track_weight", \.floating.trackWeight, .integer(0...253),
+            "floating.track_weight", \.floating.trackWeight, .integer(0...253), [.reloadable],
             help: "what happens if one of them is down. `0`: this node can't be leader. Any other number is taken off "
                 + "its priority; a running leader is then only replaced if `preempt` is on"),
         Self(

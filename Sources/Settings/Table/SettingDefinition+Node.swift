@@ -23,23 +23,27 @@ extension SettingDefinition {
     /// `[hooks]`
     static let hooks: [Self] = [
         Self(
-            "hooks.on_leader", \.hooks.onLeader, .command, [.node],
+            "hooks.on_leader", \.hooks.onLeader, .command, [.node, .reloadable],
             help: "the program to run when this node [becomes leader](#hooks)",
             comment: "Your own programs with their arguments, such as [\"/usr/local/bin/tell\", \"leader\"]. They run "
                 + "when this node becomes the\nleader, when it waits behind another leader, and when it can't have "
                 + "the address. Each is stopped after the deadline."),
         Self(
-            "hooks.on_backup", \.hooks.onBackup, .command, [.node], help: "the program to run when it goes on standby"),
-        Self("hooks.on_fault", \.hooks.onFault, .command, [.node], help: "the program to run when it can't be leader"),
+            "hooks.on_backup", \.hooks.onBackup, .command, [.node, .reloadable],
+            help: "the program to run when it goes on standby"),
         Self(
-            "hooks.deadline", \.hooks.timeout, .duration(from: .milliseconds(100), to: .seconds(600)), [.node],
+            "hooks.on_fault", \.hooks.onFault, .command, [.node, .reloadable],
+            help: "the program to run when it can't be leader"),
+        Self(
+            "hooks.deadline", \.hooks.timeout, .duration(from: .milliseconds(100), to: .seconds(600)),
+            [.node, .reloadable],
             help: "how long such a program may take before it's killed"),
     ]
 
     /// `[lights]`
     static let lights: [Self] = [
         Self(
-            "lights.output", \.lights.output, .choice, [.node],
+            "lights.output", \.lights.output, .choice, [.node, .reloadable],
             help: "`\"gpio\"` for [LEDs](lights.md#connect-leds), `\"act\"` for the Pi's own light, `\"terminal\"`, "
                 + "or `\"off\"`. `\"auto\"` uses the Pi's own light, and LEDs if an overlay names them",
             comment: "\"gpio\" for LEDs that you have wired (green 17, yellow 27, red 22), \"act\" for the Pi's own "
