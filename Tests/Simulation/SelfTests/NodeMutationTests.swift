@@ -20,7 +20,8 @@ struct NodeMutationTests {
 
     @Test("one that never puts the address on")
     func neverClaims() {
-        #expect(violated(.neverClaims) { _ in }.isSuperset(of: ["OneActivePerPartition", "LightsTellTheTruth"]))
+        let expected = ["OneActivePerPartition", "LightsTellTheTruth", "StatusTellsTheTruth"]
+        #expect(violated(.neverClaims) { _ in }.isSuperset(of: expected))
     }
 
     @Test("one that does not renew its lease")
@@ -66,6 +67,14 @@ struct NodeMutationTests {
     func frozenLights() throws {
         let violated = try violated(.frozenLights) { network in network.apply(.crash(try network.leader())) }
         #expect(violated == ["LightsTellTheTruth"])
+    }
+
+    @Test("one whose status hides that nobody has the address", arguments: [true, false])
+    func hidesAddressProblems(isFlawed: Bool) {
+        var network = NodeNetwork.ofNodes(3) { _ in isFlawed ? .hidesAddressProblems : nil }
+        for id in network.hosts { network.withHost(id) { host, now in host.setDraining(true, at: now) } }
+        network.run(for: .seconds(8))
+        #expect(network.violations.map(\.checker) == (isFlawed ? ["StatusTellsTheTruth"] : []), network.report)
     }
 
     @Test("one that does as strangers say")

@@ -105,7 +105,7 @@ struct CampaignBounds {
             LightsTellTheTruth(bound: election), NoBlackHole(bound: NodeBounds.neighbourUpdate + cloneDelay),
             OneReleaseAfterHeal(bound: NodeBounds.convergence + cloneDelay),
             NoOldRelease(bound: NodeBounds.siteCatchUp + cloneDelay),
-            NoHalfRelease(),
+            NoHalfRelease(), StatusTellsTheTruth(bound: election + cloneDelay),
             ConnectionsFindTheirOwner(newBound: election + cloneDelay, establishedBound: settling),
         ]
     }

@@ -113,6 +113,8 @@ protocol SimulatedHost {
     var site: SiteObservation { get }
     /// The plan by which its kernel forwards packets for the floating addresses; nil if it forwards none.
     var sharePlan: SharePlan? { get }
+    /// The floating addresses about which its status reports no problem.
+    var reportedAsServed: [IPAddress] { get }
     /// A digest of the state that a sender without the cluster key must not be able to change. Excludes counters.
     var fingerprint: String { get }
 }
@@ -121,6 +123,7 @@ extension SimulatedHost {
     var lights: String { "" }
     var site: SiteObservation { SiteObservation() }
     var sharePlan: SharePlan? { nil }
+    var reportedAsServed: [IPAddress] { [] }
     mutating func fetchCompleted(_ name: String, _ succeeded: Bool, at now: Instant) -> [HostAction] { [] }
     var hasStopped: Bool { true }
     mutating func lifelineBroke(_ address: SocketAddress, at now: Instant) -> [HostAction] { [] }

@@ -39,6 +39,7 @@ struct HostObservation: Hashable, Sendable {
     var lights = ""
     var site = SiteObservation()
     var sharePlan: SharePlan?
+    var reportedAsServed: [IPAddress] = []
 }
 
 /// The release that a host serves.
@@ -66,6 +67,7 @@ protocol WorldView {
     func lights(of host: HostID) -> String
     func site(of host: HostID) -> SiteObservation
     func sharePlan(of host: HostID) -> SharePlan?
+    func reportedAsServed(by host: HostID) -> [IPAddress]
     /// How often the host's process has started.
     func bootCount(of host: HostID) -> Int
     func hasFile(_ name: String, on host: HostID) -> Bool

@@ -29,6 +29,8 @@ enum Flaw: Hashable, Sendable {
     case dropsSharedAddressPackets
     /// Stores the replicated records, but not its own drain state.
     case losesDrainState
+    /// Its status reports no problem with any floating address.
+    case hidesAddressProblems
 }
 
 /// Applies the flaws that concern floating addresses to a host's actions.

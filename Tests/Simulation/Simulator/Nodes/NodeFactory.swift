@@ -54,7 +54,7 @@ struct NodeFactory: Sendable {
             at: boot.now)
     }
 
-    /// Creates a node with a new ID, which inherits the keys, site state and drain progress of `previous`.
+    /// Creates a node with a new ID, which inherits the settings, keys, site state and drain progress of `previous`.
     mutating func makeNode(
         replacing previous: Node, active: ReleaseID, using random: inout SeededGenerator, at now: Instant
     ) -> Node {
@@ -63,19 +63,20 @@ struct NodeFactory: Sendable {
         storedPairing?.renewSecret(using: &random)
         var node = makeNode(
             session, keys: previous.keyRing.isRotated ? previous.keyRing : nil, site: previous.storedSiteState,
-            active: active, using: &random, at: now)
+            active: active, live: previous.liveSettings, using: &random, at: now)
         node.inheritReports(from: previous)
         return node
     }
 
     private func makeNode(
-        _ session: Session, keys: KeyRing?, site: [UInt8]?, active: ReleaseID, using random: inout SeededGenerator,
-        at now: Instant
+        _ session: Session, keys: KeyRing?, site: [UInt8]?, active: ReleaseID, live: LiveSettings? = nil,
+        using random: inout SeededGenerator, at now: Instant
     ) -> Node {
         let sealingKeys = storedPairing.map { SealingKeys($0.record.key) } ?? cluster.sealingKeys
         var configuration = Node.Configuration(
             name: id.description, httpPort: 80, sealingKeys: sealingKeys, floatingAddresses: cluster.floating,
             priority: cluster.priority, interval: cluster.interval)
+        if let live { configuration.live = live }
         configuration.membership.versions = versions
         (configuration.storedSiteState, configuration.activeRelease) = (site, active)
         configuration.keyRing = keys?.applying(file: storedPairing == nil ? sealingKeys : nil).ring

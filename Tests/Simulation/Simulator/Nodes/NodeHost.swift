@@ -30,6 +30,9 @@ struct NodeHost: SimulatedHost {
     private(set) var lights = ""
     private(set) var sharePlan: SharePlan?
 
+    /// Marks a datagram as an advertisement of standard mode, which really has an IP protocol of its own.
+    private static let plainVRRPPrefix = Array("VRRP".utf8)
+
     init(_ boot: HostBoot, _ cluster: ClusterSettings, flaw: Flaw? = nil) {
         random = boot.random
         flawInjector = FlawInjector(flaw)
@@ -47,11 +50,22 @@ struct NodeHost: SimulatedHost {
         factory.storeIdentity(node.session) + execute(node.restoreDraining(wasDraining, at: now), at: now)
             + execute(node.update(health: health, release: 1, at: now), at: now) + reportLocalSite(at: now)
             + execute(node.setShareCapability(shareCapability, at: now), at: now)
+            + execute(node.update(primary: PrimaryAddresses(ipv4: factory.id.address.ip), at: now), at: now)
+    }
+
+    /// Puts new settings in force, as the daemon's node thread does.
+    mutating func reconfigure(_ settings: LiveSettings, at now: Instant) -> [HostAction] {
+        execute(node.reconfigure(settings, at: now), at: now)
+            + execute(node.setShareCapability(shareCapability, at: now), at: now)
     }
 
     /// Always has the host's initial address, which identifies it even after an address change.
     private var shareCapability: ShareCapability {
-        var capability = ShareCapability(address: ShareAddress(ipv4: factory.id.address.ip, ipv6: nil), weight: 1)
+        let shares = node.liveSettings.mode == .sealed
+        var capability = ShareCapability(
+            address: ShareAddress(ipv4: factory.id.address.ip, ipv6: nil), weight: shares ? 1 : nil)
+        // Simulated connections never end.
+        capability.needsForwarding = !shares
         capability.isBusy = drain != nil && node.isBusy
         return capability
     }
@@ -67,6 +81,11 @@ struct NodeHost: SimulatedHost {
         if flawInjector.flaw == .stopsReceivingAfterJunk {
             if bytes.count == 1 { hasStoppedReceiving = true }
             if hasStoppedReceiving { return [] }
+        }
+        if bytes.starts(with: Self.plainVRRPPrefix),
+            let advertisement = try? Advertisement.decode(sealed: bytes.dropFirst(Self.plainVRRPPrefix.count))
+        {
+            return execute(node.receive(advertisement, from: source.ip, at: now), at: now)
         }
         let flawActions =
             flawInjector.flaw == .obeysUnsealedDatagrams && bytes.count == 1 ? setDraining(true, at: now) : []
@@ -175,6 +194,11 @@ struct NodeHost: SimulatedHost {
 
     var isHealthy: Bool { health.isServing && !node.isDraining && !node.site.isBehind && node.stopDeadline == nil }
 
+    var reportedAsServed: [IPAddress] {
+        let problems = flawInjector.flaw == .hidesAddressProblems ? [] : node.addressProblems
+        return node.floatingAddresses.map(\.ip).filter { ip in !problems.contains { $0.address == ip } }
+    }
+
     var fingerprint: String {
         let snapshot = node.snapshot
         let members = snapshot.members.map {
@@ -196,7 +220,8 @@ struct NodeHost: SimulatedHost {
     private mutating func execute(_ action: Action, at now: Instant) -> [HostAction] {
         switch action {
         case .send(let bytes, .address(let address)): return [.send(bytes, to: address)]
-        case .advertise: return []  // the simulated nodes are in sealed mode
+        case .advertise(let advertisement):
+            return [.broadcast(Self.plainVRRPPrefix + advertisement.encoded(checksum: .none))]
         case .send(let bytes, .multicast), .send(let bytes, .broadcast): return [.broadcast(bytes)]
         case .claim(let address): return [.claim(address.ip)]
         case .release(let address): return [.release(address.ip)]

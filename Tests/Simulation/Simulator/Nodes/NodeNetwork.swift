@@ -60,6 +60,7 @@ extension SimulatedNetwork where Host == NodeHost {
             OneClusterAfterHeal(bound: NodeBounds.convergence), NothingChangesWithoutTheKey(),
             LightsTellTheTruth(bound: NodeBounds.election), OneReleaseAfterHeal(bound: NodeBounds.convergence),
             NoOldRelease(bound: NodeBounds.siteCatchUp), NoHalfRelease(),
+            StatusTellsTheTruth(bound: NodeBounds.election),
             ConnectionsFindTheirOwner(newBound: NodeBounds.election, establishedBound: NodeBounds.rediscovery),
         ]
         if started {
