@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import DHCP
 internal import Membership
 internal import VRRP
@@ -164,7 +165,9 @@ extension Node {
     /// Starts or stops this node's search. The first serving node in rank searches, and the others follow if it does
     /// not.
     private mutating func reconcileLeaseSearch(at now: Instant, into actions: inout [Action]) {
-        guard health.isServing, !isDraining, !isStopping, now >= startupDelayEndsAt, let link = leaseManager?.link
+        // The settings that the node is waiting for may have fixed addresses.
+        guard health.isServing, settings.hold == nil, !isDraining, !isStopping, now >= startupDelayEndsAt,
+            let link = leaseManager?.link
         else {
             leaseManager?.client = nil
             leaseManager?.searchAt = nil
