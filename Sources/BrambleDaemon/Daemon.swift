@@ -24,9 +24,9 @@ public enum Daemon {
         while true {
             do {
                 let bootstrap = try Bootstrap(file, threshold: threshold, logger: logger)
-                try await bootstrap.run()
-                logger.notice("bramble has stopped")
-                return
+                guard try await bootstrap.run() else { return logger.notice("bramble has stopped") }
+                // The shutdown has extended the watchdog interval.
+                if let interval = Systemd.watchdogInterval() { Systemd.notify(.watchdog, .watchdogInterval(interval)) }
             } catch let startupError as StartupError {
                 for problem in startupError.problems { logger.error("\(problem)") }
                 logger.notice(

@@ -115,8 +115,8 @@ public struct NodeSnapshot: Sendable {
     public let site: SiteReport
     /// The settings in force.
     public let settings: SettingsStore
-    /// The live peers whose settings differ from this node's.
-    public let settingsUnsyncedPeers: [NodeID]
+    /// The live peers whose settings have differed from this node's for some seconds.
+    public let settingsLaggingPeers: [NodeID]
     /// The shared records.
     public let records: SharedRecords
     /// Whether a live peer's records differ or are not known yet. A token may have been revoked there.
@@ -168,7 +168,7 @@ extension Node {
             },
             addressProblems: addressProblems,
             sharing: shareStatus, lease: leaseStatus, problems: problemReports, pairing: pairingStatus,
-            site: site.report, settings: settings.store, settingsUnsyncedPeers: settings.unsyncedPeers,
+            site: site.report, settings: settings.store, settingsLaggingPeers: settings.laggingPeers,
             records: site.records, hasUnsyncedPeers: site.replica.hasUnsyncedPeers,
             drops: link.drops,
             ignored: ignored,

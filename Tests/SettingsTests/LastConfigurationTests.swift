@@ -19,23 +19,25 @@ struct LastConfigurationTests {
     @Test("it is in force while the file is no good, and only then")
     func inForce() throws {
         let broken = good + "prot = 1\n"
-        #expect(reading(broken).effectiveConfiguration() == nil)
+        #expect(reading(broken).effectiveFile()?.configuration == nil)
         try NodeFiles(directory: directory.path).save(configuration: good)
         #expect(reading(broken).isRejected)
-        #expect(reading(broken).effectiveConfiguration(hostName: "pi") == reading(good).configuration)
+        #expect(reading(broken).effectiveFile(hostName: "pi")?.configuration == reading(good).configuration)
         let other = good.replacing("8080", with: "9090")
-        #expect(reading(other).effectiveConfiguration()?.http.port == 9090)
+        #expect(reading(other).effectiveFile()?.configuration?.http.port == 9090)
     }
 
     @Test("a file that isn't even TOML still says where it was kept, unless that is where the mistake is")
     func syntax() throws {
         try NodeFiles(directory: directory.path).save(configuration: good)
         #expect(
-            reading(good + "address = 10.0.0.1\n").effectiveConfiguration(hostName: "pi") == reading(good).configuration
+            reading(good + "address = 10.0.0.1\n").effectiveFile(hostName: "pi")?.configuration
+                == reading(good).configuration
         )
         #expect(
-            reading("[http]\nport = \n" + good).effectiveConfiguration(hostName: "pi") == reading(good).configuration)
-        #expect(reading(good.replacing("data = ", with: "data ")).effectiveConfiguration() == nil)
+            reading("[http]\nport = \n" + good).effectiveFile(hostName: "pi")?.configuration
+                == reading(good).configuration)
+        #expect(reading(good.replacing("data = ", with: "data ")).effectiveFile()?.configuration == nil)
     }
 
     @Test(
@@ -43,7 +45,7 @@ struct LastConfigurationTests {
         arguments: ["", "[http\n", "[node]\ndata = \"/elsewhere\"\n"])
     func damaged(kept: String) throws {
         try NodeFiles(directory: directory.path).save(configuration: kept)
-        #expect(reading(good + "prot = 1\n").effectiveConfiguration() == nil)
+        #expect(reading(good + "prot = 1\n").effectiveFile()?.configuration == nil)
     }
 
     @Test("it is kept for nobody but its owner to read, and written only when it has changed")

@@ -89,6 +89,8 @@ final class DaemonState: Sendable {
         var configurationProblems: [String] = []
         /// Whether the current configuration file was rejected, so that the previous configuration still applies.
         var isConfigRejected = false
+        /// Warnings about cluster settings that are not in force as a person wrote them.
+        var settingsWarnings: [String] = []
         /// Messages from the operating system; see `SystemNotices`.
         var systemNotices: [String] = []
         /// The cluster keys in the configuration file.

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
@@ -15,7 +16,9 @@ internal import Wire
 struct Bootstrap {
     private let configuration: Configuration
     private let readResult: Configuration.LoadResult
-    private let reloader: ConfigurationReloader
+    private let file: ConfigurationFile
+    private let settings: StartupSettings
+    private let threshold: LogThreshold
     private let logger: Logger
     private let session: Session
     private let keys: StartupKeys
@@ -28,7 +31,8 @@ struct Bootstrap {
     /// retries this indefinitely.
     init(_ file: ConfigurationFile, threshold: LogThreshold, logger: Logger) throws(StartupError) {
         let readResult = file.read()
-        guard let configuration = readResult.effectiveConfiguration() else { throw StartupError(readResult) }
+        guard let settings = StartupSettings(readResult) else { throw StartupError(readResult) }
+        let configuration = settings.resolved.configuration
         for problem in readResult.problems {
             logger.log(level: problem.severity == .warning ? .warning : .error, "\(problem)")
         }
@@ -43,12 +47,11 @@ struct Bootstrap {
         }
         self.configuration = configuration
         self.readResult = readResult
-        self.logger = logger
+        (self.file, self.settings, self.threshold, self.logger) = (file, settings, threshold, logger)
         files = NodeFiles(directory: configuration.node.dataDirectory)
-        reloader = ConfigurationReloader(
-            file, current: configuration, files: files, threshold: threshold, logger: logger)
         do {
             try Self.checkSocketsAvailable(configuration)
+            settings.saveIfNew(in: files)
             session = try files.startSession()
             keys = try StartupKeys(configuration, files)
             store = try ObjectStore(directory: configuration.node.dataDirectory + "/store")
@@ -66,7 +69,8 @@ struct Bootstrap {
 
     /// Runs all services until the daemon is told to stop. They stop in reverse order, so the node thread resigns
     /// before the web server finishes its requests.
-    func run() async throws {
+    /// - Returns: Whether the daemon has to start again, for a setting that needs a restart.
+    func run() async throws -> Bool {
         let daemonState = DaemonState()
         publishConfigurationState(daemonState)
         publishKeyState(daemonState)
@@ -158,14 +162,18 @@ struct Bootstrap {
             endpoints: endpoints,
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
-        let reload = ReloadService(
-            reloader: reloader,
+        let (reloader, restart) = (ConfigurationReloader(), RestartTrigger(shutdown))
+        let settingsService = SettingsService(
+            settings,
             subscribers: [
-                privatePages, daemonState, mailbox, mdns, site, apps, programs, services, folderPublisher,
+                privatePages, daemonState, threshold, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
                 certificates, accessLog, web,
             ],
-            daemonState: daemonState, logger: logger)
+            mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState, restart: restart, logger: logger)
+        let reload = ReloadService(
+            reloader: reloader, file: file, files: files, settings: settingsService, mailbox: mailbox,
+            subscribers: [folderPublisher], daemonState: daemonState, logger: logger)
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
             apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
@@ -174,10 +182,12 @@ struct Bootstrap {
                 configuration: configuration, nodeConfiguration: nodeConfiguration, session: session, files: files,
                 fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox,
                 pairingSecret: keys.pairing?.identity.bytes ?? [],
-                reloader: reloader, hooks: hooks, mdns: mdns, drain: drain, site: site, activator: activator,
+                reloader: reloader, settings: settingsService, hooks: hooks, mdns: mdns, drain: drain, site: site,
+                activator: activator,
                 fetcher: fetcher, apps: apps, programs: programs, shutdown: shutdown, logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
-            // Stops last, so that it logs the last requests.
+            .init(service: KeptAliveService(StopSignalMonitor(shutdown: shutdown))),
+            // Stops after the web server, so that it logs the last requests.
             .init(service: accessLog),
             // Hooks keep running while the web server drains.
             .init(service: hooks),
@@ -199,7 +209,9 @@ struct Bootstrap {
             .init(service: releasePortMonitor),
             .init(service: selfCheckLoop),
             .init(service: reload),
+            .init(service: settingsService),
             .init(service: nodeThread),
+            .init(service: restart, successTerminationBehavior: .gracefullyShutdownGroup),
         ]
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
@@ -223,6 +235,7 @@ struct Bootstrap {
             // After any other error, the daemon stays up, reports it and retries.
             throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
         }
+        return shutdown.isPlannedRestart
     }
 
     private func publishConfigurationState(_ daemonState: DaemonState) {
@@ -263,6 +276,7 @@ struct Bootstrap {
             name: configuration.node.name, httpPort: configuration.http.port, sealingKeys: keys.sealingKeys,
             floatingAddresses: [], seeds: configuration.cluster.peers)
         node.live = configuration.liveSettings
+        node.settings = settings.store
         node.keyRing = keys.ring
         node.pairing = keys.pairing
         node.privatePagesFingerprint = configuration.privatePagesFingerprint

@@ -14,6 +14,8 @@ final class NodeFileWriter: ThreadService {
     private let logger: Logger
     private let pending = Mutex(PendingWrites())
     private let wakeUp: EventFD
+    /// A failed write of the settings is retried every few seconds, but logged once.
+    private let hasLoggedSettingsFailure = Atomic(false)
 
     /// The writes that are queued. A newer value replaces an older one.
     private struct PendingWrites: Sendable {
@@ -24,6 +26,7 @@ final class NodeFileWriter: ThreadService {
         var keys: KeysWrite?
         var pairing: PairingWrite?
         var sharedState: SharedStateWrite?
+        var settings: SharedStateWrite?
         var identityCompletion: (@Sendable (RenewedIdentity) -> Void)?
         var isStopping = false
     }
@@ -40,7 +43,7 @@ final class NodeFileWriter: ThreadService {
         let completion: @Sendable (Bool) -> Void
     }
 
-    /// Encoded shared records to write, and the callback for the result.
+    /// Encoded shared records or settings to write, and the callback for the result.
     private struct SharedStateWrite: Sendable {
         let bytes: [UInt8]
         let completion: @Sendable (Bool) -> Void
@@ -81,6 +84,13 @@ final class NodeFileWriter: ThreadService {
         enqueue { $0.sharedState = SharedStateWrite(bytes: bytes, completion: completion) }
     }
 
+    /// Writes the cluster's settings, and returns whether that succeeded; false if the daemon stops first.
+    func save(settings bytes: [UInt8]) async -> Bool {
+        let (results, continuation) = AsyncStream.makeStream(of: Bool.self)
+        enqueue { $0.settings = SharedStateWrite(bytes: bytes) { continuation.yield($0) } }
+        return await results.cancelOnGracefulShutdown().first { _ in true } ?? false
+    }
+
     /// Queues the creation of a new node identity, which is passed to `completion`.
     func renewIdentity(then completion: @escaping @Sendable (RenewedIdentity) -> Void) {
         enqueue { $0.identityCompletion = completion }
@@ -111,6 +121,7 @@ final class NodeFileWriter: ThreadService {
             defer { queued = PendingWrites(isStopping: queued.isStopping) }
             return queued
         }
+        if let settings = batch.settings { write(settings: settings) }
         if let peers = batch.peers { write(peers) }
         let isDrainStateSaved = batch.isDraining.map(write(isDraining:)) ?? true
         if let apps = batch.drainedApps { write(drainedApps: apps) }
@@ -187,6 +198,19 @@ final class NodeFileWriter: ThreadService {
         } catch {
             logger.error("\(error) Until then this node can't get a new release.")
             sharedState.completion(false)
+        }
+    }
+
+    private func write(settings: SharedStateWrite) {
+        do {
+            try files.save(settings: settings.bytes)
+            hasLoggedSettingsFailure.store(false, ordering: .relaxed)
+            settings.completion(true)
+        } catch {
+            if !hasLoggedSettingsFailure.exchange(true, ordering: .relaxed) {
+                logger.error("\(error) Until then this node can't get new settings.")
+            }
+            settings.completion(false)
         }
     }
 

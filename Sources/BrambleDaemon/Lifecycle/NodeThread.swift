@@ -17,7 +17,7 @@ struct NodeThread: ThreadService {
             try await withGracefulShutdownHandler {
                 try await runThread()
             } onGracefulShutdown: {
-                shutdown.startFinalStop()
+                if !shutdown.isPlannedRestart { shutdown.startFinalStop() }
             }
         } onCancel: {
             shutdown.startRestart()

@@ -7,7 +7,7 @@ internal import Synchronization
 /// `STOPPING=1` is sent only for a requested stop, because it starts systemd's kill timeout. When a service fails, the
 /// others stop too and the daemon restarts in the same process, so systemd must still see it as ready.
 final class Shutdown: Sendable {
-    private enum Reason { case requested, failure }
+    private enum Reason { case requested, failure, settings }
 
     private let reason = Mutex<Reason?>(nil)
     private let daemonState: DaemonState
@@ -23,21 +23,33 @@ final class Shutdown: Sendable {
     /// Whether the daemon exits afterwards, rather than restarting.
     var isFinal: Bool { reason.withLock { $0 == .requested } }
 
+    /// Whether the daemon starts again at once, for new settings.
+    var isPlannedRestart: Bool { reason.withLock { $0 == .settings } }
+
     /// Records that the daemon was asked to stop.
     func startFinalStop() {
-        reason.withLock { $0 = .requested }
+        let wasFinal = reason.withLock { reason in
+            defer { reason = .requested }
+            return reason == .requested
+        }
+        guard !wasFinal else { return }
         Systemd.notify(.stopping, .status("resigning"), .extendTimeout(maxDuration))
     }
 
-    /// Records that a service has failed. Extends the watchdog interval, because no self-check runs until the services
-    /// have restarted.
-    func startRestart() {
+    /// Records that a service has failed.
+    func startRestart() { startRestart(.failure, status: "a part of bramble has failed, so all of it restarts") }
+
+    /// Records that a setting needs a restart.
+    func startPlannedRestart() { startRestart(.settings, status: "restarting for new settings") }
+
+    /// Extends the watchdog interval, because no self-check runs until the services have restarted.
+    private func startRestart(_ new: Reason, status: String) {
         let isFirst = reason.withLock { reason in
-            defer { reason = reason ?? .failure }
+            defer { reason = reason ?? new }
             return reason == nil
         }
         guard isFirst else { return }
-        Systemd.notify(.status("a part of bramble has failed, so all of it restarts"))
+        Systemd.notify(.status(status))
         if Systemd.watchdogInterval() != nil { Systemd.notify(.watchdogInterval(maxDuration)) }
     }
 }

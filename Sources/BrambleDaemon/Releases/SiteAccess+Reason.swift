@@ -9,6 +9,16 @@ extension SiteAccess {
             "after its start, a node first asks the others whether they have a newer version of the site"
         case .behind:
             "the other nodes have a newer version of the site. This node serves the site again when it has that version, too"
+        case .settingsBehind:
+            "the other nodes have newer settings. This node serves the site again when it has them, too"
+        case .lacksPrivatePages:
+            "a node with an older version of Bramble has private pages, and can't send them. This node needs the old "
+                + "bramble.toml of that node: use it here, or run `sudo bramble config apply` with it. To make these "
+                + "pages public instead, run `sudo bramble config confirm`"
+        case .settingsDamaged:
+            "this node's stored settings are damaged, so it doesn't know which pages are private. It gets them back "
+                + "from any other node. If there is none, run `sudo bramble config confirm` to go on with those in "
+                + "bramble.toml"
         }
     }
 

@@ -75,7 +75,9 @@ public struct KeyRing: Hashable, Sendable {
     /// Whether there has been a rotation. Until then, the keys come from the configuration alone.
     public var isRotated: Bool { newest.generation > 0 }
 
-    func containsOrHasDropped(_ key: ClusterKey) -> Bool { entries.contains { $0.key == key } || hasDropped(key) }
+    public func containsOrHasDropped(_ key: ClusterKey) -> Bool {
+        entries.contains { $0.key == key } || hasDropped(key)
+    }
 
     /// Whether the key has been revoked.
     func hasDropped(_ key: ClusterKey) -> Bool { dropped.contains { $0.isRecord(of: key) } }

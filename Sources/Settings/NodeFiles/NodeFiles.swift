@@ -1,3 +1,4 @@
+public import ClusterState
 internal import DHCP
 internal import Glibc
 internal import LinuxPlatform
@@ -26,6 +27,7 @@ public struct NodeFiles: Sendable {
 
     private var pairingPath: String { directory + "/pairing" }
     private var sharedStatePath: String { directory + "/shared" }
+    private var settingsPath: String { directory + "/settings" }
     private var configurationPath: String { directory + "/bramble.toml.last" }
     private var drainingPath: String { directory + "/draining" }
     private var drainedAppsPath: String { directory + "/drained-apps" }
@@ -93,6 +95,23 @@ public struct NodeFiles: Sendable {
     public func save(configuration text: String) throws(NodeFilesError) {
         guard text != loadLastConfiguration() else { return }
         try write(text, to: configurationPath, mode: 0o600)
+    }
+
+    /// Whether a node has ever started with this directory.
+    public var hasIdentity: Bool { access(identityPath, F_OK) == 0 }
+
+    /// Loads the cluster's settings; nil if they were never saved. Throws if they can't be read or are corrupt.
+    public func loadSettings() throws -> SettingsStore? {
+        try readBytes(settingsPath).map(SettingsStore.init(decoding:))
+    }
+
+    /// Saves an encoded `SettingsStore`, owner-only because it contains secrets.
+    public func save(settings bytes: [UInt8]) throws(NodeFilesError) { try write(bytes, to: settingsPath, mode: 0o600) }
+
+    /// Keeps the settings file under a second name, because it can't be loaded and is about to be replaced.
+    public func keepDamagedSettings() {
+        unlink(settingsPath + ".damaged")
+        link(settingsPath, settingsPath + ".damaged")
     }
 
     /// Loads the key ring saved by key rotation; nil if the keys were never rotated. Throws if the file is corrupt.

@@ -47,7 +47,7 @@ public enum CrashCleanup {
     /// removed, or couldn't be.
     public static func run(using file: ConfigurationFile) throws -> [String] {
         let readResult = file.read()
-        let effective = readResult.effectiveConfiguration()
+        let effective = StartupSettings(readResult)?.resolved.configuration
         // If the file is invalid, a daemon may be running with an older configuration and another socket path.
         let sockets: Set = [readResult.controlSocket, effective?.node.controlSocket ?? readResult.controlSocket]
         guard sockets.allSatisfy(hasNoListener) else { throw CleanupError.daemonRunning }

@@ -50,6 +50,8 @@ final class Mailbox: Sendable {
         case dhcpSocketOpened(Result<DHCPSocket, SystemError>)
         /// An event or command to apply to the site replication state.
         case updateSite(@Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action])
+        /// An event or a change to apply to the settings replica.
+        case updateSettings(@Sendable (inout SettingsReplica, Instant) -> Void)
         /// A change to the shared records.
         case updateRecords(@Sendable (inout RecordReplica) -> Void)
         /// The new fingerprint of the password-protected pages; nil if there are none.
@@ -92,9 +94,6 @@ final class Mailbox: Sendable {
 extension Mailbox: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
         [
-            SettingsSubscription(to: \.cluster.sealingKeys) {
-                if let keys = $0 { self.post(.setConfiguredKeys(keys)) }
-            },
             SettingsSubscription(to: \.privatePagesFingerprint) { self.post(.setPrivatePagesFingerprint($0)) },
             SettingsSubscription(to: \.self) { self.post(.setConfiguration($0)) },
         ]

@@ -43,6 +43,7 @@ extension NodeLoop: ActionExecutor {
         case .removeReleases(let releases): setup.activator.scheduleGarbageCollection(releases)
         case .setSiteAccess(let access): setup.site.setSuspensionReason(access.unavailableMessage)
         case .storeSite(let bytes, let writeID): storeSite(bytes, writeID)
+        case .settings(let task): setup.settings.enqueue(task)
         case .setUpstreams(let reports, let node, let address):
             setup.apps.receive(reports, of: node, at: ReleasePort.address(forGossip: address))
         case .removeUpstreams(let node): setup.apps.removeNode(node)

@@ -36,6 +36,9 @@ extension NodeLoop {
         case .interfacesListed(let result): handleInterfaceListing(result, at: now)
         case .dhcpSocketOpened(let result): dhcp.handleSocketOpened(result, at: now)
         case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
+        case .updateSettings(let change):
+            driver.perform(driver.node.updateSettings(at: now) { change(&$0, now) })
+            publishState(at: now)
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
         case .setPrivatePagesFingerprint(let fingerprint):
             driver.perform(driver.node.setPrivatePagesFingerprint(fingerprint, at: now))

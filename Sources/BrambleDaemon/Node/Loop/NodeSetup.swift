@@ -20,6 +20,7 @@ struct NodeSetup: Sendable {
     /// This node's X25519 private key (32 bytes); empty if pairing is off.
     var pairingSecret: [UInt8]
     var reloader: ConfigurationReloader
+    var settings: SettingsService
     var hooks: HookRunner
     var mdns: MDNSService
     var drain: DrainSwitch

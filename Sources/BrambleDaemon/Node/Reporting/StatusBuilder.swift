@@ -42,7 +42,7 @@ enum StatusBuilder {
         ]
         warnings += webServerProblems.compactMap { $0 } + snapshot.siteSettingsWarnings
         warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
-        warnings += [privatePagesMismatchWarning(node)].compactMap { $0 }
+        warnings += snapshot.settingsWarnings + SettingsWarnings.clusterWarnings(node)
         warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
         warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)
         let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
@@ -50,7 +50,7 @@ enum StatusBuilder {
         let services = SharingReporting.services(snapshot, node)
         warnings += SharingReporting.warnings(services, node, node.sharing == nil ? snapshot.sharingProblem : nil)
         var site = siteStatus(snapshot, at: now)
-        let isBehind = node.siteAccess == .behind
+        let isBehind = node.siteAccess.isBlocked
         if isBehind || !differences.isEmpty {
             site.replicationProblems =
                 differences + [isBehind ? node.siteAccess.unavailableReason : nil].compactMap { $0 }
@@ -211,19 +211,6 @@ enum StatusBuilder {
             case .some(let problem): "\(floating.address.ip) is left to other nodes: \(problem.text)."
             }
         }
-    }
-
-    /// Returns a warning if other nodes protect different pages. A page that is private here could become public when
-    /// the floating address moves.
-    private static func privatePagesMismatchWarning(_ node: NodeSnapshot) -> String? {
-        let localHash = node.members.first { $0.id == node.session.node }?.info.protectedPathsHash ?? 0
-        let others = node.members.filter {
-            $0.id != node.session.node && $0.state.isPresent && $0.info.protectedPathsHash ?? 0 != localHash
-        }
-        guard !others.isEmpty else { return nil }
-        let names = HumanFormat.list(others.map(\.info.name).sorted(by: NameOrder.isBefore))
-        return "The private pages on \(names) aren't the same as on this node, so pages may be open that should need a "
-            + "password. Write the same [[protect]] sections into bramble.toml on every node, and reload it."
     }
 
     /// Capitalizes a log message and adds a period.

@@ -29,6 +29,10 @@ struct SettingsPeer: Sendable {
     var outgoing = SettingsStatus()
     /// Since when the peer has had a state that this node hasn't committed.
     var aheadSince: Instant?
+    /// Since when the peer has had the same digest, and this node another one.
+    var differsSince: (digest: UInt64?, time: Instant)?
+    /// Whether that has lasted for longer than a change takes.
+    var isLagging = false
     /// Since when the peer's settings have had another origin.
     var divergedSince: Instant?
     /// The digest of the peer's proposal that the daemon is checking or has checked.

@@ -21,6 +21,7 @@ extension SettingsReplica {
         requestBlobs(at: now)
         sendStatuses(at: now)
         hold = findHold(at: now)
+        updateLaggingPeers(at: now)
         for deadline in [journal.nextDeadline, downloads.nextDeadline, coordinator.deadline, restarts.nextDeadline] {
             wake(at: deadline, after: now)
         }
@@ -230,6 +231,17 @@ extension SettingsReplica {
                 peers[index].hasMissedSiteMessages = false
                 actions.append(.resumeSiteMessages(to: peers[index].id))
             }
+        }
+    }
+
+    private mutating func updateLaggingPeers(at now: Instant) {
+        for index in peers.indices {
+            let digest = peers[index].status?.digest
+            let previous = peers[index].differsSince.flatMap { $0.digest == digest ? $0 : nil }
+            peers[index].differsSince = digest == journal.committed.blob.digest ? nil : previous ?? (digest, now)
+            let laggingAt = peers[index].differsSince?.time.advanced(by: Self.gracePeriod)
+            peers[index].isLagging = laggingAt.map { $0 <= now } ?? false
+            wake(at: laggingAt, after: now)
         }
     }
 

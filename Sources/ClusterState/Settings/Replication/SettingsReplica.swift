@@ -87,12 +87,8 @@ public struct SettingsReplica: Sendable {
     /// The store that is in force.
     public var store: SettingsStore { journal.committed.store }
 
-    /// The live peers that lack some of this node's settings, or whose settings it lacks.
-    public var unsyncedPeers: [NodeID] {
-        peers.filter { peer in
-            peer.member.isAlive && !(hasSettings(peer) && peer.status?.revision == peer.outgoing.committedRevision)
-        }.map(\.id)
-    }
+    /// The live peers whose settings have differed from this node's for longer than a change takes.
+    public var laggingPeers: [NodeID] { peers.filter { $0.member.isAlive && $0.isLagging }.map(\.id) }
 
     // MARK: - Events from the node
 

@@ -54,6 +54,11 @@ public struct SharedSettings: Hashable, Sendable {
     /// The upgrade conflicts that no person has decided yet, sorted.
     public var openConflicts: [SettingKey] { conflicts.filter { stamp(of: $0)?.source == .firstFile }.sorted() }
 
+    /// The settings that were changed after the nodes first read their files, sorted.
+    public var changedKeys: [SettingKey] {
+        registers.filter { [.command, .file].contains($0.value.stamp.source) }.keys.sorted()
+    }
+
     /// The stamp of a setting's last write; nil if the cluster has never set it.
     public func stamp(of key: SettingKey) -> ChangeStamp? { registers[key]?.stamp }
 

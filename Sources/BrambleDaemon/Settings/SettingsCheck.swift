@@ -1,0 +1,43 @@
+internal import ClusterState
+internal import LinuxPlatform
+internal import Settings
+
+/// Finds out whether a change can work on this node, before any node applies it.
+struct SettingsCheck {
+    let file: Configuration.LoadResult
+    let store: SettingsStore
+    let running: Configuration
+
+    /// Returns why the edits can't work here; nil if nothing is known against them.
+    func problem(with edits: [SettingEdit]) -> String? {
+        let (current, edited) = (store.orderedValues, Set(edits.map(\.key)))
+        let values =
+            current.filter { !edited.contains($0.key) }
+            + edits.compactMap { edit in
+                edit.value.map { (key: edit.key, value: $0) }
+            }
+        let next = ResolvedConfiguration(file: file, values: values)
+        if !next.skipped.isEmpty {
+            // What is skipped already must not block unrelated changes.
+            let known = ResolvedConfiguration(file: file, values: current).skipped.map(\.key)
+            if let new = next.skipped.first(where: { edited.contains($0.key) || !known.contains($0.key) }) {
+                return new.reason
+            }
+        }
+        return ListenerCheck.problem(changing: running, to: running.withReloadableSettings(of: next.configuration))
+    }
+
+    /// Returns why the daemon couldn't start again with the node's own settings in a new file; nil if it could.
+    static func restartProblem(changing old: Configuration, to new: Configuration) -> String? {
+        do throws(SystemError) {
+            if new.cluster.port != old.cluster.port { _ = try GossipSocket(port: new.cluster.port) }
+            if new.node.controlSocket != old.node.controlSocket { _ = try ControlServer(path: new.node.controlSocket) }
+            if new.node.dataDirectory != old.node.dataDirectory { try Directory.create(new.node.dataDirectory) }
+        } catch {
+            return "\(error)"
+        }
+        var listening = old
+        listening.http.addresses = new.http.addresses
+        return ListenerCheck.problem(changing: old, to: listening)
+    }
+}

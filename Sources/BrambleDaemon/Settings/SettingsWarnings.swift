@@ -1,0 +1,117 @@
+internal import ClusterState
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// What `bramble status` says about settings that are not in force as a person wrote them.
+struct SettingsWarnings {
+    /// Why the last edit of the file isn't in force.
+    var fileProblem: String?
+    /// The changes that wait for this node's restart.
+    var restartChanges: [SettingChange] = []
+    private var others: [String] = []
+
+    var all: [String] { [fileProblem].compactMap { $0 } + others }
+
+    mutating func update(_ resolved: ResolvedConfiguration, file: Configuration.LoadResult, store: SettingsStore) {
+        others = resolved.skipped.map {
+            "The setting \($0.key) isn't in force, because it doesn't go with the others: \($0.reason). "
+                + "Change it or them with `bramble config`."
+        }
+        others += store.shared.openConflicts.map {
+            "The nodes had different values for \($0) in their bramble.toml, so each keeps its own. To decide for "
+                + "all, run `bramble config set \(Self.shellWord("\($0)")) VALUE`, or `bramble config unset` for the "
+                + "default."
+        }
+        let held = FileChanges(from: store.baseline.values, to: file, cluster: store.values).heldRemovals
+        let names = held.map(\.key).filter { !$0.isProtection || $0.isProtectedArea }.map(\.description)
+        guard !names.isEmpty else { return }
+        others.append(
+            "This node's bramble.toml no longer has \(HumanFormat.list(names)). A file that was cut off looks the "
+                + "same, so the old settings still apply. If you meant it, run `bramble config confirm` on this node. "
+                + "Otherwise put the lines back, and reload.")
+    }
+
+    /// Returns the warnings about other nodes that have other settings.
+    static func clusterWarnings(_ node: NodeSnapshot) -> [String] {
+        let present = node.members.filter(\.state.isPresent)
+        let older = present.filter { !$0.info.sharesSettings }
+        let lagging = present.filter { node.settingsLaggingPeers.contains($0.id) }
+        let laggingWarning =
+            "This node and \(names(of: lagging)) can't bring their settings up to date with each other. A node with "
+            + "older settings answers no visitors. Look for a full card or a bad cable in `bramble status` there."
+        return [
+            lagging.isEmpty ? nil : laggingWarning, privatePagesWarning(older, node),
+            missingChangesWarning(older, node),
+        ].compactMap { $0 }
+    }
+
+    /// A page that is private here could become public when an older node answers.
+    private static func privatePagesWarning(_ older: [Member], _ node: NodeSnapshot) -> String? {
+        let localHash = node.members.first { $0.id == node.session.node }?.info.protectedPathsHash ?? 0
+        let others = older.filter { $0.info.protectedPathsHash ?? 0 != localHash }
+        guard !others.isEmpty, node.siteAccess != .lacksPrivatePages else { return nil }
+        return "The private pages on \(names(of: others)) aren't the same as on this node, so pages may be open that "
+            + "should need a password. An older version of Bramble runs there, which doesn't get the cluster's "
+            + "settings. Update it, or write the same [[protect]] sections into its bramble.toml, and reload it."
+    }
+
+    private static func names(of members: [Member]) -> String {
+        HumanFormat.list(members.map { TerminalText.escape($0.info.name) }.sorted(by: NameOrder.isBefore))
+    }
+
+    private static func missingChangesWarning(_ older: [Member], _ node: NodeSnapshot) -> String? {
+        let changed = node.settings.shared.changedKeys.filter { !$0.isProtection }.map(\.description)
+        guard !older.isEmpty, !changed.isEmpty else { return nil }
+        let settings = HumanFormat.list(changed.count > 6 ? changed.prefix(5) + ["\(changed.count - 5) more"] : changed)
+        return
+            "An older version of Bramble runs on \(names(of: older)). It doesn't get the cluster's settings, so it lacks "
+            + "\(settings), unless its own bramble.toml has the same. Update it."
+    }
+
+    private static func shellWord(_ text: String) -> String {
+        let isPlain = text.allSatisfy { $0.isLetter || $0.isNumber || "._-".contains($0) }
+        return isPlain ? text : "'\(text.replacing("'", with: "'\\''"))'"
+    }
+}
+
+extension ProposalOutcome {
+    /// What went wrong and what still applies, in full sentences; nil if the change is in force.
+    var problem: String? {
+        switch self {
+        case .applied: nil
+        case .refused(let reason):
+            "Nothing was changed, because the change can't work on \(StatusBuilder.withPeriod(reason))"
+        case .undone(let reason):
+            "The change was undone, and the old settings are back. On \(StatusBuilder.withPeriod(reason))"
+        case .tooLarge:
+            "Nothing was changed, because all settings together may have \(SharedSettings.maxByteCount >> 10) KB."
+        case .notStored:
+            "Nothing was changed, because this node can't write to its card. Free some space, or use another node."
+        case .settingsLost:
+            "Nothing was changed, because this node's stored settings are damaged. `bramble status` says what to do."
+        case .interrupted:
+            "This node stopped or joined another cluster during the change. `bramble config history` shows whether "
+                + "it was made."
+        }
+    }
+
+    /// The same for an edit of the file.
+    var fileProblem: String? {
+        let advice =
+            if case .undone = self {
+                "To try again, use `bramble config set`."
+            } else {
+                "When you have fixed that, run `sudo systemctl reload bramble`."
+            }
+        return self == .interrupted ? nil : problem.map { "The edit of bramble.toml isn't in force. \($0) \(advice)" }
+    }
+}
+
+extension StatusBuilder {
+    /// Escapes a peer's text for the terminal, and ends it with one period.
+    fileprivate static func withPeriod(_ text: String) -> String {
+        TerminalText.escape(text) + (text.hasSuffix(".") || text.hasSuffix("?") ? "" : ".")
+    }
+}
