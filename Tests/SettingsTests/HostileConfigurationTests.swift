@@ -44,7 +44,8 @@ struct HostileConfigurationTests {
         arguments: [
             "[\n", "[[\n]]", "[.a]", "[=]", "[ö]", "[ [a] ]", "\u{FEFF}[é]", " [#]", "[a]\n[+", "a = 07:x",
             "a = [2001:db8::1]", "a = { b = 1979-05-27 }", "a = 1979-x", "a = [\n  1,\n  10:\n]", "a = [}", "a = [1, }",
-            "a = [[1], }]", "a = {b = [}", "# [\na = [\n}", "a = \"\"\"x\"\"\"\"\"\nb = [}",
+            "a = é", "a = [bücher]", "é = 1", "a = \"x\\u0000y\"", "a = [[1], }]", "a = {b = [}", "# [\na = [\n}",
+            "a = \"\"\"x\"\"\"\"\"\nb = [}",
         ])
     func mismatchedBrackets(text: String) {
         #expect(SyntaxPrecheck.firstError(in: text) != nil)

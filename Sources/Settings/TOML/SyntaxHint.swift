@@ -15,7 +15,10 @@ enum SyntaxHint {
         }
         let words = parts[1].split { $0.isWhitespace || "[],".contains($0) }
         if let address = words.first(where: { $0.contains(".") && IPAddress(String($0)) != nil }) {
-            return "Put addresses in quotes: \"\(address)\"."
+            // The line of any other key may be a secret, such as a variable in `env`.
+            let key = parts[0].trimmed
+            let isPublic = SettingDefinition.all.contains { !$0.isSecret && [$0.key, $0.alternativeKey].contains(key) }
+            return isPublic ? "Put addresses in quotes: \"\(address)\"." : "Put addresses in quotes."
         }
         switch words.count == 1 ? words.first?.lowercased() : nil {
         case "yes", "no", "true", "false": return "Write true or false, without quotes and in small letters."

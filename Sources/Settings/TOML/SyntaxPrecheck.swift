@@ -5,6 +5,8 @@
 /// - a table name that doesn't start with an ASCII letter, a digit, `_`, `-` or a quote;
 /// - a value that starts like a date or time but isn't one, such as an unquoted IPv6 address.
 ///
+/// It has undefined behaviour on letters such as `é` outside quotes, and TOMLKit cuts a string off at `\u0000`.
+///
 /// No setting is a date, so all dates are rejected. Other valid TOML passes, because its brackets match and its table
 /// names start as required. Invalid text is scanned as the parser would scan it up to the first error, where the parser
 /// stops.
@@ -12,6 +14,8 @@ struct SyntaxPrecheck {
     private let bytes: [UInt8]
     private var position = 0
     private var line = 1
+    /// The line of the first escaped zero byte, at which the parser would silently cut off the string.
+    private var escapedZeroLine: Int?
 
     /// Returns the first error that must not reach the parser; nil if there is none.
     static func firstError(in text: String) -> TOMLDocument.SyntaxError? {
@@ -35,6 +39,7 @@ struct SyntaxPrecheck {
             }
             if let pasteError = pasteArtifactError(isLineStart: isLineStart) { return pasteError }
             if let quote = CurlyQuote(atStartOf: bytes[position...]) { return error(quote) }
+            if isAtNonASCIIText { return error("text with accents or other special characters needs quotes") }
             switch byte {
             case UInt8(ascii: "["):
                 if isLineStart, openBrackets.isEmpty {
@@ -69,7 +74,9 @@ struct SyntaxPrecheck {
             isLineStart = byte == UInt8(ascii: "\n") || (isLineStart && Self.isBlank(byte))
             if !Self.startsCommentOrString(byte) { advance() }
         }
-        return nil
+        return escapedZeroLine.map {
+            TOMLDocument.SyntaxError(line: $0, reason: "text can't have a zero byte", advice: "Remove the \\u0000.")
+        }
     }
 
     /// Whether the `[` or `[[` here is followed by a valid name start, or by an error that the parser handles safely.
@@ -78,6 +85,14 @@ struct SyntaxPrecheck {
         if rest.first == UInt8(ascii: "[") { rest = rest.dropFirst() }
         guard let byte = rest.first(where: { !Self.isBlank($0) }) else { return true }
         return KeyLocator.isBareKey(byte) && byte < 0x80 || [0x22, 0x27, 0x5D].contains(byte)
+    }
+
+    /// Whether a character outside ASCII starts here, other than the spaces that the parser accepts.
+    private var isAtNonASCIIText: Bool {
+        guard current ?? 0 >= 0xC0,
+            let scalar = String(decoding: bytes[position...].prefix(4), as: UTF8.self).unicodeScalars.first
+        else { return false }
+        return !scalar.properties.isWhitespace && !["\u{180E}", "\u{2060}"].contains(scalar)
     }
 
     /// Whether the bare value at the current position is a date or time, or starts like one.
@@ -149,6 +164,9 @@ struct SyntaxPrecheck {
         advance(isMultiline ? 3 : 1)
         while let byte = current {
             if byte == UInt8(ascii: "\\"), quote == UInt8(ascii: "\"") {
+                if ["\\u0000", "\\U00000000"].contains(where: { bytes[position...].starts(with: $0.utf8) }) {
+                    escapedZeroLine = escapedZeroLine ?? line
+                }
                 advance(2)
             } else if byte == quote, !isMultiline {
                 advance()

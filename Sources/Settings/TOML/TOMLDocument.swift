@@ -98,7 +98,9 @@ struct TOMLDocument {
         if let explanation = explainRedefinition(reason, in: text) { return explanation }
         let sourceLine = text.split(omittingEmptySubsequences: false) { $0.isNewline }.dropFirst(line - 1).first ?? ""
         let advice = SyntaxHint.advice(for: sourceLine, reason)
-        let valueErrorPrefixes = ["value: could not", "boolean", "floating-point", "decimal integer"]
+        let valueErrorPrefixes = [
+            "value: could not", "boolean", "floating-point", "decimal integer", "hexadecimal", "octal", "binary",
+        ]
         if valueErrorPrefixes.contains(where: { reason.hasPrefix("Error while parsing \($0)") }) {
             return (
                 "this value can't be read",
@@ -108,7 +110,15 @@ struct TOMLDocument {
             )
         }
         let detail = reason.firstRange(of: ": ").map { String(reason[$0.upperBound...]) } ?? reason
-        return ("this isn't TOML: " + detail.replacing("saw '\\n'", with: "but the line ends"), advice)
+        return ("this isn't TOML: " + withoutInput(detail.replacing("saw '\\n'", with: "but the line ends")), advice)
+    }
+
+    /// Removes the input that a parser message quotes, which may be part of a secret. TOML's punctuation stays.
+    private static func withoutInput(_ detail: String) -> String {
+        if detail.hasPrefix("unknown escape sequence") { return "unknown escape sequence after a backslash" }
+        guard let quote = detail.firstRange(of: ", saw '") else { return detail }
+        let isPunctuation = ",:=[]{}\"'".contains { detail[quote.upperBound...] == "\($0)'" }
+        return isPunctuation ? detail : String(detail[..<quote.lowerBound])
     }
 
     /// Explains a duplicate key, or a table also defined with dotted keys or braces; nil for any other error.
