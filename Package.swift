@@ -72,7 +72,7 @@ let layers: [Target] = [
     .target(
         name: "Settings",
         dependencies: [
-            "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Balancing", "Wire", system,
+            "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Wire", system,
             .product(name: "TOMLKit", package: "TOMLKit"),
         ],
         swiftSettings: strict),
@@ -162,7 +162,9 @@ let tests: [Target] = [
         exclude: ["Rules/Sites", "Rules/expected.jsonl", "Rules/refused.jsonl"], swiftSettings: tested),
     .testTarget(
         name: "SettingsTests",
-        dependencies: ["TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Wire"],
+        dependencies: [
+            "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Wire",
+        ],
         exclude: ["Cases"], swiftSettings: tested),
     .testTarget(
         name: "ControlAPITests",

@@ -13,6 +13,8 @@ extension Configuration {
         public let problems: [ConfigurationProblem]
         /// The file's text; nil if the file could not be read.
         public let text: String?
+        /// The lines of a valid file; empty for an invalid one.
+        var settings = FileSettings()
 
         /// Whether the file has an error and is therefore not applied.
         public var isRejected: Bool { configuration == nil }
@@ -34,26 +36,30 @@ extension Configuration {
         do {
             document = try TOMLDocument(text)
         } catch {
-            let problem = ConfigurationProblem(
-                file: file, line: error.line, message: error.reason,
-                advice: error.advice
-                    ?? "Write text in quotes, lists in brackets, and each setting on its own line.")
-            return LoadResult(configuration: nil, partial: parseNodeSection(in: text), problems: [problem], text: text)
+            let problems = [error.problem(in: file)]
+            return LoadResult(configuration: nil, partial: parseNodeSection(in: text), problems: problems, text: text)
         }
+        let reading = read(document, file: file, nodeName: NodeName.from(hostName: hostName))
+        let settings = reading.problems.errors.isEmpty ? FileSettings(name: file, root: document.root) : FileSettings()
+        let problems = (reading.problems + settings.sizeProblems(document.locator)).inLineOrder
+        let isValid = problems.errors.isEmpty
+        return LoadResult(
+            configuration: isValid ? reading.configuration : nil, partial: reading.configuration, problems: problems,
+            text: text, settings: isValid ? settings : FileSettings())
+    }
+
+    /// Reads and validates all settings of a document. Invalid ones keep their defaults.
+    static func read(
+        _ document: TOMLDocument, file: String, nodeName: String
+    ) -> (configuration: Configuration, problems: [ConfigurationProblem]) {
         var reader = SettingReader(document, file: file)
-        var configuration = Configuration(nodeName: NodeName.from(hostName: hostName))
+        var configuration = Configuration(nodeName: nodeName)
         for setting in SettingDefinition.all { setting.read(&configuration, &reader) }
         configuration.git.validateBuild(&reader)
         configuration.https.validateCertificateFiles(&reader)
         reader.reportUnknown()
         configuration.validateCombinations(&reader)
-        let problems = reader.problems.enumerated().sorted {
-            ($0.element.line ?? 0, $0.offset) < ($1.element.line ?? 0, $1.offset)
-        }.map(\.element)
-        let isValid = problems.allSatisfy { $0.severity == .warning }
-        return LoadResult(
-            configuration: isValid ? configuration : nil, partial: configuration, problems: problems,
-            text: text)
+        return (configuration, reader.problems.inLineOrder)
     }
 
     /// Parses only the `[node]` section of a file with a syntax error elsewhere, to locate the data directory and the

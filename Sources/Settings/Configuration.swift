@@ -1,3 +1,4 @@
+public import ClusterState
 public import NodeCore
 public import Wire
 
@@ -27,6 +28,8 @@ public struct Configuration: Hashable, Sendable {
         public var dataDirectory = "/var/lib/bramble"
         /// The path of the control socket.
         public var controlSocket = "/run/bramble/control.sock"
+        /// The cluster settings that this node takes from its own file. A key such as `app` covers all its entries.
+        public var ownSettings: [SettingKey] = []
     }
 
     /// The `[floating]` section: the floating (virtual) IP addresses, their VRRP election and load sharing.

@@ -20,10 +20,12 @@ extension Configuration {
     public func changes(to newer: Configuration) -> [SettingChange] {
         SettingDefinition.listed.compactMap { setting in
             var (old, new) = (setting.format(self) ?? "none", setting.format(newer) ?? "none")
-            // The listing omits password hashes and the options of virtual hosts.
+            // The listing omits password hashes, the environment of apps and the options of virtual hosts.
             if old == new, setting.path == "protect", protect != newer.protect {
                 (old, new) = ("old passwords", "new passwords")
-            } else if old == new, setting.path == "sites", hosts != newer.hosts {
+            } else if old == new,
+                setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
+            {
                 (old, new) = ("old settings", "new settings")
             }
             guard old != new else { return nil }

@@ -13,6 +13,7 @@ struct SettingFieldTests {
     private static let samples = [
         "names": "[\"www.example.org\"]", "fallback": "\"index.html\"", "routes": "[\"example.org/api\"]",
         "check": "\"/up\"", "check_host": "\"example.org\"", "backup": "[\"https://example.org\"]",
+        "env": "{ TOKEN = \"x\" }",
     ]
 
     private func parse(_ text: String) -> Configuration.LoadResult {
@@ -27,7 +28,7 @@ struct SettingFieldTests {
         case .duration(let range): "\"\(DurationFormat.format(range.upperBound))\""
         case .size(let range): "\"\(SizeFormat.format(range.upperBound))\""
         case .choice(let names): names.map { "\"\($0)\"" }.first { $0 != field.defaultValue }
-        case .table: field.example?.replacing("…", with: String(repeating: "a", count: 53))
+        case .table: field.example?.replacing("…", with: String(repeating: "a", count: 53)) ?? Self.samples[field.key]
         case .string, .list, .stringOrList, .sections: field.example ?? Self.samples[field.key]
         }
     }

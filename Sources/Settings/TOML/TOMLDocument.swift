@@ -23,6 +23,15 @@ public indirect enum TOMLNode: Hashable, Sendable {
         }
     }
 
+    /// The keys and values of a table; nil for any other type.
+    var fields: [String: TOMLNode]? { if case .table(let fields) = self { fields } else { nil } }
+
+    /// The elements of a list; nil for any other type.
+    var elements: [TOMLNode]? { if case .array(let elements) = self { elements } else { nil } }
+
+    /// The text of a string; nil for any other type.
+    var text: String? { if case .string(let text) = self { text } else { nil } }
+
     /// The value in TOML syntax, truncated if long; nil for tables, dates and times.
     var displayText: String? {
         switch self {
@@ -61,10 +70,20 @@ struct TOMLDocument {
         let reason: String
         /// A fix specific to this error; nil if only the generic advice applies.
         var advice: String?
+
+        /// Returns the error as a problem in `file`.
+        func problem(in file: String) -> ConfigurationProblem {
+            ConfigurationProblem(
+                file: file, line: line, message: reason,
+                advice: advice ?? "Write text in quotes, lists in brackets, and each setting on its own line.")
+        }
     }
 
     let root: [String: TOMLNode]
     let locator: KeyLocator
+
+    /// Creates a document from parsed values. Without a locator, it has no line numbers.
+    init(root: [String: TOMLNode], locator: KeyLocator = KeyLocator("")) { (self.root, self.locator) = (root, locator) }
 
     init(_ text: String) throws(SyntaxError) {
         // The parser takes a C string and would silently ignore everything after a zero byte.

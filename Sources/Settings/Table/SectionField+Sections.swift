@@ -70,6 +70,12 @@ extension SectionField<Configuration.App> {
             Self(
                 "memory", \.memoryLimit, .optional(.size(8 << 20...64 << 30)), defaultDescription: "40 % of the Pi's",
                 help: "the most memory for a program that Bramble runs, as a size: `\"200MB\"`"),
+            Self(
+                "env", \.environment,
+                .value(.table, Element.parseEnvironment) { TOMLNode.table($0.mapValues(TOMLNode.string)).line },
+                isSecret: true,
+                help: "environment variables for a program that Bramble runs: `{ DATABASE_URL = \"…\" }`. The values "
+                    + "are secret. At most 100 variables, 16 KB for each value and 32 KB for the whole app"),
             Self("start_timeout", \.startTimeout, timeout, help: "how long a new version may take until it answers"),
             Self(
                 "connect_timeout", \.connectTimeout, .duration(from: .milliseconds(10), to: .seconds(60)),

@@ -43,7 +43,7 @@ struct SettingCodec<Value>: Sendable {
     static func string(
         _ parse: @escaping Parser<Value>, as type: SettingType = .string, text: @escaping @Sendable (Value) -> String?
     ) -> Self {
-        value(type, parse) { text($0).map { TOMLNode.quoted($0, limit: .max) } }
+        value(type, parse) { text($0).map { TOMLNode.string($0).line } }
     }
 
     /// A list of strings without duplicates, whose elements are parsed separately.
@@ -101,7 +101,7 @@ extension SettingCodec where Value == Duration {
     static func duration(from min: Duration, to max: Duration) -> Self {
         string(
             { node throws(SettingProblem) in try SettingParser.duration(node, in: min...max) },
-            as: .duration(min...max), text: { DurationFormat.format($0) })
+            as: .duration(min...max), text: { DurationFormat.formatExactly($0) })
     }
 
     /// A timeout for web clients.
@@ -117,11 +117,11 @@ extension SettingCodec where Value: RawRepresentable & CaseIterable & Sendable, 
 }
 
 extension TOMLNode {
-    /// Returns a value in TOML syntax, or nil if it is the empty string or the empty list.
-    static func nonEmpty(_ text: String) -> String? { ["\"\"", "[]"].contains(text) ? nil : text }
+    /// Returns a value in TOML syntax, or nil if it is an empty string, list or table.
+    static func nonEmpty(_ text: String) -> String? { ["\"\"", "[]", "{}"].contains(text) ? nil : text }
 
     /// Formats values as a list of strings in TOML syntax.
     static func list(_ values: [some CustomStringConvertible]) -> String {
-        "[" + values.map { quoted($0.description, limit: .max) }.joined(separator: ", ") + "]"
+        array(values.map { .string($0.description) }).line
     }
 }

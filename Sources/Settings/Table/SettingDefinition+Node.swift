@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import NodeCore
 
 /// The rows of the settings table for one machine: its name, paths, hooks, lights and log.
@@ -18,6 +19,12 @@ extension SettingDefinition {
             "node.control", \.node.controlSocket, .string(SettingParser.socketPath), [.node],
             help: "the socket that commands use to reach the daemon",
             comment: "The socket on which `bramble status` and the other commands reach the daemon."),
+        Self(
+            "node.own", \.node.ownSettings, .list(SettingPath.parseOwnSetting), [.node, .reloadable],
+            help: "settings that this node takes from its own file instead of the cluster: "
+                + "`[\"floating.addresses\"]`, `[\"app.guestbook\"]`. Private pages can't be among them",
+            comment: "Settings that this node takes from this file instead of the cluster, such as "
+                + "[\"floating.addresses\"]. For unusual networks."),
     ]
 
     /// `[hooks]`

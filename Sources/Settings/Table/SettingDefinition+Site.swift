@@ -64,7 +64,7 @@ extension SettingDefinition {
             comment: "Pages that need a name and a password: everything below the path, or the whole site with \"/\". "
                 + "`bramble password ann` makes\nthese three lines. Write them once for each path.\n"),
         Self(
-            "app", .sections("[[app]]", SectionField.app(), defaults: Configuration.App()), [.reloadable],
+            "app", .sections("[[app]]", SectionField.app(), defaults: Configuration.App()), [.secret, .reloadable],
             read: { $0.readApps(&$1) }, format: { TOMLNode.list($0.apps) }, copy: { $0.apps = $1.apps },
             help: "[a program of yours](apps.md) behind the floating address",
             comment: "A program of yours that runs on every node and listens on this port. Visitors open it at the "

@@ -28,6 +28,8 @@ extension Configuration {
         public var backups: [WebOrigin] = []
         /// The memory limit of a published program, in bytes; nil for the default share.
         public var memoryLimit: Int?
+        /// The environment variables of a published program. The values are secret.
+        public var environment: [String: String] = [:]
         /// How long a newly started program may take to respond.
         public var startTimeout = Duration.seconds(60)
         /// How long connecting to an upstream may take.
@@ -116,7 +118,7 @@ extension Configuration {
 }
 
 extension Configuration.App: CustomStringConvertible {
-    /// A one-line summary of the app's settings.
+    /// A one-line summary of the app's settings, without its environment.
     public var description: String {
         let timeouts = [connectTimeout, responseTimeout, idleTimeout].map(DurationFormat.format).joined(separator: "/")
         let locations = [path].filter { !$0.isEmpty } + hosts.map(\.description) + routes.map(\.description)

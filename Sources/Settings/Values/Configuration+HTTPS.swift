@@ -93,13 +93,21 @@ extension Configuration.HTTPS {
 
     /// Parses the HMAC key. CAs show it in Base64 or Base64url, with or without padding.
     static func parseHMACKey(_ node: TOMLNode) throws(SettingProblem) -> [UInt8] {
-        var text = try SettingParser.string(node).filter { $0 != "=" }.replacing("-", with: "+").replacing(
-            "_", with: "/")
+        guard let written = node.text else {
+            throw SettingProblem("must be text in quotes; this is \(node.typeDescription)")
+        }
+        guard node != SecretMask.node else { throw SecretMask.problem() }
+        var text = written.filter { $0 != "=" }.replacing("-", with: "+").replacing("_", with: "/")
         while text.utf8.count % 4 != 0 { text += "=" }
         guard text.utf8.count <= 1024, let key = Data(base64Encoded: text) else {
             throw SettingProblem("must be the HMAC key as the issuer's website shows it, in Base64")
         }
         return Array(key)
+    }
+
+    /// Formats the HMAC key in Base64url without padding. The result is secret.
+    static func encodeHMACKey(_ key: [UInt8]) -> String {
+        Data(key).base64EncodedString().filter { $0 != "=" }.replacing("+", with: "-").replacing("/", with: "_")
     }
 
     /// Parses an absolute file path; an empty string means none.

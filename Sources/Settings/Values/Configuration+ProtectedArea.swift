@@ -80,6 +80,7 @@ extension Configuration.ProtectedArea {
                     "has no text in quotes for \(TOMLNode.quoted(name)), but \(node.typeDescription)",
                     advice: hashAdvice)
             }
+            guard node != SecretMask.node else { throw SecretMask.problem(for: TOMLNode.quoted(name)) }
             if let problem = validationError(forHash: hash) {
                 throw SettingProblem(
                     "has no hash of a password for \(TOMLNode.quoted(name)): \(problem)", advice: hashAdvice)

@@ -42,6 +42,14 @@ public enum DurationFormat {
         return milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms"
     }
 
+    /// Like ``format(_:)``, but keeps fractions of a millisecond, so that the result parses to the same duration.
+    static func formatExactly(_ duration: Duration) -> String {
+        let (milliseconds, nanoseconds) = duration.wholeNanoseconds.quotientAndRemainder(dividingBy: 1_000_000)
+        guard nanoseconds > 0 else { return format(duration) }
+        let digits = String(1_000_000 + nanoseconds).dropFirst().reversed().drop { $0 == "0" }.reversed()
+        return "\(milliseconds).\(String(digits))ms"
+    }
+
     /// Pads the digits after the decimal point to six, so that they are millionths.
     private static func padded(_ fraction: Substring) -> String {
         fraction + String(repeating: "0", count: 6 - fraction.count)

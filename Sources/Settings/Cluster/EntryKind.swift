@@ -1,0 +1,85 @@
+internal import ClusterState
+internal import Wire
+
+/// A repeated section whose entries are one cluster setting each, with an inline table as the value.
+enum EntryKind: String, CaseIterable {
+    case sites, app, service
+
+    /// What messages call one entry.
+    var noun: String { self == .sites ? "site" : rawValue }
+
+    /// The field that is stored in the key instead of the value; nil if the section's header has the name.
+    var identityField: String? {
+        switch self {
+        case .sites: nil
+        case .app: "name"
+        case .service: "port"
+        }
+    }
+
+    /// The fields of the value.
+    var fields: [SettingField] {
+        guard case .sections(_, let fields)? = SettingDefinition.all.first(where: { $0.path == rawValue })?.type
+        else { return [] }
+        return fields.filter { $0.key != identityField }
+    }
+
+    /// Returns the canonical key of an entry; nil if `name` isn't a host or a port. The reader checks an app's name.
+    func key(named name: String) -> SettingKey? {
+        let canonical: String? =
+            switch self {
+            // The reader requires a dot, so a host with one label keeps its trailing dot.
+            case .sites: name.contains(".") ? HostName(name).map { "\($0)".contains(".") ? "\($0)" : "\($0)." } : nil
+            case .app: name
+            case .service: UInt16(name).map { String($0) }
+            }
+        return canonical.map { SettingKey([rawValue, $0]) }
+    }
+
+    /// Returns the value of `identityField` for the entry with this key.
+    func identity(of key: SettingKey) -> TOMLNode {
+        self == .service ? .integer(Int64(key.parts[1]) ?? 0) : .string(key.parts[1])
+    }
+
+    /// Splits a stored value into the fields that this version knows and the others.
+    func split(_ table: [String: TOMLNode]) -> (known: [String: TOMLNode], unknown: [String: TOMLNode]) {
+        let keys = Set(fields.map(\.key))
+        return (table.filter { keys.contains($0.key) }, table.filter { !keys.contains($0.key) })
+    }
+
+    /// Returns the fields in canonical form, without those at their default. Invalid and unknown ones stay as they are.
+    func canonical(_ table: [String: TOMLNode], of key: SettingKey) -> [String: TOMLNode] {
+        switch self {
+        case .sites:
+            guard let host = HostName(key.parts[1]) else { return table }
+            return Self.canonical(table, SectionField.virtualHost, defaults: Configuration.VirtualHost(host))
+        case .service:
+            var defaults = Configuration.Service()
+            defaults.targetPort = UInt16(key.parts[1]) ?? 0
+            return Self.canonical(table, SectionField.service, defaults: defaults)
+        case .app:
+            var result = Self.canonical(table, SectionField.app(), defaults: Configuration.App())
+            // An app must have one of these fields. An empty list is how a file says that visitors can't open the app.
+            let routing = ["path", "names", "routes"]
+            if routing.contains(where: { table[$0] != nil }), routing.allSatisfy({ result[$0] == nil }) {
+                result["names"] = .array([])
+            }
+            return result
+        }
+    }
+
+    private static func canonical<Element>(
+        _ table: [String: TOMLNode], _ bindings: [SectionField<Element>], defaults: Element
+    ) -> [String: TOMLNode] {
+        var result = table
+        let document = TOMLDocument(root: ["entry": .table(table)])
+        for binding in bindings where table[binding.field.key] != nil {
+            var (element, reader) = (defaults, SettingReader(document, file: ""))
+            binding.read(&element, &reader, "entry")
+            guard reader.problems.isEmpty else { continue }
+            let text = binding.format(element)
+            result[binding.field.key] = text == binding.format(defaults) ? nil : text.flatMap(LineParser.value)
+        }
+        return result
+    }
+}

@@ -1,0 +1,39 @@
+extension Configuration.App {
+    private static let maxVariables = 100
+    private static let maxVariableNameLength = 128
+    private static let maxVariableSize = 16 << 10
+
+    /// Parses `env`. Error messages include neither a value nor an invalid name, which may be a misplaced value.
+    static func parseEnvironment(_ node: TOMLNode) throws(SettingProblem) -> [String: String] {
+        guard let variables = node.fields else {
+            throw SettingProblem(
+                "must be names with values, such as { DATABASE_URL = \"…\" }; this is \(node.typeDescription)")
+        }
+        guard variables.count <= maxVariables else {
+            throw SettingProblem("has \(variables.count) variables, and \(maxVariables) are the most")
+        }
+        var environment: [String: String] = [:]
+        for (name, node) in variables.sorted(by: { $0.key < $1.key }) {
+            guard isVariableName(name) else {
+                throw SettingProblem(
+                    "has a name that isn't allowed",
+                    advice: "Use 1 to \(maxVariableNameLength) letters, digits and underscores, and don't start with "
+                        + "a digit.")
+            }
+            guard let value = node.text else {
+                throw SettingProblem("has no text in quotes for \(name), but \(node.typeDescription)")
+            }
+            guard node != SecretMask.node else { throw SecretMask.problem(for: name) }
+            guard value.utf8.count <= maxVariableSize, !value.utf8.contains(0) else {
+                throw SettingProblem("must have at most \(maxVariableSize >> 10) KB and no zero byte for \(name)")
+            }
+            environment[name] = value
+        }
+        return environment
+    }
+
+    private static func isVariableName(_ name: String) -> Bool {
+        TOMLNode.isBareKey(name) && !name.contains("-") && name.first?.isNumber == false
+            && name.utf8.count <= maxVariableNameLength
+    }
+}
