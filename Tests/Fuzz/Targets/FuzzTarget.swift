@@ -32,7 +32,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         dhcpFrame, dhcpClient, messages, node, manifest, configuration, request, texts, control, rawPacket, pairing,
         body, frames, headerBlocks, certificateFile, listLine,
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers,
-        appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes,
+        appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
     ]
 }
 
