@@ -220,10 +220,16 @@ extension Node {
 
     var pairingStatus: PairingStatus? {
         let seesOtherCluster = diagnosis.hasProblem { $0 == .unreadable(.otherKey) }
+        // An admitted node stops announcing itself, and only the node that admitted it has seen it accept.
+        let awaitingAdmission = (pairing?.awaitingAdmission ?? []).filter { candidate in
+            !membershipView.presentMembers.contains {
+                $0.state == .alive && $0.address?.ip == candidate.address.ip && $0.since >= candidate.lastSeenAt
+            }
+        }
         return pairing.map {
             PairingStatus(
                 state: $0.record.state, closesAt: $0.closesAt, groupSize: $0.groupSize,
-                publicKey: $0.publicKey, awaitingAdmission: $0.awaitingAdmission,
+                publicKey: $0.publicKey, awaitingAdmission: awaitingAdmission,
                 isWaitingForAdmission: $0.acceptsAdmission && seesOtherCluster)
         }
     }
