@@ -92,9 +92,12 @@ def test_private_pages_follow_the_settings_and_no_mistake_opens_them(single):
     assert status(single, node, "/team/", "-u", "ann:two") == "1.1 200"
     assert not any(hash[7:] in node.log() for hash in (one, two))
 
-    # Without the section, everybody may see the pages.
+    # Without the section, everybody may see the pages, once a person has confirmed that.
     node.write_configuration()
     node.reload()
+    single.wait_until(lambda: "bramble config confirm" in node.log(), "it asks")
+    assert status(single, node, "/team/") == "1.1 401"
+    assert node.run_command("config", "confirm", "--config", node.config_path).returncode == 0
     single.wait_until(
         lambda: status(single, node, "/team/") == "1.1 200", "the pages are open"
     )
@@ -119,19 +122,11 @@ def test_a_path_without_a_page_is_named(single):
     single.wait_until(lambda: "/taem" not in warning(), "there is a page now")
 
 
-def test_nodes_with_other_private_pages_are_named(lab):
+def test_private_pages_in_some_files_are_private_on_all_nodes(lab):
     """Else a page would be open as soon as the address moves there."""
     section = f'[[protect]]\npath = "/team"\nusers = {{ ann = "{hash_of("one")}" }}\n'
     for node in lab.nodes:
         node.write_configuration(toml(node.configuration) + (section if node.name != "n3" else ""))
         node.start(write=False)
     lab.wait_settled()
-
-    def warning(node) -> str:
-        return " ".join(text for text in node.status().report["warnings"] if "aren't the same" in text)
-
-    lab.wait_until(lambda: "on n3 " in warning(lab.nodes[0]), "n1 names it")
-    assert "on n1 and n2 " in warning(lab.nodes[2])
-    lab.nodes[2].write_configuration(toml(lab.nodes[2].configuration) + section)
-    lab.nodes[2].reload()
-    lab.wait_until(lambda: not any(warning(node) for node in lab.nodes), "all have the same")
+    assert [lab.http("/team/", address=node.address).status for node in lab.nodes] == [401] * 3

@@ -109,6 +109,7 @@ def test_all_answer_at_several_addresses_once_all_have_them():
     with Lab(3, with_addresses(*addresses)) as lab:
         *early, late = lab.nodes
         late.configuration["floating"]["addresses"] = [FLOATING]
+        late.configuration["node"]["own"] = ["floating.addresses"]
         lab.start(*early)
         wait_shared(lab, *early)
         lab.start(late)
