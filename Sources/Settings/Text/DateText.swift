@@ -1,9 +1,9 @@
 internal import Glibc
 
-/// Formats dates for tables.
-enum DateText {
+/// Formats dates for people.
+public enum DateText {
     /// Formats Unix time in seconds as `2026-12-20 18:30`, in this machine's time zone.
-    static func format(_ seconds: UInt64) -> String {
+    public static func format(_ seconds: UInt64) -> String {
         var time = time_t(clamping: seconds)
         var parts = tm()
         var text = [CChar](repeating: 0, count: 32)
