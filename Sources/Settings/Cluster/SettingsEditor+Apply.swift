@@ -7,9 +7,20 @@ extension SettingsEditor {
     /// What the text lacks goes back to the default, except for secrets: an app without `env`, a private path without
     /// `users`, a key ID without its HMAC key, and every ``mask`` keep the current ones. Settings with node scope or in
     /// `[node] own`, files, and what this version doesn't know are left alone.
-    public func apply(_ text: String, name: String) throws(SettingsEditError) -> (edits: [SettingEdit], notes: [String])
-    {
-        let document = try Self.parse(document: text, name: name)
+    ///
+    /// `original` is the output of ``render(includingDefaults:includingNodeSettings:origin:)`` that a person has edited
+    /// into `text`. With it, only what differs between the two is changed.
+    public func apply(_ text: String, name: String, editedFrom original: String? = nil) throws(SettingsEditError) -> (
+        edits: [SettingEdit], notes: [String]
+    ) {
+        var document = try Self.parse(document: text, name: name)
+        if let original {
+            let current = render(includingDefaults: false, includingNodeSettings: false) { _ in nil }
+            let root = DocumentMerge.merge(
+                from: try Self.parse(document: original, name: name).root, to: document.root,
+                into: try Self.parse(document: current, name: name).root)
+            document = TOMLDocument(root: root, locator: document.locator)
+        }
         let textOwn = SettingPath.ownSettings(in: document.root["node"]?.fields?["own"])
         let isLocal = { (key: SettingKey) in
             key.definition?.scope == .node || file.isOwn(key) || key.isCovered(by: textOwn)
@@ -19,15 +30,14 @@ extension SettingsEditor {
         let wanted = stated.filter { !isLocal($0.key) }
         try requireValid(TOMLDocument(root: root, locator: document.locator), name: name, stated, isLocal: isLocal)
 
-        let opened = removedAreas(wanted)
-        let edits = changes(wanted) + removals(wanted, isLocal: isLocal) + opened.flatMap(\.removal)
+        let edits = changes(wanted) + removals(wanted, isLocal: isLocal) + removedAreas(wanted).flatMap(\.removal)
         let errors = check(edits).errors.map { key, problem in
             let location = stated.first { key.isCovered(by: [$0.key]) }?.location
             return problem.moved(toFile: name, line: location.flatMap(document.locator.line), path: problem.path)
         }
         guard errors.isEmpty else { throw .invalid(errors.inLineOrder) }
 
-        var notes = opened.map { "\(TOMLNode.quoted($0.path)) is no longer private." }
+        var notes: [String] = []
         let ignored = StatedSetting.all(in: document.root).map(\.key).filter(isLocal).map(\.description)
         if !ignored.isEmpty {
             notes.append(

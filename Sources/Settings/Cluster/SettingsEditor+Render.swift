@@ -14,6 +14,13 @@ public struct ListedSetting: Hashable, Sendable, Codable {
     public let origin: String?
     /// Why the value isn't in force; nil if it is.
     public let skipReason: String?
+
+    enum CodingKeys: String, CodingKey {
+        case path, value, origin
+        case isDefault = "default"
+        case isLocal = "local"
+        case skipReason = "not_in_force"
+    }
 }
 
 extension SettingsEditor {

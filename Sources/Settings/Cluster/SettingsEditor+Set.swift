@@ -76,6 +76,13 @@ extension SettingsEditor {
         try setUsers(.table([user: .string(hash)]), of: path, keepingOthers: true)
     }
 
+    /// Returns those of `keys` that ``set(_:to:)`` and ``unset(_:)`` write for `path`.
+    public static func keys(_ keys: [SettingKey], at path: String) -> [SettingKey] {
+        guard let path = try? SettingPath(path) else { return [] }
+        let below: Bool = if case .user = path { false } else { true }
+        return keys.filter { $0.description == path.name || below && $0.isCovered(by: [path.key]) }
+    }
+
     /// Returns the private path, or throws if it isn't one.
     func area(at path: String) throws(SettingsEditError) -> ProtectedPaths.Area {
         guard let area = protectedPaths[path] else {

@@ -1,6 +1,6 @@
 extension TOMLNode {
     /// The value as one line of valid TOML that is safe to print on a terminal. The keys of a table are sorted.
-    var line: String {
+    public var line: String {
         switch self {
         case .string(let text): return Self.escaped(text)
         case .integer(let number): return String(number)

@@ -146,7 +146,7 @@ struct SettingsEditorTests {
         #expect(result.notes.count == 1 && result.notes[0].contains("log.level"))
         let cleared = try editor.apply("", name: "f")
         #expect(editor.values.applying(cleared.edits).keys.map(\.description).sorted() == ["dns.token", "files.key"])
-        #expect(cleared.notes == ["\"/private\" is no longer private."])
+        #expect(editor.consequences(of: cleared.edits).first == "This makes \"/private\" public.")
     }
 
     @Test(

@@ -49,7 +49,7 @@ public struct SharedSettings: Hashable, Sendable {
     public var number: UInt64 { history.first?.stamp.number ?? 0 }
 
     /// The settings that are not at their defaults.
-    var values: SettingValues { registers.compactMapValues(\.value) }
+    public var values: SettingValues { registers.compactMapValues(\.value) }
 
     /// The upgrade conflicts that no person has decided yet, sorted.
     public var openConflicts: [SettingKey] { conflicts.filter { stamp(of: $0)?.source == .firstFile }.sorted() }
