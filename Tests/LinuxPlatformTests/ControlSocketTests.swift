@@ -156,7 +156,7 @@ struct ControlSocketTests {
         #expect(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends) == 0)
         let peer = Descriptor(owning: ends[0])
         let connection = UnixConnection(Descriptor(owning: ends[1]))
-        let block = String(repeating: "y", count: 512 * 1024)
+        let block = String(repeating: "y", count: UnixConnection.maxPendingBytes / 2)
         try connection.send(block)
         #expect(connection.hasPendingWrites)
         let error = #expect(throws: SystemError.self) { for _ in 0..<4 { try connection.send(block) } }

@@ -5,7 +5,7 @@ internal import Wire
 /// A blocking client for the control socket, with a timeout on every call.
 public final class UnixClient {
     /// The maximum length of a received line, in bytes.
-    public static let maxLineLength = 1 << 20
+    public static let maxLineLength = UnixConnection.maxPendingBytes
 
     private let socket: Descriptor
     private let timeout: Duration

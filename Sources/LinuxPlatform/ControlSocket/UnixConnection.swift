@@ -11,10 +11,10 @@ public final class UnixConnection {
         public var isEOF = false
     }
 
-    /// The maximum length of a received line, in bytes.
+    /// The default maximum length of a received line, in bytes.
     public static let maxLineLength = 4096
     /// The maximum number of bytes buffered for a peer that does not read.
-    public static let maxPendingBytes = 1 << 20
+    public static let maxPendingBytes = 4 << 20
 
     private let socket: Descriptor
     private var partialLine: [UInt8] = []
@@ -28,8 +28,19 @@ public final class UnixConnection {
     /// Whether output is buffered. If so, call `flush` when the descriptor becomes writable.
     public var hasPendingWrites: Bool { !pending.isEmpty }
 
+    /// The number of bytes that are buffered: an incomplete line, and output that the peer hasn't read.
+    public var bufferedByteCount: Int { partialLine.count + pending.count }
+
+    /// The effective user ID that the peer had when it connected; nil if the kernel doesn't tell.
+    public var peerUserID: UInt32? {
+        // struct ucred: process, user and group.
+        var credentials = [UInt32](repeating: .max, count: 3)
+        var length = socklen_t(MemoryLayout<UInt32>.size * credentials.count)
+        return getsockopt(socket.rawValue, SOL_SOCKET, SO_PEERCRED, &credentials, &length) == 0 ? credentials[1] : nil
+    }
+
     /// Reads the available lines. Throws EMSGSIZE for a line longer than `maxLineLength`; close the connection then.
-    public func receive() throws(SystemError) -> Received {
+    public func receive(maxLineLength: Int = UnixConnection.maxLineLength) throws(SystemError) -> Received {
         var received = Received()
         var buffer = [UInt8](repeating: 0, count: Self.maxLineLength)
         // Limit the reads per call, so that a peer that never stops writing cannot monopolize the thread.
@@ -44,7 +55,9 @@ public final class UnixConnection {
                 break
             }
             partialLine += buffer.prefix(count)
-            received.lines += try LineBuffer.takeLines(from: &partialLine, maxLength: Self.maxLineLength)
+            // Scanning a long line again after each read would take quadratic time.
+            guard buffer.prefix(count).contains(10) || partialLine.count > maxLineLength else { continue }
+            received.lines += try LineBuffer.takeLines(from: &partialLine, maxLength: maxLineLength)
         }
         return received
     }
