@@ -1,3 +1,5 @@
+public import Settings
+
 /// The daemon's reply to a `ControlRequest`, as one line of JSON.
 public struct ControlReply: Codable, Hashable, Sendable {
     /// Whether the request succeeded.
@@ -22,6 +24,16 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var certificate: CertificateReport?
     /// The number of an `identify` request that another node hasn't confirmed yet. Poll `identifyResult` with it.
     public var pending: UInt32?
+    /// The settings in force, if requested.
+    public var settings: SettingsListing?
+    /// The value of one setting, if requested.
+    public var setting: SettingValueReport?
+    /// The latest changes of the settings, newest first, if requested.
+    public var history: [SettingsHistoryEntry]?
+    /// What a request has changed in the settings, or would change.
+    public var change: SettingsChangeReport?
+    /// The cluster's settings for a file, if requested.
+    public var preview: SettingsPreview?
 
     /// Makes a success reply.
     public static func success(_ message: String? = nil) -> ControlReply { ControlReply(ok: true, message: message) }

@@ -52,6 +52,8 @@ public enum ControlRequest: Hashable, Sendable {
     case renewCertificate
     /// Reloads the configuration.
     case reload
+    /// Reads or changes the cluster's settings.
+    case settings(SettingsRequest)
 
     /// The action of a `pair` request.
     public enum PairingAction: Hashable, Sendable {
@@ -63,8 +65,10 @@ public enum ControlRequest: Hashable, Sendable {
         case join(fingerprint: String)
     }
 
-    /// The maximum length of a request line in bytes, matching LinuxPlatform's limit for clients.
+    /// The maximum length of a request line in bytes, except for `settings`.
     public static let maxLineLength = 4096
+    /// The maximum length of a `settings` request in bytes. It has room for two documents of 1 MiB with their escapes.
+    public static let maxSettingsLineLength = 4 << 20
 
     /// The reason why a line isn't a valid request; sent back to the client.
     public struct ParseError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -74,11 +78,14 @@ public enum ControlRequest: Hashable, Sendable {
 
     /// Parses a request line. Never traps on any input, and error messages escape terminal control characters.
     public init(line: String) throws(ParseError) {
-        guard line.utf8.count <= Self.maxLineLength else {
-            throw ParseError(description: "the request is longer than \(Self.maxLineLength) bytes")
+        guard line.utf8.count <= Self.maxSettingsLineLength else {
+            throw ParseError(description: "the request is longer than \(Self.maxSettingsLineLength >> 20) MiB")
         }
         guard let payload = try? JSONCoding.decode(RequestPayload.self, from: line.utf8) else {
             throw ParseError(description: "the request isn't a JSON object with a \"command\"")
+        }
+        guard payload.command == "config" || line.utf8.count <= Self.maxLineLength else {
+            throw ParseError(description: "the request is longer than \(Self.maxLineLength) bytes")
         }
         self = try payload.request()
     }

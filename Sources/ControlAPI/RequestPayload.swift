@@ -20,9 +20,10 @@ struct RequestPayload: Codable {
     var site: String?
     var name: String?
     var digest: String?
+    var config: SettingsRequestPayload?
 
     enum CodingKeys: String, CodingKey {
-        case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest
+        case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
         case pairingAction = "wish"
     }
 
@@ -47,6 +48,7 @@ struct RequestPayload: Codable {
             }
             return .resign(address: address)
         case "reload": return .reload
+        case "config": return .settings(try (config ?? SettingsRequestPayload(action: "")).request())
         case "forget": return .forget(node: try Self.validateNode(node))
         case "roll_back": return .rollBack(release: try release.map(Self.validateRelease))
         case "remove_release": return .removeRelease(release: try Self.validateRelease(release))
@@ -86,7 +88,7 @@ struct RequestPayload: Codable {
                 description:
                     "unknown command \(quoted). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
                     + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
-                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair and reload"
+                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, config and reload"
             )
         }
     }
@@ -168,6 +170,7 @@ extension RequestPayload {
         case .certificate: self.init(command: "certificate")
         case .renewCertificate: self.init(command: "renew_certificate")
         case .reload: self.init(command: "reload")
+        case .settings(let request): self.init(command: "config", config: SettingsRequestPayload(request))
         }
     }
 }

@@ -99,6 +99,8 @@ public struct NodeSnapshot: Sendable {
     public let signal: Signal
     /// All members, this one included, sorted by node ID.
     public let members: [Member]
+    /// The peers of an earlier run that have not been seen in this one.
+    public let unseenPeers: [KnownPeer]
     /// The floating addresses, in the order of the configuration.
     public let floatingAddresses: [AddressStatus]
     /// Why visitors get nothing at some floating addresses; empty if all are served.
@@ -148,7 +150,7 @@ extension Node {
                     !$0.state.isPresent && site.records[.drain(of: $0.id)]?.isDrained == true
                 }.map(\.id)),
             signal: currentSignal ?? .starting,
-            members: membership.members,
+            members: membership.members, unseenPeers: unseenPeers,
             floatingAddresses: routers.flatMap { router in
                 router.addresses.map {
                     .init(

@@ -83,6 +83,8 @@ final class CommandDispatcher {
                 driver.perform(driver.node.updateRecords(at: now) { $0.requestRenewal(for: spec) })
             }
             return makeCertificateHandler(at: now).statusReply
+        // `ControlSocketHandler` passes these to `SettingsCommandService`.
+        case .settings: return .failure("the node thread doesn't handle settings")
         case .reload:
             reloader.requestReload()
             return .success("reloading the settings; the log shows the result")

@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import LinuxPlatform
 internal import Wire
 
@@ -11,6 +12,8 @@ struct ControlServer {
         /// The ID of the connection that sent the line.
         let connection: UInt64
         let line: String
+        /// The user who opened the connection; nil if unknown.
+        let userID: UInt32?
     }
 
     private struct Client {
@@ -18,10 +21,15 @@ struct ControlServer {
         /// The received lines that haven't been dispatched yet.
         var pendingLines: [String] = []
         var isAwaitingReply = false
+        /// The length of the request that awaits its reply.
+        var requestLength = 0
         /// Whether the client has closed its side of the connection.
         var isInputClosed = false
         /// The events that the poller watches for; nil while the connection isn't registered.
         var interest: Poller.Interest? = .readable
+
+        /// The memory that this client's requests and replies take.
+        var byteCount: Int { pendingLines.reduce(connection.bufferedByteCount + requestLength) { $0 + $1.utf8.count } }
     }
 
     private let listener: UnixListener
@@ -33,6 +41,10 @@ struct ControlServer {
 
     /// Far more than local commands need. Further connections are closed immediately.
     private static let maxConnections = 32
+    /// The budget for the requests and replies of all clients. Beyond it, a client is disconnected when it needs more
+    /// than `guaranteedByteCount`.
+    static let maxTotalByteCount = 12 << 20
+    private static let guaranteedByteCount = 64 << 10
     private static let acceptBackoff = Duration.seconds(1)
     private static let listenerToken = Poller.Token(3)
     private static let firstConnectionToken: UInt64 = 100
@@ -58,7 +70,7 @@ struct ControlServer {
         do throws(SystemError) {
             if event.isWritable { try client.connection.flush() }
             if !client.isAwaitingReply, client.pendingLines.isEmpty, !client.connection.hasPendingWrites {
-                let received = try client.connection.receive()
+                let received = try client.connection.receive(maxLineLength: ControlRequest.maxSettingsLineLength)
                 client.pendingLines = received.lines
                 client.isInputClosed = received.isEOF || event.hasErrorOrHangup
             }
@@ -73,7 +85,7 @@ struct ControlServer {
     mutating func respond(_ text: String, to token: UInt64, poller: Poller) -> RequestLine? {
         // The client may have disconnected.
         guard var client = clients[token] else { return nil }
-        client.isAwaitingReply = false
+        (client.isAwaitingReply, client.requestLength) = (false, 0)
         do throws(SystemError) {
             try client.connection.send(text + "\n")
             return try advance(with: client, token, poller)
@@ -89,11 +101,16 @@ struct ControlServer {
         with client: Client, _ token: UInt64, _ poller: Poller
     ) throws(SystemError) -> RequestLine? {
         var client = client
+        guard isWithinBudget(client, token) else {
+            close(token, poller)
+            return nil
+        }
         let hasPending = client.connection.hasPendingWrites
         var requestLine: RequestLine?
         if !client.isAwaitingReply, !hasPending, !client.pendingLines.isEmpty {
-            requestLine = RequestLine(connection: token, line: client.pendingLines.removeFirst())
-            client.isAwaitingReply = true
+            let line = client.pendingLines.removeFirst()
+            requestLine = RequestLine(connection: token, line: line, userID: client.connection.peerUserID)
+            (client.isAwaitingReply, client.requestLength) = (true, line.utf8.count)
         }
         if client.isInputClosed, !client.isAwaitingReply, !hasPending {
             close(token, poller)
@@ -111,6 +128,12 @@ struct ControlServer {
         client.interest = interest
         clients[token] = client
         return requestLine
+    }
+
+    private func isWithinBudget(_ client: Client, _ token: UInt64) -> Bool {
+        let own = client.byteCount
+        return own <= Self.guaranteedByteCount
+            || clients.reduce(own) { $0 + ($1.key == token ? 0 : $1.value.byteCount) } <= Self.maxTotalByteCount
     }
 
     /// When to call `resumeAccepting`.

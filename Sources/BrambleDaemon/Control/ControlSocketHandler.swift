@@ -8,7 +8,7 @@ internal import Wire
 /// for slow readers take milliseconds, which must not delay an advertisement.
 ///
 /// The node thread executes the requests one at a time. Status reports are built here, from the state that it
-/// publishes.
+/// publishes. Requests about the settings go to `SettingsCommandService`.
 final class ControlSocketHandler: Sendable {
     /// A reply to send, with its request and connection.
     fileprivate struct Response: Sendable {
@@ -61,6 +61,8 @@ private final class ControlSocketWorker {
     private let poller: Poller
     private let setup: NodeSetup
     private var visitCollector: VisitCollector
+    /// The connections that wait for a reply from `SettingsCommandService`.
+    private var settingsRequests: [UInt64: SettingsRequest] = [:]
     private var lastStatusLine = ""
     /// When to check whether systemd needs a new status line; nil without systemd.
     private var nextStatusCheck: Instant? = Systemd.hasNotifySocket ? .zero : nil
@@ -101,23 +103,28 @@ private final class ControlSocketWorker {
             updateSystemdStatus(at: MonotonicClock.now())
         }
         visitCollector.cancelAll()
+        for (connection, request) in settingsRequests {
+            _ = send(SettingsCommandService.interruptedReply(to: request), to: connection)
+        }
         server = nil
         inbox.markStopped()
     }
 
-    /// Parses a request and posts it to the node thread. An invalid line gets an error reply immediately.
+    /// Parses a request and passes it on. An invalid line gets an error reply immediately.
     private func dispatch(_ requestLine: ControlServer.RequestLine?) {
         var next = requestLine
         while let requestLine = next {
             do throws(ControlRequest.ParseError) {
                 let request = try ControlRequest(line: requestLine.line)
                 let (inbox, connection) = (inbox, requestLine.connection)
-                return setup.mailbox.post(
-                    .controlRequest(request) { reply in
-                        inbox.post {
-                            $0.responses.append(.init(connection: connection, request: request, reply: reply))
-                        }
-                    })
+                let respond: @Sendable (ControlReply) -> Void = { reply in
+                    inbox.post { $0.responses.append(.init(connection: connection, request: request, reply: reply)) }
+                }
+                guard case .settings(let settingsRequest) = request else {
+                    return setup.mailbox.post(.controlRequest(request, respond: respond))
+                }
+                settingsRequests[connection] = settingsRequest
+                return setup.settingsCommands.enqueue(settingsRequest, from: requestLine.userID, respond: respond)
             } catch {
                 next = send(.failure("\(error)"), to: requestLine.connection)
             }
@@ -127,6 +134,7 @@ private final class ControlSocketWorker {
     /// Completes and sends the node thread's reply, and returns the connection's next request. For a status request,
     /// that thread published its state before replying.
     private func sendReply(for response: ControlSocketHandler.Response) -> ControlServer.RequestLine? {
+        settingsRequests[response.connection] = nil
         if response.request == .visits, response.reply.ok {
             guard response.reply.visits == nil else {
                 visitCollector.finish(response.connection)

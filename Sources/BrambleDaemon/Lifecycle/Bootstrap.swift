@@ -174,6 +174,8 @@ struct Bootstrap {
         let reload = ReloadService(
             reloader: reloader, file: file, files: files, settings: settingsService, mailbox: mailbox,
             subscribers: [folderPublisher], daemonState: daemonState, logger: logger)
+        let settingsCommands = SettingsCommandService(
+            settings: settingsService, daemonState: daemonState, shutdown: shutdown, logger: logger)
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
             apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
@@ -182,7 +184,8 @@ struct Bootstrap {
                 configuration: configuration, nodeConfiguration: nodeConfiguration, session: session, files: files,
                 fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox,
                 pairingSecret: keys.pairing?.identity.bytes ?? [],
-                reloader: reloader, settings: settingsService, hooks: hooks, mdns: mdns, drain: drain, site: site,
+                reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
+                mdns: mdns, drain: drain, site: site,
                 activator: activator,
                 fetcher: fetcher, apps: apps, programs: programs, shutdown: shutdown, logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
@@ -209,6 +212,8 @@ struct Bootstrap {
             .init(service: releasePortMonitor),
             .init(service: selfCheckLoop),
             .init(service: reload),
+            // Stops after `settingsService`, which ends the change that it may be waiting for.
+            .init(service: settingsCommands),
             .init(service: settingsService),
             .init(service: nodeThread),
             .init(service: restart, successTerminationBehavior: .gracefullyShutdownGroup),

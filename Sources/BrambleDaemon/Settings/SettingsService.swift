@@ -50,6 +50,11 @@ actor SettingsService: Service {
         (events, eventQueue) = AsyncStream.makeStream()
     }
 
+    /// The file and the cluster's settings at one moment, and whether a change that was submitted here hasn't ended.
+    var state: (file: Configuration.LoadResult, store: SettingsStore, isChanging: Bool) {
+        (file, store, waiting?.isEmpty == false)
+    }
+
     /// Queues a task of the replica. Doesn't block, so the node thread may call it.
     nonisolated func enqueue(_ task: SettingsTask) { eventQueue.yield(.task(task)) }
 

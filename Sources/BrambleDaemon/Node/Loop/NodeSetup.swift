@@ -21,6 +21,7 @@ struct NodeSetup: Sendable {
     var pairingSecret: [UInt8]
     var reloader: ConfigurationReloader
     var settings: SettingsService
+    var settingsCommands: SettingsCommandService
     var hooks: HookRunner
     var mdns: MDNSService
     var drain: DrainSwitch

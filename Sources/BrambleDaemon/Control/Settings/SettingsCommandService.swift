@@ -1,0 +1,139 @@
+internal import ClusterState
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Logging
+internal import Membership
+internal import NodeCore
+internal import ServiceLifecycle
+internal import Settings
+internal import Wire
+
+/// Executes the requests of `bramble config`, on neither the node thread nor the control socket's thread.
+///
+/// Changes run one at a time, and each is computed from the settings that the one before it has left. Requests that
+/// only read don't wait for them. The queues are bounded by the control socket's connections.
+struct SettingsCommandService: Service {
+    private struct Job: Sendable {
+        let request: SettingsRequest
+        let userID: UInt32?
+        let receivedAt: Instant
+        let respond: @Sendable (ControlReply) -> Void
+    }
+
+    private let reads = AsyncStream.makeStream(of: Job.self)
+    private let changes = AsyncStream.makeStream(of: Job.self)
+    private let settings: SettingsService
+    private let daemonState: DaemonState
+    private let shutdown: Shutdown
+    private let logger: Logger
+
+    /// How long a change waits for a node that lacks the settings of its peers.
+    private static let catchUpTimeout = Duration.seconds(5)
+    private static let stoppingMessage = "This node is stopping, so nothing was changed. Use another one."
+
+    init(settings: SettingsService, daemonState: DaemonState, shutdown: Shutdown, logger: Logger) {
+        (self.settings, self.daemonState, self.shutdown, self.logger) = (settings, daemonState, shutdown, logger)
+    }
+
+    /// Queues a request of the user with this ID. Doesn't block.
+    func enqueue(_ request: SettingsRequest, from userID: UInt32?, respond: @escaping @Sendable (ControlReply) -> Void)
+    {
+        let job = Job(request: request, userID: userID, receivedAt: MonotonicClock.now(), respond: respond)
+        (request.isChange ? changes : reads).continuation.yield(job)
+    }
+
+    /// The reply to a request that is still pending when the control socket closes.
+    static func interruptedReply(to request: SettingsRequest) -> ControlReply {
+        .failure((request.isChange ? ProposalOutcome.interrupted.problem : nil) ?? stoppingMessage)
+    }
+
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            for queue in [reads.stream, changes.stream] {
+                group.addTask {
+                    for await job in queue.cancelOnGracefulShutdown() { job.respond(await reply(to: job)) }
+                }
+            }
+        }
+    }
+
+    private func reply(to job: Job) async -> ControlReply {
+        do {
+            if job.request.isChange { try await waitUntilCurrent(since: job.receivedAt) }
+            let (state, access) = (await settings.state, daemonState.snapshot.node?.siteAccess)
+            let commands = SettingsCommands(
+                file: state.file, store: state.store,
+                lacksProtection: access == .lacksPrivatePages || access == .settingsDamaged)
+            switch try commands.evaluate(job.request) {
+            case .reply(let reply): return reply
+            case .submit(let plan):
+                var reply = ControlReply.success()
+                reply.change = try await commit(plan, by: job.userID)
+                return reply
+            }
+        } catch {
+            return .failure("\(error)")
+        }
+    }
+
+    /// Waits until this node has the settings of its peers, and no edit of its file is on its way.
+    private func waitUntilCurrent(since start: Instant) async throws(SettingsRefusal) {
+        repeat {
+            guard !shutdown.isInProgress else { break }
+            let waited = start.duration(to: MonotonicClock.now())
+            // The client may give up before a change that starts any later has ended.
+            guard waited < SettingsRequest.maxQueueTime else {
+                throw SettingsRefusal("Nothing was changed, because this node is busy with other changes. Try again.")
+            }
+            switch daemonState.snapshot.node?.siteAccess {
+            case .settingsBehind? where waited >= Self.catchUpTimeout:
+                throw SettingsRefusal(
+                    "Nothing was changed, because the other nodes have newer settings than this one. Use one of them. "
+                        + "`bramble status` says more.")
+            case nil, .awaitingPeers?, .settingsBehind?: continue
+            case .open?, .behind?, .lacksPrivatePages?, .settingsDamaged?:
+                if await !settings.state.isChanging { return }
+            }
+        } while await sleepUnlessCancelled(.milliseconds(20))
+        throw SettingsRefusal(Self.stoppingMessage)
+    }
+
+    /// Puts a change in force on all live nodes. Every command that changes the settings goes through here.
+    /// - Parameter userID: The user who runs the command; nil if unknown.
+    private func commit(_ plan: SettingsCommands.Plan, by userID: UInt32?) async throws(SettingsRefusal)
+        -> SettingsChangeReport
+    {
+        guard !plan.isEmpty else { return plan.report }
+        var (proposal, report) = (plan.proposal, plan.report)
+        proposal.time = SettingsProposal.now
+        let outcome = await settings.submit(proposal)
+        guard case .applied(let number, let confirmed) = outcome else { throw SettingsRefusal(outcome.problem ?? "") }
+        let snapshot = daemonState.snapshot
+        let history = SettingsHistory(await settings.store.shared)
+        let stamp = history.changes.map(\.stamp).first {
+            $0.number == number && $0.author == snapshot.configuration.node.name
+        }
+        report.id = stamp.map(history.id) ?? number.map { "\($0)" }
+        report.nodes = snapshot.node.map {
+            SettingsChangeReport.Nodes(
+                $0.members, unseen: $0.unseenPeers.map(\.name), confirmed: confirmed.union([$0.session.node]))
+        }
+        if let id = report.id { logger.info("user \(userID.map { "\($0)" } ?? "?") made change \(id) of the settings") }
+        return report
+    }
+}
+
+extension SettingsChangeReport.Nodes {
+    /// Sorts the members by whether they have a change. `unseen` are peers that have been off since this node started.
+    init(_ members: [Member], unseen: [String], confirmed: Set<NodeID>) {
+        func names(_ members: [Member], and others: [String] = []) -> [String] {
+            (members.map(\.info.name) + others).sorted(by: NameOrder.isBefore)
+        }
+        let others = members.filter { !confirmed.contains($0.id) }
+        self.init(
+            applied: names(members.filter { confirmed.contains($0.id) }),
+            off: names(others.filter { !$0.state.isPresent }, and: unseen),
+            unconfirmed: names(others.filter { $0.state.isPresent && $0.info.sharesSettings }),
+            older: names(others.filter { $0.state.isPresent && !$0.info.sharesSettings }))
+    }
+}
