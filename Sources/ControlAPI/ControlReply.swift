@@ -34,6 +34,10 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var change: SettingsChangeReport?
     /// The cluster's settings for a file, if requested.
     public var preview: SettingsPreview?
+    /// The private pages that a join may make public.
+    public var exposure: PrivatePageExposure?
+    /// What the user should know although the request succeeded, in full sentences.
+    public var warning: String?
 
     /// Makes a success reply.
     public static func success(_ message: String? = nil) -> ControlReply { ControlReply(ok: true, message: message) }

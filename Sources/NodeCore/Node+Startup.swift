@@ -36,6 +36,7 @@ extension Node {
                 random: SeededGenerator(seed: session.salt), makeNonce: $0.makeNonce, at: now)
         }
         pairing?.updateKeyHistory(keys.ring)
+        pairing?.hasPrivatePages = configuration.privatePagesFingerprint != nil
         // The previous run may have stored the keys, but not the pairing record that names the newest one.
         for case .store(let record) in pairing?.keyChanged(to: keys.ring.newest.key) ?? [] {
             pairingWrites.stage(record)

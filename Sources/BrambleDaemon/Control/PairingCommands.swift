@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import ControlAPI
 internal import NodeCore
 internal import Settings
@@ -17,6 +18,11 @@ struct PairingCommands {
                     + "key and joins in a moment. If it doesn't, it's waiting for the node that you chose there with "
                     + "`bramble pair join`: run this command on that node")
             reply.key = other.key.fingerprint
+            if other.hasPrivatePages {
+                reply.exposure = PrivatePageExposure(
+                    node: other.name, after: driver.node.snapshot.settings.shared.number)
+                reply.warning = reply.exposure?.warning
+            }
             return reply
         } catch {
             return .failure(Self.errorMessage(error, driver.node.snapshot.pairing))
@@ -36,10 +42,17 @@ struct PairingCommands {
             case .join(let other):
                 driver.perform(try driver.node.requestAdmission(by: other, at: now))
                 let fingerprint = driver.node.snapshot.pairing?.fingerprint ?? ""
-                return .success(
+                var reply = ControlReply.success(
                     "for the next three minutes, this node asks to join the cluster of the node with the fingerprint "
                         + "\(other). Run `bramble admit \(fingerprint)` there. The other nodes of this cluster join too"
                 )
+                let configuration = driver.configuration
+                if !configuration.protect.isEmpty {
+                    reply.exposure = PrivatePageExposure(
+                        node: configuration.node.name, paths: configuration.protect.map(\.path))
+                    reply.warning = reply.exposure?.warning
+                }
+                return reply
             }
         } catch {
             return .failure(Self.errorMessage(error, driver.node.snapshot.pairing))
@@ -50,7 +63,7 @@ struct PairingCommands {
         switch rejection {
         case .disabled:
             return
-                "bramble.toml has `pairing = false` in [cluster]. Nothing was changed. Remove that line and restart "
+                "bramble.toml has `pairing = false` in [cluster]. Nothing was changed. Remove that line and reload "
                 + "bramble, or give the other node the key from `sudo bramble key show`"
         case .unknownFingerprint(let fingerprint):
             let applicants = status?.awaitingAdmission ?? []

@@ -13,6 +13,13 @@ public struct PairingReport: Codable, Hashable, Sendable {
         public var address: String
         /// The fingerprint to pass to `bramble admit`.
         public var fingerprint: String
+        /// True if the node has private pages, which may become public when it joins; nil otherwise.
+        public var hasPrivatePages: Bool?
+
+        enum CodingKeys: String, CodingKey {
+            case name, address, fingerprint
+            case hasPrivatePages = "has_private_pages"
+        }
     }
 
     /// The pairing state: `open` during the pairing window, `alone` if no other node was found, or `closed`.
@@ -41,7 +48,9 @@ public struct PairingReport: Codable, Hashable, Sendable {
         closesInSeconds = status.closesAt.map { now.elapsedSeconds(to: $0) }
         fingerprint = status.fingerprint
         joinRequests = status.awaitingAdmission.map {
-            JoinRequest(name: $0.name, address: "\($0.address.ip)", fingerprint: $0.key.fingerprint)
+            JoinRequest(
+                name: $0.name, address: "\($0.address.ip)", fingerprint: $0.key.fingerprint,
+                hasPrivatePages: $0.hasPrivatePages ? true : nil)
         }
     }
 
@@ -65,9 +74,11 @@ public struct PairingReport: Codable, Hashable, Sendable {
     /// One warning per join request, telling the user how to admit the node.
     public var warnings: [String] {
         joinRequests.map {
-            "\(TerminalText.escape($0.name)) at \($0.address) wants to join this cluster, but doesn't have its key. If it's "
+            let exposure = $0.hasPrivatePages == true ? PrivatePageExposure(node: $0.name).warning : nil
+            return
+                "\(TerminalText.escape($0.name)) at \($0.address) wants to join this cluster, but doesn't have its key. If it's "
                 + "your node and `bramble status` there shows the same fingerprint, run `sudo bramble admit "
-                + "\($0.fingerprint)`."
+                + "\($0.fingerprint)`." + (exposure.map { " " + $0 } ?? "")
         }
     }
 }

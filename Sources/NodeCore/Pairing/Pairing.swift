@@ -28,6 +28,8 @@ public struct Pairing: Sendable {
     /// How many datagrams had no effect, by reason.
     public internal(set) var ignored: [PairingIgnoreReason: UInt64] = [:]
 
+    /// Whether this node has private pages. It announces only that, and not their paths.
+    var hasPrivatePages = false
     /// The generation of the group's key.
     var generation: UInt32 = 0
     /// The hints of the keys that the group has dropped. Offers of these keys are rejected.
@@ -155,9 +157,10 @@ public struct Pairing: Sendable {
     }
 
     private var announcement: [UInt8] {
-        let body = PairingMessage.Announcement(
+        var body = PairingMessage.Announcement(
             group: record.group, isOpen: isOpen, isEstablished: isEstablished, requestsAdmission: acceptsAdmission,
             name: name)
+        body.hasPrivatePages = hasPrivatePages && acceptsAdmission
         return PairingMessage(sender: publicKey, nonce: announcedNonce, body: .announce(body)).encoded
     }
 

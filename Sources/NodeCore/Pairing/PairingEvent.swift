@@ -18,6 +18,8 @@ extension Pairing {
         public private(set) var isEstablished: Bool
         /// Whether the node accepts an admission offer.
         public private(set) var requestsAdmission: Bool
+        /// Whether the node says that it has private pages. An older version never does.
+        public private(set) var hasPrivatePages: Bool
         /// When its last announcement arrived.
         public private(set) var lastSeenAt: Instant
         /// The nonce that offers to this node must echo.
@@ -35,7 +37,7 @@ extension Pairing {
             (self.key, self.nonce, self.address, lastSeenAt) = (key, nonce, address, now)
             (name, group) = (announcement.name, announcement.group)
             (isOpen, isEstablished) = (announcement.isOpen, announcement.isEstablished)
-            requestsAdmission = announcement.requestsAdmission
+            (requestsAdmission, hasPrivatePages) = (announcement.requestsAdmission, announcement.hasPrivatePages)
         }
 
         /// Replaces the announced values with newer ones, keeping the pending offer.

@@ -43,6 +43,7 @@ extension Node {
         guard fingerprint != privatePagesFingerprint else { return [] }
         // A node that has stopped for a new ID passes the value on to its successor.
         privatePagesFingerprint = fingerprint
+        pairing?.hasPrivatePages = fingerprint != nil
         settingsSync.needsReconcile = true
         guard !isStopped else { return [] }
         var actions: [Action] = []

@@ -24,6 +24,8 @@ public struct PairingMessage: Hashable, Sendable {
         public var isEstablished: Bool
         /// Whether the node asks to be admitted and will accept the key of the group that admits it.
         public var requestsAdmission: Bool
+        /// Whether the node has private pages, which may become public when it takes another cluster's settings.
+        public var hasPrivatePages = false
         /// The node's display name, at most 63 bytes.
         public var name: String
 
@@ -145,12 +147,15 @@ extension PairingMessage {
 }
 
 extension PairingMessage.Announcement {
-    fileprivate var flags: UInt8 { (isOpen ? 1 : 0) | (isEstablished ? 2 : 0) | (requestsAdmission ? 4 : 0) }
+    fileprivate var flags: UInt8 {
+        (isOpen ? 1 : 0) | (isEstablished ? 2 : 0) | (requestsAdmission ? 4 : 0) | (hasPrivatePages ? 8 : 0)
+    }
 
     fileprivate init(group: UInt64, flags: UInt8, name: String) {
         self.init(
             group: group, isOpen: flags & 1 != 0, isEstablished: flags & 2 != 0, requestsAdmission: flags & 4 != 0,
             name: name)
+        hasPrivatePages = flags & 8 != 0
     }
 }
 

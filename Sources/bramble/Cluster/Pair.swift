@@ -1,5 +1,6 @@
 import ArgumentParser
 import ControlAPI
+import Glibc
 import OperatorTools
 
 struct Pair: ParsableCommand {
@@ -57,7 +58,8 @@ struct PairJoin: ParsableCommand {
             use that one here. Then run `bramble admit` on the same node within three minutes.
 
             The other nodes of this cluster come along. They get the other cluster's key, as with `bramble key \
-            rotate`, and nodes that are away get it when they come back.
+            rotate`, and nodes that are away get it when they come back. They all take the other cluster's settings, \
+            and their own go to `bramble config history`. So pages that are private only here become public.
 
             EXAMPLES
               bramble pair join 4f1c-09aa-73d2-5b1e-88c0
@@ -78,6 +80,9 @@ struct Admit: ParsableCommand {
             `bramble status` lists the nodes that ask to join, each with a fingerprint. Anyone on the network can \
             ask, under any name, so compare the fingerprint with the one that the new node itself shows: run `bramble \
             status` there. The node then gets the cluster key, encrypted so that no other machine can read it.
+
+            The node takes this cluster's settings, and its own go to `bramble config history`. If it has private \
+            pages, this command warns you, and waits a few seconds to name those that have become public.
 
             Exit status: 0 when the key is on its way, 1 if no node with this fingerprint is asking, 2 if the daemon \
             on this machine can't be reached.
@@ -102,12 +107,27 @@ struct PairingOptions: ParsableArguments {
     @OptionGroup var options: DaemonOptions
 
     func send(_ request: ControlRequest) throws {
-        let reply: ControlReply
+        var reply: ControlReply
         do throws(ControlClient.Failure) {
             reply = try options.client.send(request)
         } catch {
             throw error.report()
         }
+        if case .admit = request, var exposure = reply.exposure {
+            awaitJoin(&exposure)
+            (reply.exposure, reply.warning) = (exposure, exposure.warning)
+        }
         if json { Output.writeLine(try JSONCoding.string(reply)) } else { Output.writeMessage(reply.message ?? "done") }
+        if !json, let warning = reply.warning { Output.writeDiagnostic("bramble: warning: " + warning) }
+    }
+
+    /// Waits up to five seconds for the join to appear in the history, which tells what it has made public.
+    private func awaitJoin(_ exposure: inout PrivatePageExposure) {
+        let client = options.client
+        for _ in 0..<25 {
+            usleep(200_000)
+            guard let history = try? client.send(.settings(.history)).history else { return }
+            if exposure.update(from: history) { return }
+        }
     }
 }
