@@ -71,9 +71,9 @@ struct DaemonOptions: ParsableArguments {
     }
 
     /// Sends a request. The command exits with 1 if it is rejected, and with 2 if the daemon can't be reached.
-    func send(_ request: ControlRequest) throws -> ControlReply {
+    func send(_ request: ControlRequest, timeout: Duration? = nil) throws -> ControlReply {
         do throws(ControlClient.Failure) {
-            return try client.send(request)
+            return try (timeout.map { ControlClient(path: controlPath, timeout: $0) } ?? client).send(request)
         } catch {
             if case .rejected = error, "\(error)".hasPrefix("unknown command") {
                 Output.writeDiagnostic(
@@ -86,17 +86,26 @@ struct DaemonOptions: ParsableArguments {
 
     /// The node's configured site folder.
     func siteFolder() throws -> String {
-        try loadConfiguration(advice: " Write the path of your site's folder.").site.directory
+        let file = configuration.file.read()
+        guard let own = file.configuration else {
+            throw Self.report(file, advice: " Write the path of your site's folder.")
+        }
+        return own.site.directory
     }
 
-    /// Loads the configuration. If it is invalid, prints its problems and throws an error that ends with `advice`.
-    func loadConfiguration(advice: String = "") throws -> Configuration {
-        let loadResult = configuration.file.read()
-        guard let configuration = loadResult.configuration else {
-            for problem in loadResult.problems { Output.writeDiagnostic("bramble: \(problem)") }
-            throw ValidationError("The settings can't be read.\(advice)")
+    /// The cluster's settings for sites that are pushed with git.
+    func gitSettings() throws -> Configuration.Git {
+        let file = configuration.file.read()
+        guard let settings = EffectiveSettings(file, name: configuration.file.path, socket: socket) else {
+            throw Self.report(file)
         }
-        return configuration
+        return settings.configuration.git
+    }
+
+    /// Prints the problems of an invalid file, and returns an error that ends with `advice`.
+    private static func report(_ file: Configuration.LoadResult, advice: String = "") -> ValidationError {
+        for problem in file.problems { Output.writeDiagnostic("bramble: \(problem)") }
+        return ValidationError("The settings can't be read.\(advice)")
     }
 
     func validate() throws {

@@ -6,7 +6,7 @@ internal import NodeCore
 public import Settings
 internal import Wire
 
-/// Implements `bramble check`: validates the configuration, then checks this machine against it.
+/// Implements `bramble check`: validates the configuration, then checks this machine against the settings in force.
 public enum PreflightCheck {
     /// Runs all checks without changing anything.
     ///
@@ -23,9 +23,11 @@ public enum PreflightCheck {
         let loadResult = file.read()
         let daemon = checkDaemon(at: loadResult.controlSocket)
         var findings = checkConfiguration(loadResult, path: file.path, isDaemonRunning: daemon.isRunning)
-        guard let configuration = loadResult.configuration else {
+        guard let settings = EffectiveSettings(loadResult, name: file.path, asksDaemon: daemon.report != nil) else {
             return CheckReport(file: file.path, findings: findings + [daemon.finding])
         }
+        let configuration = settings.configuration
+        findings += settings.findings
         findings += serviceUser.withFilePermissions { KeyFileCheck.checkReadable(file.path, owner: serviceUser.owner) }
         findings.append(serviceUser.finding)
         findings.append(daemon.finding)

@@ -7,7 +7,8 @@ struct Check: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Check the settings and this machine, and say what won't work.",
         discussion: """
-            This changes nothing, and you can run it while the node runs.
+            This changes nothing, and you can run it while the node runs. It checks the cluster's settings together \
+            with your edits of the file, and names the lines of the file that are out of date.
 
             Exit status: 0 if all is well or there are only warnings, 1 if something won't work.
 

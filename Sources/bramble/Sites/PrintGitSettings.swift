@@ -13,7 +13,7 @@ struct PrintGitSettings: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        let settings = try options.loadConfiguration().git
+        let settings = try options.gitSettings()
         Output.writeLine("\(settings.branch)\n\(settings.folder)\n\(settings.buildCommand.isEmpty ? "" : "build")")
     }
 }

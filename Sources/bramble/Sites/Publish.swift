@@ -112,7 +112,7 @@ struct Publish: ParsableCommand {
 
     /// Builds the sources on standard input, and replaces standard input with the built site.
     private func build(usingSocket socket: String) throws {
-        let buildClient = SiteBuildClient(try options.loadConfiguration().git, at: socket)
+        let buildClient = SiteBuildClient(try options.gitSettings(), at: socket)
         do throws(SiteBuildClient.Failure) {
             try buildClient.run()
         } catch {
