@@ -1,5 +1,6 @@
 import ArgumentParser
 import ControlAPI
+import OperatorTools
 
 @main
 struct Bramble: AsyncParsableCommand {
@@ -7,7 +8,7 @@ struct Bramble: AsyncParsableCommand {
         commandName: "bramble",
         abstract: "Serve one website from several Raspberry Pis. If one fails, another takes over.",
         discussion: """
-            Run it on every Pi, with the same settings or with none at all, and open the floating address in a \
+            Run it on every Pi, with the same cluster key or with none at all, and open the floating address in a \
             browser. The card image and the package start it for you. Pull any plug, and the site stays up.
 
             EXAMPLES
@@ -17,7 +18,8 @@ struct Bramble: AsyncParsableCommand {
             """,
         version: "bramble \(Version.current)",
         subcommands: [
-            Run.self, Status.self, Check.self, Publish.self, Releases.self, Rollback.self, Diff.self, Checkout.self,
+            Run.self, Status.self, Check.self, Config.self, Publish.self, Releases.self, Rollback.self, Diff.self,
+            Checkout.self,
             Sites.self, App.self, Certificate.self, Token.self, Password.self, Serve.self,
             Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Key.self, Pair.self, Admit.self,
             Image.self, Tidy.self, PrintGitSettings.self,
@@ -28,7 +30,8 @@ struct Bramble: AsyncParsableCommand {
     /// Runs off the main thread, which must stay free to handle signals even if the parent process has blocked them.
     @concurrent private static func runCommand() async {
         do {
-            var command = try parseAsRoot()
+            var command = try parseAsRoot(
+                SettingsArguments.protectingValue(in: Array(CommandLine.arguments.dropFirst())))
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
         } catch {
             JSONFailure.printIfRequested(error)

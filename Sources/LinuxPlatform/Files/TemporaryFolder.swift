@@ -6,7 +6,7 @@ internal import SystemPackage
 public final class TemporaryFolder: Sendable {
     /// The folder's path.
     public let path: String
-    private let isRemoved = Mutex(false)
+    private let isReleased = Mutex(false)
 
     /// Creates a folder for a short-lived command, in `TMPDIR` or else in `/tmp`.
     public convenience init() throws(SystemError) {
@@ -36,11 +36,14 @@ public final class TemporaryFolder: Sendable {
     /// The path of a file in this folder.
     public func filePath(_ name: String) -> String { "\(path)/\(name)" }
 
+    /// Leaves the folder on the disk for good.
+    public func keep() { isReleased.withLock { $0 = true } }
+
     /// Deletes the folder and its contents now, for a process that exits before `deinit` runs.
     public func remove() {
-        isRemoved.withLock { isRemoved in
-            guard !isRemoved else { return }
-            isRemoved = true
+        isReleased.withLock { isReleased in
+            guard !isReleased else { return }
+            isReleased = true
             // Rename it first, because another thread may still be writing into it.
             let renamed = path + ".removed"
             let target = rename(path, renamed) == 0 ? renamed : path

@@ -37,15 +37,19 @@ public struct ControlClient: Sendable {
 
     /// Sends one request and waits for its reply. An error reply is thrown as `Failure.rejected`.
     public func send(_ request: ControlRequest) throws(Failure) -> ControlReply {
-        try decodeReply(responseLine(for: request))
+        // The errors in a settings document have a line each.
+        let escape = if case .settings = request { TerminalText.escapeLines } else { TerminalText.escape }
+        return try decodeReply(responseLine(for: request), escape: escape)
     }
 
-    private func decodeReply(_ line: String) throws(Failure) -> ControlReply {
+    private func decodeReply(_ line: String, escape: (String) -> String = TerminalText.escape) throws(Failure)
+        -> ControlReply
+    {
         guard let reply = try? JSONCoding.decode(ControlReply.self, from: line.utf8) else {
             throw .malformedResponse(path: path)
         }
         guard reply.ok else {
-            throw .rejected(TerminalText.escape(reply.error ?? "the daemon refused and gave no reason"))
+            throw .rejected(escape(reply.error ?? "the daemon refused and gave no reason"))
         }
         return reply
     }

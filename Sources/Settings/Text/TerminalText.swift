@@ -12,4 +12,9 @@ public enum TerminalText {
         }
         return escaped
     }
+
+    /// The same as ``escape(_:)``, but newlines stay.
+    public static func escapeLines(_ text: String) -> String {
+        text.split(separator: "\n", omittingEmptySubsequences: false).map { escape(String($0)) }.joined(separator: "\n")
+    }
 }

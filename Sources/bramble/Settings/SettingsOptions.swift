@@ -1,0 +1,39 @@
+import ArgumentParser
+import ControlAPI
+import OperatorTools
+import Settings
+
+/// The options of the commands that read or change the cluster's settings, with helpers that send and print.
+struct SettingsOptions: ParsableArguments {
+    @Flag(name: .long, help: "Print the result as JSON, on one line.")
+    var json = false
+
+    @OptionGroup var daemon: DaemonOptions
+
+    /// Sends a request, and returns the part of the reply that answers it.
+    func fetch<Value>(_ part: KeyPath<ControlReply, Value?>, _ request: SettingsRequest) throws -> Value {
+        guard let value = try daemon.send(.settings(request), timeout: request.timeout)[keyPath: part] else {
+            throw ControlClient.Failure.malformedResponse(path: daemon.controlPath).report()
+        }
+        return value
+    }
+
+    /// Prints a result as JSON if that was asked for, and else as text.
+    func print<Value: Encodable>(_ value: Value, as text: (Value) -> String) throws {
+        Output.write(json ? try JSONCoding.string(value) + "\n" : text(value))
+    }
+
+    /// Makes a change, and prints where it is in force.
+    func change(_ request: SettingsRequest) throws { try print(try fetch(\.change, request), as: SettingsText.change) }
+}
+
+extension SettingsRequest.Document {
+    /// Reads the file at `path`, or standard input for `-`. If that fails, prints why and throws exit code 1.
+    static func read(_ path: String) throws -> Self {
+        do throws(FileEditError) {
+            return Self(try InputFile.readSettings(path), name: path == "-" ? "standard input" : path)
+        } catch {
+            throw Output.report(error)
+        }
+    }
+}
