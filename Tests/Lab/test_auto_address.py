@@ -126,7 +126,7 @@ def test_without_a_server_people_are_told_and_the_site_is_served_until_one_appea
             warning = lab.wait_until(
                 lambda node=node: [text for text in node.status().report["warnings"] if "No DHCP server answers" in text],
                 f"{node.name} says that no server answers")[0]
-            assert "own address" in warning and "[floating] addresses" in warning
+            assert "own address" in warning and "config set floating.addresses" in warning
             assert lab.http("/", address=node.address).served_by == node.name
             assert node.status().signal in ("member", "leader"), "the lights show no trouble of the node's"
         assert sum("no DHCP server answers" in node.log() for node in lab.nodes) == 1, "the one that asks has told it once"

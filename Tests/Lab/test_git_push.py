@@ -111,7 +111,7 @@ def test_of_a_refused_site_git_takes_nothing_and_the_next_push_tries_it_again(on
     clone = Clone(node)
     clone.commit({"public/index.html": "in a folder"})
     said = clone.fail("main")
-    assert "no index.html" in said and 'folder = "public"' in said and "git push -o force" in said, said
+    assert "no index.html" in said and "git.folder public" in said and "git push -o force" in said, said
     assert clone.taken() == "" and pages(lab) == before
     configure(node, folder="public")
     assert "is live" in clone.push("main")

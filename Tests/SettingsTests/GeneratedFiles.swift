@@ -4,11 +4,11 @@
 enum GeneratedFiles {
     private static let fileHeader = """
         # The settings of this node and its cluster. You don't have to change anything: lines like `#port = 7373` show the default
-        # or an example. To change a setting, remove its "#" and edit the value. Use the same file on every card, except for
+        # or an example. To change a setting, remove its "#" and edit the value. What you change here goes to all nodes, except for
         # the settings that describe one machine:
         \(perNodeSettings(quote: "").map { "#   " + $0 }.joined(separator: "\n"))
         #
-        # Then run `sudo systemctl restart bramble`, or unplug the Pi and plug it in again. `sudo bramble check` finds mistakes.
+        # Then run `sudo systemctl reload bramble`, or start the Pi with the edited card. `sudo bramble check` finds mistakes.
         # The lights and the node's page show them, too, and the node keeps using its last good settings.
         """
 

@@ -83,7 +83,7 @@ enum AppStatusBuilder {
         guard let missing = app.unconfiguredNodes else { return nil }
         return
             "The settings of \(HumanFormat.list(missing.map { TerminalText.escape($0) })) have no app called \(app.name). Visitors who get to "
-            + "such a node can't open the app. Add the same [[app]] there."
+            + "such a node can't open the app. Update Bramble there, or look at `bramble config show` there."
     }
 
     /// A warning about nodes that have rejected the app's current release.

@@ -12,7 +12,7 @@ struct CertificateCommandHandler {
 
     init(_ snapshot: DaemonState.Snapshot) { (https, self.snapshot) = (snapshot.configuration.https, snapshot) }
 
-    private static let httpsOffMessage = "HTTPS is off. Turn it on with enabled = true under [https]."
+    private static let httpsOffMessage = "HTTPS is off. Turn it on with `bramble config set https.enabled true`."
 
     /// The certificate to order through ACME; nil if ACME is not used.
     var desiredCertificate: CertificateSpec? {
@@ -28,7 +28,7 @@ struct CertificateCommandHandler {
         }
         if https.names.isEmpty {
             return
-                "The cluster renews its own certificates by itself. For one from Let's Encrypt, set names under [https]."
+                "The cluster renews its own certificates by itself. For one from Let's Encrypt, run `bramble config set https.names NAME`."
         }
         return WallClock.isSynchronized
             ? nil : "This node doesn't know the time yet. Check that it can reach the Internet."

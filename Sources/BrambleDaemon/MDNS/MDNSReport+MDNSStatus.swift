@@ -23,7 +23,8 @@ extension MDNSReport {
                 name: name, state: .taken, addresses: addresses,
                 problem:
                     "\(owner). The site still works at the floating address, but not under this name. Set another name "
-                    + "in [floating] mdns on every node, or rename \(isOwnHostName ? "this machine" : "that device")")
+                    + "with `bramble config set floating.mdns NAME`, or rename \(isOwnHostName ? "this machine" : "that device")"
+            )
         case .unavailable(let problem): self.init(name: name, state: .unavailable, problem: Self.message(problem))
         }
     }

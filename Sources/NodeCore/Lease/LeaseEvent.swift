@@ -51,5 +51,6 @@ public enum LeaseAdvice {
     /// What to check.
     public static let checkServer = "Check that your network's DHCP server is on (usually the router)"
     /// The alternative to DHCP, as the end of a sentence.
-    public static let useStaticAddress = "or set a free address of your network in [floating] addresses, on every node."
+    public static let useStaticAddress =
+        "or set a free address of your network with `bramble config set floating.addresses ADDRESS`."
 }

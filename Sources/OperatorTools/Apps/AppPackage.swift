@@ -120,7 +120,7 @@ public struct AppPackage: Sendable {
         let names = apps.map(\.name)
         let others = names.isEmpty ? "" : " They have \(HumanFormat.list(names))."
         return
-            "the settings have no app called \(TerminalText.escape(name)).\(others) Add one under [[app]], with the port at which your "
-            + "program is to listen, on every node."
+            "the settings have no app called \(TerminalText.escape(name)).\(others) Add one with `bramble config edit`, under "
+            + "[[app]], with the port at which your program is to listen."
     }
 }

@@ -41,7 +41,7 @@ enum LeaseCheck {
         case .unusableOffer(let offerError):
             return .problem(
                 subject, "\(context); \(offerError)", unaffected: unaffected,
-                advice: "Set a free address of your network in [floating] addresses, on every node.")
+                advice: "Set a free address of your network with `bramble config set floating.addresses ADDRESS`.")
         case .noResponse(let name):
             return .warning(
                 subject, "\(context); no DHCP server answers on \(name)", unaffected: unaffected,

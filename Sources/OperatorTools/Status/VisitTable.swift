@@ -58,8 +58,8 @@ public struct VisitTable: Sendable {
         }
         if report.hasUnidentifiedVisitors {
             caveats.append(
-                "Some visitors came through a proxy or a tunnel, and aren't counted. Name it under trusted_proxies in bramble.toml to "
-                    + "count them.")
+                "Some visitors came through a proxy or a tunnel, and aren't counted. To count them, name it with "
+                    + "`bramble config set http.trusted_proxies`.")
         }
         return caveats
     }

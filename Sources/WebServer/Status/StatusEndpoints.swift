@@ -86,8 +86,8 @@ struct StatusEndpoints: Sendable {
             .forbidden, "text/plain; charset=utf-8",
             """
             This page isn't shown under this name, because a page on the Internet could use such a name to read it. Open it by \
-            the IP address or the name that ends in .local. If the name is yours, add it to status_names under [http] in \
-            bramble.toml.
+            the IP address or the name that ends in .local. If the name is yours, add it to http.status_names with \
+            `bramble config`.
 
             """)
     }
@@ -96,8 +96,8 @@ struct StatusEndpoints: Sendable {
         makeResponse(
             .forbidden, "text/plain; charset=utf-8",
             """
-            You aren't allowed to see this page. If this is your server, you can change that with show_status_to under \
-            [http] in bramble.toml.
+            You aren't allowed to see this page. If this is your server, you can change that with \
+            `bramble config set http.show_status_to`.
 
             """)
     }

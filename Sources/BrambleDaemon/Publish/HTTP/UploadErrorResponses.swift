@@ -74,7 +74,7 @@ enum UploadErrorResponses {
         let advice =
             request.client.cameThroughProxy
             ? "This came through a proxy, and the server doesn't know whether it was encrypted on the way there. Use an address that "
-                + "begins with https://. If it's your server, also name the proxy under trusted_proxies in bramble.toml."
+                + "begins with https://. If it's your server, also name the proxy with `bramble config set http.trusted_proxies`."
             : "From here, you can only publish over HTTPS. Use an address that begins with https://."
         let warning =
             request.token == nil || request.client.isSecure
