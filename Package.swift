@@ -181,7 +181,8 @@ let tests: [Target] = [
         name: "BrambleDaemonTests",
         dependencies: [
             "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "HTTPCore",
-            "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Wire", logging, lifecycle,
+            "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Wire", logging,
+            lifecycle,
         ],
         swiftSettings: tested),
     // What several of them use: files, the built program, sample reports.

@@ -1,3 +1,4 @@
+import ControlAPI
 import Glibc
 import LinuxPlatform
 import Testing
@@ -82,6 +83,33 @@ struct ControlServerTests {
         fixture.answer(fixture.asked[1], "here")
         #expect(try other.receiveLine() == "here")
         withExtendedLifetime(stuck) {}
+    }
+
+    @Test("long requests arrive with their user until the budget is spent, and short ones always do")
+    func budget() async throws {
+        let place = try TemporaryFolder()
+        defer { withExtendedLifetime(place) {} }
+        var fixture = try Fixture(place.path)
+        let (path, length) = (fixture.path, ControlRequest.maxSettingsLineLength)
+        let fitting = ControlServer.maxTotalByteCount / length
+        let long = String(repeating: "x", count: length)
+        /// Sends a line on a new connection, and returns the answer; nil if the connection was closed.
+        @Sendable func ask(_ line: String) -> String? {
+            guard let client = try? UnixClient(path: path, timeout: .seconds(50)) else { return nil }
+            try? client.send(line: line)
+            return try? client.receiveLine()
+        }
+        var waiting: [NamedThread<String?>] = []
+        for count in 1...fitting {
+            waiting.append(try NamedThread(name: "client") { ask(long) })
+            try fixture.listen(until: count)
+        }
+        let late = try NamedThread(name: "client") { [ask(long), ask("status")] }
+        try fixture.listen(until: fitting + 1)
+        for question in fixture.asked { fixture.answer(question, "\(question.line.utf8.count)") }
+        #expect(await late.value() == [nil, "6"])
+        for thread in waiting { #expect(await thread.value() == "\(length)") }
+        #expect(fixture.asked.allSatisfy { $0.userID == geteuid() })
     }
 
     @Test("a request of somebody who has hung up is carried out, and costs nothing while it is")

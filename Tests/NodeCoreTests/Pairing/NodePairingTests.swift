@@ -40,6 +40,22 @@ struct NodePairingTests {
         #expect(bench.snapshot.problems.map(\.problem) == [.unreadable(.otherKey)], "a host that doesn't ask")
     }
 
+    @Test("a node that asks to be admitted says whether it has private pages", arguments: [true, false])
+    func privatePages(hasSome: Bool) throws {
+        var newcomer = try Self.bench(isOpen: true, peers: [])
+        newcomer.call { $0.setPrivatePagesFingerprint(hasSome ? 1 : nil, at: $1) }
+        newcomer.run(for: .seconds(3))
+        var announcements: [PairingMessage.Announcement] = []
+        for case .send(let bytes, _) in newcomer.take() {
+            if case .announce(let body)? = try? PairingMessage(decoding: bytes).body { announcements.append(body) }
+        }
+        var announcement = try #require(announcements.last)
+        announcement.group = 99
+        var (bench, stranger) = (try Self.bench(), try Stranger(seed: 1))
+        bench.deliver(stranger.announcement(announcement), from: SocketAddress(ip: .v4(0x0A09_0901), port: 7373))
+        #expect(bench.snapshot.pairing?.awaitingAdmission.map(\.hasPrivatePages) == [hasSome])
+    }
+
     @Test("a newcomer that hears a cluster says how it is admitted, also after its window", arguments: [10, 200])
     func newcomerWaits(seconds: Int) throws {
         var bench = try Self.bench(isOpen: true, peers: [])

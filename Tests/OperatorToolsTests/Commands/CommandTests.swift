@@ -26,6 +26,9 @@ struct CommandTests {
             ["key", "new"],
             ["key", "show"], ["key", "fingerprint"], ["key", "rotate"], ["key", "drop"],
             ["pair"], ["pair", "open"], ["pair", "close"], ["pair", "join"], ["admit"], ["image", "customize"],
+            ["password"], ["config"], ["config", "show"], ["config", "get"], ["config", "set"], ["config", "unset"],
+            ["config", "edit"], ["config", "apply"], ["config", "history"], ["config", "diff"], ["config", "undo"],
+            ["config", "confirm"],
         ])
     func help(command: [String]) throws {
         let result = try Command.run(command + ["--help"])
@@ -73,7 +76,10 @@ struct CommandTests {
 
     @Test(
         "without a daemon, commands end with 2 and name the socket",
-        arguments: ["status", "identify pi", "drain", "resume", "resign", "forget pi", "key rotate", "key drop"])
+        arguments: [
+            "status", "identify pi", "drain", "resume", "resign", "forget pi", "key rotate", "key drop", "config",
+            "config set http.port 81", "config edit", "config undo",
+        ])
     func unreachable(command: String) throws {
         let path = try #require(directory).file("none.sock")
         let arguments = command.split(separator: " ").map(String.init)
