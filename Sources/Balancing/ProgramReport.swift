@@ -2,12 +2,26 @@ public import Wire
 
 /// The release of an app's program that a node runs, broadcast to coordinate rolling updates.
 public struct ProgramReport: Hashable, Sendable {
+    /// Where a node is in restarting a program that already runs.
+    public enum Restart: UInt8, Hashable, Sendable {
+        /// No restart is due.
+        case idle
+        /// The app's settings have changed, and the node waits for its turn.
+        case waiting
+        /// The program is out of service for a restart.
+        case inProgress
+        /// The program didn't become healthy with the new settings, and runs with the old ones.
+        case failed
+    }
+
     /// The name of the app.
     public var app: String
     /// The first bytes of the running release's ID.
     public var release: UInt64
     /// The first bytes of the ID of a release that failed to become healthy on the node; 0 for none.
     public var failedRelease: UInt64
+    /// The state of the restart. Older versions don't send it.
+    public var restart = Restart.idle
 
     /// Creates a report. A `release` of 0 means that none is running.
     public init(app: String, release: UInt64, failedRelease: UInt64 = 0) {
@@ -27,6 +41,7 @@ public struct ProgramReport: Hashable, Sendable {
             writer.writeInteger(report.release)
             writer.writeInteger(report.failedRelease)
         }
+        for report in reports { writer.writeInteger(report.restart.rawValue) }
         return writer.bytes
     }
 
@@ -40,6 +55,9 @@ public struct ProgramReport: Hashable, Sendable {
             )
             guard report.app.utf8.count <= UpstreamReport.maxAppNameLength else { throw .badValue }
             reports.append(report)
+        }
+        for index in reports.indices {
+            reports[index].restart = (try? reader.readInteger(UInt8.self)).flatMap(Restart.init) ?? .idle
         }
         return reports
     }

@@ -20,15 +20,18 @@ extension AppHealthMonitor {
         return state.withLock { state in
             let remotePrograms = state.programs.filter { $0.key != node }.values.joined().filter { $0.app == app }
             let nodesAhead = state.programs.count { node, programs in
-                guard node < self.node, let program = programs.first(where: { $0.app == app }) else { return false }
+                guard node != self.node, let program = programs.first(where: { $0.app == app }) else { return false }
+                guard node < self.node else { return program.restart == .inProgress }
                 let isDone = [program.release, program.failedRelease].contains(desired?.prefix)
-                return program.release != 0 && !isDone
+                return program.release != 0 && !isDone || [.waiting, .inProgress].contains(program.restart)
             }
             return RollingUpdate.Inputs(
                 desired: desired, nodesAhead: nodesAhead,
                 isRejectedElsewhere: remotePrograms.contains { $0.failedRelease == desired?.prefix },
                 requestsInFlight: registry.inFlightCount(of: app) + registry.inboundTunnelCount(of: app),
-                hasQueuedRequests: hasQueuedRequests, healthySince: state.healthySince[app])
+                hasQueuedRequests: hasQueuedRequests,
+                isEnvironmentRejectedElsewhere: remotePrograms.contains { $0.restart == .failed },
+                healthySince: state.healthySince[app])
         }
     }
 
@@ -44,6 +47,17 @@ extension AppHealthMonitor {
             state.programs.contains { node, programs in
                 node != self.node && programs.contains { $0.app == app && $0.release == release.prefix }
             }
+        }
+    }
+
+    /// Sets the port that the app's program was started with; nil if Bramble doesn't run it. Requests and checks go
+    /// there, so a new `port` in the settings takes effect on each node when its program restarts.
+    func setProgramPort(_ port: UInt16?, of app: String) {
+        state.withLock { state in
+            guard state.programPorts[app] != port else { return }
+            state.programPorts[app] = port
+            state.rebuildChecks()
+            registry.setRoutes(state.apps.map { AppRoute($0) })
         }
     }
 

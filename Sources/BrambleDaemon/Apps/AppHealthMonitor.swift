@@ -30,8 +30,17 @@ final class AppHealthMonitor: Service {
         var updatingApps: Set<String> = []
         /// The programs that each node runs.
         var programs: [NodeID: [ProgramReport]] = [:]
+        /// The ports that this node's programs were started with.
+        var programPorts: [String: UInt16] = [:]
 
-        var apps: [Configuration.App] { configuration?.apps ?? [] }
+        /// The configured apps, each with the port that it has on this node.
+        var apps: [Configuration.App] {
+            (configuration?.apps ?? []).map { configured in
+                var app = configured
+                app.port = programPorts[app.name] ?? app.port
+                return app
+            }
+        }
 
         /// Whether `other` has the same apps, and checks them with the same requests.
         func hasSameChecks(as other: Configuration) -> Bool {
@@ -45,7 +54,7 @@ final class AppHealthMonitor: Service {
         mutating func rebuildChecks() {
             guard let configuration else { return }
             checks = [:]
-            for app in configuration.apps {
+            for app in apps {
                 checks[app.name] = UpstreamHealthCheck(
                     port: app.port, path: app.healthCheckPath,
                     hosts: configuration.healthCheckHosts(of: app, leasedAddress: leasedAddress),
@@ -110,10 +119,10 @@ final class AppHealthMonitor: Service {
     func apply(_ configuration: Configuration) {
         guard !state.withLock({ $0.hasSameChecks(as: configuration) }) else { return }
         let configuredApps = configuration.apps
-        registry.setRoutes(configuredApps.map { AppRoute($0) })
         state.withLock { state in
             state.configuration = configuration
             state.rebuildChecks()
+            registry.setRoutes(state.apps.map { AppRoute($0) })
             state.reports = state.reports.filter { name, _ in configuredApps.contains { $0.name == name } }
         }
         changeContinuation.yield()

@@ -36,6 +36,7 @@ enum AppStatusBuilder {
                 let program = apps.programs[upstreamState.node]?.first { $0.app == route.name }
                 status.release = shortID(program?.release)
                 status.failedRelease = shortID(program?.failedRelease)
+                if program?.restart == .failed { status.hasRejectedSettings = true }
                 status.setTraffic(apps.totals[UpstreamKey(app: route.name, node: upstreamState.node)])
                 return status
             }
@@ -95,9 +96,19 @@ enum AppStatusBuilder {
             + "`journalctl -u bramble-app@\(app.name)` on that node shows what it said."
     }
 
-    /// Warnings about rejected releases, nodes that lack an app, and apps without a healthy upstream.
+    /// A warning about nodes on which the app's program has failed with its new settings.
+    private static func rejectedSettingsWarning(_ app: AppStatus) -> String? {
+        let nodes = app.upstreams.filter { $0.hasRejectedSettings == true }.map { TerminalText.escape($0.name) }
+        guard !nodes.isEmpty else { return nil }
+        return "The app \(app.name) doesn't answer with its new env, port or memory on \(HumanFormat.list(nodes)). It "
+            + "runs with the old ones there, and no more copies are restarted. `journalctl -u bramble -u "
+            + "bramble-app@\(app.name)` on that node shows why. Correct the setting, or run `bramble config undo`."
+    }
+
+    /// Warnings about rejected releases and settings, nodes that lack an app, and apps without a healthy upstream.
     static func warnings(_ apps: [AppStatus]) -> [String] {
-        apps.compactMap(rejectedReleaseWarning) + apps.compactMap(missingAppWarning)
+        apps.compactMap(rejectedReleaseWarning) + apps.compactMap(rejectedSettingsWarning)
+            + apps.compactMap(missingAppWarning)
             + apps.compactMap { app in
                 let upstreams = app.upstreams.filter { $0.state != .backup }
                 guard !upstreams.isEmpty, upstreams.allSatisfy({ $0.state == .down }) else { return nil }

@@ -9,8 +9,8 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Deploys the published programs of apps on this node, as a rolling update: all nodes get the same release, one node
-/// at a time.
+/// Deploys the published programs of apps on this node, as a rolling update: all nodes get the same release and
+/// the same environment, one node at a time.
 final class ProgramDeployer: ThreadService {
     private struct State {
         /// The cluster's current release of each app.
@@ -30,6 +30,8 @@ final class ProgramDeployer: ThreadService {
     private let logger: Logger
     private let state = Mutex(State())
     private let wakeUp: EventFD
+    /// The environment that each program had before its last drain, for a rollback.
+    private let previousEnvironments = Mutex<[String: ProgramEnvironment]>([:])
 
     /// The polling interval during an update.
     private static let pollInterval = Duration.milliseconds(250)
@@ -45,6 +47,9 @@ final class ProgramDeployer: ThreadService {
         (self.mailbox, self.logger) = (mailbox, logger)
         wakeUp = try EventFD()
         state.withLock { $0.apps = configuration.apps }
+        for app in ProgramDirectory.installedApps(in: dataDirectory) {
+            healthMonitor.setProgramPort(programDirectory(app).environment?.port, of: app)
+        }
     }
 
     /// Replaces the list of the cluster's published programs.
@@ -119,8 +124,10 @@ final class ProgramDeployer: ThreadService {
     private func reportPrograms(_ updates: [String: RollingUpdate]) {
         healthMonitor.reportPrograms(
             updates.map { app, update in
-                ProgramReport(
+                var report = ProgramReport(
                     app: app, release: update.current?.prefix ?? 0, failedRelease: update.lastRejected?.prefix ?? 0)
+                report.restart = update.restart
+                return report
             }.sorted { $0.app < $1.app })
     }
 
@@ -132,13 +139,13 @@ final class ProgramDeployer: ThreadService {
         // A program without app settings has no port, so it is not run.
         let settings = state.apps.first { $0.name == app }
         let desired = settings == nil ? nil : state.releases[app]
+        let environment = settings.map { ProgramEnvironment($0) }
         while true {
             var inputs = healthMonitor.rollingUpdateInputs(of: app, desired: desired)
             inputs.isStarted = directory.isStarted
-            if let settings {
-                inputs.startTimeout = settings.startTimeout
-                inputs.hasStaleEnvironment =
-                    update.current.map { !directory.isConfigured($0, Self.environment(settings)) } ?? false
+            if let settings, let environment {
+                (inputs.startTimeout, inputs.environment) = (settings.startTimeout, environment)
+                inputs.hasStaleEnvironment = update.current.map { !directory.isConfigured($0, environment) } ?? false
             }
             guard let step = update.nextStep(inputs, at: MonotonicClock.now()) else { return rolledBack }
             do throws(ProgramDirectory.Failure) {
@@ -146,32 +153,46 @@ final class ProgramDeployer: ThreadService {
                 case .unpack(let release):
                     try directory.unpack(release)
                     update.didUnpack(release, at: MonotonicClock.now())
-                case .drain: healthMonitor.setUpdating(app, true)
+                case .drain:
+                    previousEnvironments.withLock { $0[app] = directory.environment }
+                    healthMonitor.setUpdating(app, true)
                 case .start(let release):
-                    if update.current == nil, !directory.isStarted, let port = settings?.port, isPortInUse(port) {
+                    let isPortNew =
+                        update.current == nil ? !directory.isStarted : directory.environment?.port != settings?.port
+                    if isPortNew, let port = settings?.port, isPortInUse(port) {
                         throw ProgramDirectory.Failure(
                             description: "another program listens on port \(port). Stop it first")
                     }
-                    try start(release, directory, settings)
+                    try start(release, directory, environment)
                 case .commit(let release):
                     healthMonitor.setUpdating(app, false)
                     try directory.markKnownGood(release)
                     logger.notice("the program of \(app) is release \(release.short) on this node")
                 case .rollBack(let release, let previous):
-                    if release == desired {
+                    if release == previous {
+                        logger.error(
+                            "\(app) doesn't answer with its new settings on this node, so it gets the old ones")
+                    } else if release == desired {
                         logger.error(
                             "release \(release.short) of \(app) doesn't answer on this node, so it's taken back")
                         rolledBack = rollBackCluster(release, of: app, to: previous)
                     }
-                    if let previous { try start(previous, directory, settings) } else { directory.uninstall() }
-                    if previous == nil { healthMonitor.setUpdating(app, false) }
+                    if let previous {
+                        try start(previous, directory, previousEnvironments.withLock { $0[app] } ?? environment)
+                    } else {
+                        uninstall(directory)
+                    }
                 case .uninstall:
-                    directory.uninstall()
-                    healthMonitor.setUpdating(app, false)
+                    uninstall(directory)
                     logger.notice("the program of \(app) runs no more on this node")
                 }
             } catch {
                 logger.error("the program of \(app) can't be changed on this node: \(error)")
+                if case .start(let release) = step, release == update.current {
+                    update.rejectEnvironment()
+                    healthMonitor.setUpdating(app, false)
+                    continue
+                }
                 guard let desired, update.lastRejected != desired, desired != update.current else { return rolledBack }
                 update.reject(desired)
                 healthMonitor.setUpdating(app, false)
@@ -184,17 +205,19 @@ final class ProgramDeployer: ThreadService {
         }
     }
 
-    private static func environment(_ settings: Configuration.App) -> [(String, String)] {
-        [("PORT", "\(settings.port)"), ("APP", settings.name)]
-            + (settings.memoryLimit.map { [("MEMORY", "\($0)")] } ?? [])
+    private func start(
+        _ release: ReleaseID, _ directory: ProgramDirectory, _ environment: ProgramEnvironment?
+    ) throws(ProgramDirectory.Failure) {
+        guard let environment else { return }
+        healthMonitor.resetHealthySince(of: directory.app)
+        try directory.start(release, environment: environment)
+        healthMonitor.setProgramPort(environment.port, of: directory.app)
     }
 
-    private func start(
-        _ release: ReleaseID, _ directory: ProgramDirectory, _ settings: Configuration.App?
-    ) throws(ProgramDirectory.Failure) {
-        guard let settings else { return }
-        healthMonitor.resetHealthySince(of: directory.app)
-        try directory.start(release, environment: Self.environment(settings))
+    private func uninstall(_ directory: ProgramDirectory) {
+        directory.uninstall()
+        healthMonitor.setProgramPort(nil, of: directory.app)
+        healthMonitor.setUpdating(directory.app, false)
     }
 
     /// Whether another program listens on the port. Waits up to 12 seconds, because a program that was just removed may

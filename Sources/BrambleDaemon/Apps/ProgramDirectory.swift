@@ -8,7 +8,7 @@ internal import Releases
 ///     apps/guestbook/bb57e046…/    an unpacked release
 ///     apps/guestbook/current       symlink to the release to run
 ///     apps/guestbook/proven        symlink to the last known good release
-///     apps/guestbook.env           the environment; the app runs as long as this file exists
+///     apps/guestbook.env           the environment, owner-only; the app runs as long as this file exists
 ///
 /// That service records what it has started in `/run/bramble-apps`.
 struct ProgramDirectory: Sendable {
@@ -54,9 +54,12 @@ struct ProgramDirectory: Sendable {
     /// Whether systemd has applied the latest request, be it to start the program or to stop it.
     var isInSync: Bool { Self.readFile(environmentFile) == Self.readFile("\(startedDirectory)/\(app)") }
 
-    /// Whether the environment file already specifies this release and these variables.
-    func isConfigured(_ release: ReleaseID, _ variables: [(String, String)]) -> Bool {
-        Self.readFile(environmentFile) == Self.environmentText(release, variables)
+    /// The contents of the environment file; nil if there is none.
+    var environment: ProgramEnvironment? { Self.readFile(environmentFile).flatMap(ProgramEnvironment.init(fileText:)) }
+
+    /// Whether the environment file already specifies this release and this environment.
+    func isConfigured(_ release: ReleaseID, _ environment: ProgramEnvironment) -> Bool {
+        Self.readFile(environmentFile) == environment.fileText(for: release)
     }
 
     /// Extracts a release's program archive, unless that is already done. Blocks for a while.
@@ -98,9 +101,9 @@ struct ProgramDirectory: Sendable {
     }
 
     /// Asks systemd to run this release.
-    func start(_ release: ReleaseID, environment variables: [(String, String)]) throws(Failure) {
+    func start(_ release: ReleaseID, environment: ProgramEnvironment) throws(Failure) {
         try updateSymlink("current", to: release)
-        try writeEnvironmentFile(Self.environmentText(release, variables))
+        try writeEnvironmentFile(environment.fileText(for: release))
     }
 
     /// Marks a release as the last known good one, and deletes all others.
@@ -129,15 +132,11 @@ struct ProgramDirectory: Sendable {
 
     // MARK: File operations
 
-    private static func environmentText(_ release: ReleaseID, _ variables: [(String, String)]) -> String {
-        (variables + [("RELEASE", "\(release)")]).map { "\($0)=\($1)\n" }.joined()
-    }
-
     private func writeEnvironmentFile(_ text: String) throws(Failure) {
         let temporaryPath = "\(appDirectory)/env.new"
-        let file = open(temporaryPath, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        let file = open(temporaryPath, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw Self.errnoFailure("write \(temporaryPath)") }
-        fchmod(file, 0o644)
+        fchmod(file, 0o600)
         let count = write(file, text, text.utf8.count)
         let isSynced = fsync(file) == 0
         close(file)
@@ -171,6 +170,6 @@ struct ProgramDirectory: Sendable {
     }
 
     private static func readFile(_ path: String) -> String? {
-        (try? WholeFile.read(path, limit: 8192)).map { String(decoding: $0, as: UTF8.self) }
+        (try? WholeFile.read(path, limit: 1 << 20)).map { String(decoding: $0, as: UTF8.self) }
     }
 }

@@ -1,8 +1,9 @@
+internal import Balancing
 internal import Releases
 internal import Wire
 
-/// The state machine that moves one app's program to a new release on this node. It does no I/O: it takes inputs and
-/// returns the next step.
+/// The state machine that moves one app's program to a new release or a new environment on this node. It does no
+/// I/O: it takes inputs and returns the next step.
 struct RollingUpdate {
     /// The observed state on which the next step depends.
     struct Inputs {
@@ -18,6 +19,10 @@ struct RollingUpdate {
         var hasQueuedRequests = false
         /// Whether the app's settings have changed since the program was started.
         var hasStaleEnvironment = false
+        /// The environment that the settings ask for.
+        var environment: ProgramEnvironment?
+        /// Whether the program didn't become healthy with that environment on another node.
+        var isEnvironmentRejectedElsewhere = false
         /// Whether systemd has started the most recently requested release.
         var isStarted = false
         /// The start of the current run of successful health checks; nil if there is none.
@@ -35,7 +40,7 @@ struct RollingUpdate {
         case start(ReleaseID)
         /// Keep the release and put the local instance back into service.
         case commit(ReleaseID)
-        /// The new release did not become healthy: restart the previous one, if there is one.
+        /// The program did not become healthy: restart the previous release, if any, with its environment.
         case rollBack(from: ReleaseID, to: ReleaseID?)
         /// Stop the program and delete its files.
         case uninstall
@@ -58,6 +63,12 @@ struct RollingUpdate {
     private var rejected: ReleaseID? { didSet { lastRejected = rejected ?? lastRejected } }
     /// The last release that failed, kept for the status report until another new release is unpacked.
     private(set) var lastRejected: ReleaseID?
+    /// The environment of the last start.
+    private var startedEnvironment: ProgramEnvironment?
+    /// The environment that failed. It is not retried until the settings have changed.
+    private var rejectedEnvironment: ProgramEnvironment?
+    /// Whether the program was healthy before it was drained. Otherwise its environment isn't worth going back to.
+    private var wasHealthy = false
 
     /// How long to wait for each node that updates before this one, on top of the start timeout.
     private static let nodeAheadTimeout = Duration.seconds(60)
@@ -73,31 +84,57 @@ struct RollingUpdate {
     /// Whether an update is in progress.
     var isBusy: Bool { if case .idle = phase { false } else { true } }
 
+    /// What the other nodes must know to take turns with this one.
+    var restart: ProgramReport.Restart {
+        guard rejectedEnvironment == nil else { return .failed }
+        return switch phase {
+        case .idle: .idle
+        case .awaitingNodesAhead(let release, _, _): release == current ? .waiting : .idle
+        case .draining, .starting, .rollingBack: current == nil ? .idle : .inProgress
+        }
+    }
+
     /// Advances the state machine and returns the step to execute; nil if none is due.
     mutating func nextStep(_ inputs: Inputs, at now: Instant) -> Step? {
         if inputs.desired != rejected { rejected = nil }
+        if inputs.environment != rejectedEnvironment { rejectedEnvironment = nil }
+        var inputs = inputs
+        // The release that runs instead of a rejected one still gets new settings.
+        if rejected != nil, let current { inputs.desired = current }
+        return advance(inputs, at: now)
+    }
+
+    private mutating func advance(_ inputs: Inputs, at now: Instant) -> Step? {
         switch phase {
         case .idle:
+            if !inputs.hasStaleEnvironment { rejectedEnvironment = nil }
             guard let desired = inputs.desired else {
                 defer { current = nil }
                 return current == nil ? nil : .uninstall
             }
-            return desired == rejected || desired == current && !inputs.hasStaleEnvironment ? nil : .unpack(desired)
+            let needsRestart = inputs.hasStaleEnvironment && rejectedEnvironment == nil
+            return desired == rejected || desired == current && !needsRestart ? nil : .unpack(desired)
         case .awaitingNodesAhead(let release, let since, let nodesAhead):
-            guard inputs.desired == release else {
+            guard inputs.desired == release, release != current || inputs.hasStaleEnvironment else {
                 phase = .idle
-                return nextStep(inputs, at: now)
+                return advance(inputs, at: now)
+            }
+            if release == current, inputs.isEnvironmentRejectedElsewhere {
+                phase = .awaitingNodesAhead(release, since: now, nodesAhead: nodesAhead)
+                return nil
             }
             guard inputs.nodesAhead == nodesAhead else {
                 // The nodes ahead are making progress, so the timeout restarts.
                 phase = .awaitingNodesAhead(release, since: now, nodesAhead: inputs.nodesAhead)
-                return nextStep(inputs, at: now)
+                return advance(inputs, at: now)
             }
+            // All nodes get new settings at once, and must first hear who else is waiting.
+            if release == current, now < since.advanced(by: Self.gossipDelay.drain) { return nil }
             if inputs.isRejectedElsewhere, now < since.advanced(by: Self.gossipDelay.rollback) { return nil }
             let timeout = Self.nodeAheadTimeout + inputs.startTimeout
             guard inputs.nodesAhead == 0 || now >= since.advanced(by: timeout) else { return nil }
-            phase = .draining(release, since: now)
-            return current == nil ? nextStep(inputs, at: now) : .drain
+            (phase, wasHealthy) = (.draining(release, since: now), inputs.healthySince != nil)
+            return current == nil ? advance(inputs, at: now) : .drain
         case .draining(let release, let since):
             if let current, inputs.desired != release {
                 phase = .idle
@@ -108,20 +145,22 @@ struct RollingUpdate {
                 ? Self.gossipDelay.drain
                 : inputs.hasQueuedRequests ? Self.drainTimeout.withQueue : Self.drainTimeout.normal
             guard current == nil || now >= since.advanced(by: timeout) else { return nil }
-            phase = .starting(release, since: now)
+            (phase, startedEnvironment) = (.starting(release, since: now), inputs.environment)
             return .start(release)
         case .starting(let release, let since):
             // A program that became healthy in time may complete `minHealthyTime`. An unhealthy one that is no longer
             // desired is abandoned at once.
             let isUnhealthy = inputs.healthySince == nil
             let timeout = inputs.startTimeout + (isUnhealthy ? .zero : Self.minHealthyTime)
-            let shouldStopWaiting = now >= since.advanced(by: timeout) || isUnhealthy && inputs.desired != release
-            if isStable(inputs, since, now) || shouldStopWaiting && release == current {
+            let isOutdated = inputs.desired != release || release == current && inputs.environment != startedEnvironment
+            let shouldStopWaiting = now >= since.advanced(by: timeout) || isUnhealthy && isOutdated
+            if isStable(inputs, since, now) || shouldStopWaiting && release == current && !wasHealthy {
                 (phase, current) = (.idle, release)
                 return .commit(release)
             }
             guard shouldStopWaiting else { return nil }
-            if inputs.desired == release { rejected = release }
+            if !isOutdated, release == current { rejectedEnvironment = startedEnvironment }
+            if !isOutdated, release != current { rejected = release }
             phase = current == nil ? .idle : .rollingBack(since: now)
             return .rollBack(from: release, to: current)
         case .rollingBack(let since):
@@ -142,6 +181,9 @@ struct RollingUpdate {
         if release != current { lastRejected = nil }
         phase = .awaitingNodesAhead(release, since: now, nodesAhead: 0)
     }
+
+    /// Records that the current release could not be started with the new environment, and still runs with the old one.
+    mutating func rejectEnvironment() { (rejectedEnvironment, phase) = (startedEnvironment, .idle) }
 
     /// Records that the release could not be unpacked or started.
     mutating func reject(_ release: ReleaseID) { (rejected, phase) = (release, .idle) }

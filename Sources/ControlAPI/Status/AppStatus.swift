@@ -34,6 +34,8 @@ public struct AppStatus: Codable, Hashable, Sendable {
         public var release: String?
         /// The ID prefix of a release that failed its health check on this upstream; nil for none.
         public var failedRelease: String?
+        /// True if the program failed with the app's new `env`, `port` or `memory`, and runs with the old; otherwise nil.
+        public var hasRejectedSettings: Bool?
         /// The statistics of the last hour, summed over all nodes; nil from an older version.
         public var lastHour: AppTrafficStats?
         /// The statistics of the last ten seconds.
@@ -55,6 +57,7 @@ public struct AppStatus: Codable, Hashable, Sendable {
             case sinceSeconds = "since_seconds"
             case requestsInFlight = "under_way"
             case failedRelease = "refused_release"
+            case hasRejectedSettings = "refused_settings"
         }
     }
 

@@ -1,4 +1,6 @@
+import Balancing
 import Releases
+import Settings
 import Testing
 import Wire
 
@@ -129,8 +131,63 @@ struct RollingUpdateTests {
         #expect(fixture.update.nextStep(fixture.view, at: fixture.now) == .unpack(third))
         fixture = Fixture(update: RollingUpdate(current: old))
         (fixture.view.desired, fixture.view.hasStaleEnvironment) = (old, true)
-        #expect(fixture.steps(in: 1) == [.unpack(old), .drain, .start(old)])
+        #expect(fixture.steps(in: 2) == [.unpack(old), .drain, .start(old)])
         fixture.view.hasStaleEnvironment = false
         #expect(fixture.steps(in: 61) == [.commit(old)], "there is nothing to go back to")
+    }
+
+    private static func environment(_ value: String) -> ProgramEnvironment {
+        var app = Configuration.App()
+        app.environment = ["A": value]
+        return ProgramEnvironment(app)
+    }
+
+    /// A healthy program whose settings have just changed.
+    private static func withNewSettings() -> Fixture {
+        var fixture = Fixture(update: RollingUpdate(current: releases[0]))
+        (fixture.view.desired, fixture.view.environment) = (releases[0], environment("new"))
+        (fixture.view.hasStaleEnvironment, fixture.view.isStarted, fixture.view.healthySince) = (
+            true, true, fixture.now
+        )
+        return fixture
+    }
+
+    @Test("new settings wait for the other nodes, and for ever if they have failed there")
+    func settingsTakeTurns() {
+        var fixture = Self.withNewSettings()
+        let release = Self.releases[0]
+        fixture.update.didUnpack(release, at: fixture.now)
+        #expect(fixture.update.nextStep(fixture.view, at: fixture.now) == nil, "the others haven't reported yet")
+        #expect(fixture.update.restart == .waiting)
+        (fixture.view.nodesAhead, fixture.view.isEnvironmentRejectedElsewhere) = (1, true)
+        #expect(fixture.steps(in: 600).isEmpty)
+        fixture.view.isEnvironmentRejectedElsewhere = false
+        #expect(fixture.steps(in: 60).isEmpty)
+        var undone = fixture
+        undone.view.hasStaleEnvironment = false
+        #expect(undone.steps(in: 1).isEmpty && undone.update.restart == .idle)
+        fixture.view.nodesAhead = 0
+        #expect(fixture.steps(in: 2) == [.drain, .start(release)] && fixture.update.restart == .inProgress)
+        fixture.view.hasStaleEnvironment = false
+        #expect(fixture.steps(in: 4) == [.commit(release)] && fixture.update.restart == .idle)
+    }
+
+    @Test("settings that break a healthy program are taken back, and not tried again until they change")
+    func badSettings() {
+        var fixture = Self.withNewSettings()
+        let release = Self.releases[0]
+        #expect(fixture.steps(in: 2) == [.unpack(release), .drain, .start(release)])
+        (fixture.view.hasStaleEnvironment, fixture.view.healthySince) = (false, nil)
+        var corrected = fixture
+        corrected.view.environment = Self.environment("better")
+        #expect(corrected.steps(in: 1) == [.rollBack(from: release, to: release)])
+        #expect(corrected.update.restart == .inProgress)
+
+        #expect(fixture.steps(in: 61) == [.rollBack(from: release, to: release)])
+        (fixture.view.hasStaleEnvironment, fixture.view.healthySince) = (true, fixture.now)
+        #expect(fixture.steps(in: 600) == [.commit(release)])
+        #expect(fixture.update.restart == .failed && fixture.update.lastRejected == nil)
+        fixture.view.environment = Self.environment("better")
+        #expect(fixture.steps(in: 2) == [.unpack(release), .drain, .start(release)])
     }
 }

@@ -177,6 +177,7 @@ struct CanonicalValueTests {
             "env = \"QQ\"", "env = { A = [\"QQ\"] }", "env = { \"A=QQ\" = \"\" }", "env = { 1A = \"QQ\" }",
             "env = { A = \"a\"QQ\" }", "env = { A = \"\\QQ\" }", "env = { A = QQ }", "env.A = 10.77.7.7",
             "env.A = 0x77777777777777777", "env.A = \"QQ\\u0000\"", "env.A = \"<secret>\"",
+            "env.PORT = \"QQ\"", "env.RELEASE = \"QQ\"", "env.A = \"QQ\\uFFFE\"",
             "env.A = \"\(String(repeating: "Q", count: 20_000))\"", "[https]\neab_hmac_key = [\"QQ\"]",
         ])
     func secretErrors(line: String) {
