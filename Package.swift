@@ -72,7 +72,7 @@ let layers: [Target] = [
     .target(
         name: "Settings",
         dependencies: [
-            "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Wire", system,
+            "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Wire", crypto, system,
             .product(name: "TOMLKit", package: "TOMLKit"),
         ],
         swiftSettings: strict),

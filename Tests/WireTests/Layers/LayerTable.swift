@@ -22,7 +22,7 @@ struct Layer: Sendable {
             others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
         Layer(
             name: "Settings", butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange", "Archives"],
-            others: ["FoundationEssentials", "Glibc", "SystemPackage", "TOMLKit"]),
+            others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage", "TOMLKit"]),
         Layer(
             name: "WebServer", butNot: ["LinuxPlatform"],
             others: [
