@@ -6,6 +6,8 @@ internal import X509
 public struct CertificateSummary: Hashable, Sendable {
     /// The host names that it's valid for.
     public let names: [String]
+    /// All subject alternative names, including IP addresses, in a form that is only for comparison.
+    public let alternativeNames: Set<String>
     /// The distinguished name of the CA that signed it.
     public let issuer: String
     /// The expiry time, in Unix seconds.
@@ -15,6 +17,8 @@ public struct CertificateSummary: Hashable, Sendable {
     public init?(der: [UInt8]) {
         guard let certificate = try? Certificate(derEncoded: der) else { return nil }
         names = ((try? ACMECertificateCodec.dnsNames(of: certificate)) ?? []).sorted()
+        let all = try? certificate.extensions.subjectAlternativeNames
+        alternativeNames = Set(all?.map { "\($0)".lowercased() } ?? [])
         (issuer, notAfter) = ("\(certificate.issuer)", Int64(certificate.notValidAfter.timeIntervalSince1970))
     }
 }

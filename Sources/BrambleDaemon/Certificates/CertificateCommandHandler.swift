@@ -16,15 +16,17 @@ struct CertificateCommandHandler {
 
     /// The certificate to order through ACME; nil if ACME is not used.
     var desiredCertificate: CertificateSpec? {
-        guard https.isEnabled, https.certificateFile.isEmpty, !https.names.isEmpty else { return nil }
+        guard https.isEnabled, snapshot.ownCertificates == nil, !https.names.isEmpty else { return nil }
         return CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
     }
 
     /// The reason why a renewal is not possible now; nil if it is possible.
     var renewalRejectionReason: String? {
         if !https.isEnabled { return Self.httpsOffMessage }
-        if !https.certificateFile.isEmpty {
-            return "The certificate comes from \(https.certificateFile). Renew it with your CA, and replace that file."
+        if snapshot.ownCertificates != nil {
+            return "The cluster uses a certificate of your own. Renew it with your CA. Then replace "
+                + (https.certificateFile.isEmpty ? "its files" : https.certificateFile)
+                + ", or run `bramble certificate set`."
         }
         if https.names.isEmpty {
             return
@@ -42,7 +44,7 @@ struct CertificateCommandHandler {
             reply.certificate = Self.makeReport(
                 snapshot.node?.records.issuance ?? Issuance(SharedRecords()), for: desiredCertificate)
         } else {
-            let source: CertificateReport.Source = https.certificateFile.isEmpty ? .cluster : .files
+            let source: CertificateReport.Source = snapshot.ownCertificates == nil ? .cluster : .files
             reply.certificate =
                 snapshot.certificate ?? CertificateReport(source, names: [], issuer: nil, expires: nil)
             reply.certificate?.lastError = snapshot.certificateProblem

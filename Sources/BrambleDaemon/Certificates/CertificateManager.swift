@@ -12,12 +12,13 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Provides the web server's TLS certificates: from the configured files, or else from the cluster's CA and, for public
+/// Provides the web server's TLS certificates: the owner's, or else from the cluster's CA and, for public
 /// names, through ACME.
 ///
 /// When the source changes, the old certificates stay in use until the new source has one, so no handshake fails.
 actor CertificateManager: Service {
     private var source: CertificateSource
+    private var https: Configuration.HTTPS
     private let nodeName: String
     /// The first label of the cluster's mDNS name; nil if it has none.
     private var mdnsLabel: String?
@@ -32,8 +33,8 @@ actor CertificateManager: Service {
     /// Each element restarts the task that watches the source.
     private let sourceChanges = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    /// The certificate from the files that is in use.
-    private var installedFromFiles: ServerCertificate?
+    /// The owner's certificates that are in use.
+    private var installedOwn: (primary: OwnCertificate?, named: OwnCertificate?)
     /// The current and the previous ACME certificate that are in use.
     private var installedFromACME: (Issuance.IssuedCertificate?, Issuance.IssuedCertificate?)
     /// What the certificates in use from the cluster's CA were issued with.
@@ -50,7 +51,7 @@ actor CertificateManager: Service {
     private static let validitySeconds: Int64 = 800 * 86400
 
     init(_ configuration: Configuration, site: ServedSite, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        source = CertificateSource(configuration.https)
+        (https, source) = (configuration.https, CertificateSource(configuration.https, own: nil))
         (nodeName, self.site) = (configuration.node.name, site)
         mdnsLabel = configuration.floating.publishedName
         (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
@@ -88,29 +89,25 @@ actor CertificateManager: Service {
         }
     }
 
-    /// Keeps the certificate from the files or from ACME current, until the task is cancelled.
+    /// Keeps the certificate from ACME current, until the task is cancelled.
     private func watchSource() async {
-        switch source {
-        case .off, .clusterCA: break
-        case .files:
-            // Other programs renew the files.
-            repeat {
-                checkFiles()
-            } while await sleepUnlessCancelled(installedFromFiles == nil ? .seconds(5) : Self.pollInterval.normal)
-        case .acme(let desired, let options):
-            await ACMEWorker(
-                desired, accountOptions: options, daemonState: daemonState, mailbox: mailbox, logger: logger
-            )
+        guard case .acme(let desired, let options) = source else { return }
+        await ACMEWorker(desired, accountOptions: options, daemonState: daemonState, mailbox: mailbox, logger: logger)
             .run { checkACME() }
-        }
     }
 
-    /// Installs the certificates that `configuration` asks for, as far as they are available now.
     private func apply(_ configuration: Configuration) {
-        mdnsLabel = configuration.floating.publishedName
-        let newSource = CertificateSource(configuration.https)
+        (https, mdnsLabel) = (configuration.https, configuration.floating.publishedName)
+        updateSource()
+    }
+
+    /// Installs the certificates that the settings and `DaemonState.Snapshot.ownCertificates` ask for, as far as they are
+    /// available now.
+    func updateSource() {
+        let newSource = CertificateSource(https, own: daemonState.snapshot.ownCertificates)
         if newSource != source {
-            (source, installedFromFiles) = (newSource, nil)
+            source = newSource
+            if source.usesClusterCA || source == .off { removeOwnCertificates() }
             if !source.usesClusterCA { installedFromCA = nil }
             if source == .clusterCA { removeACMECertificates() }
             daemonState.update {
@@ -119,8 +116,8 @@ actor CertificateManager: Service {
             }
             sourceChanges.continuation.yield()
         }
-        checkFiles()
-        // Public names get their certificate before the CA's replaces one from files.
+        checkOwnCertificates()
+        // Public names get their certificate before the CA's replaces the owner's.
         checkACME()
         checkClusterCA()
     }
@@ -133,26 +130,34 @@ actor CertificateManager: Service {
         return true
     }
 
-    // MARK: - Certificate files
+    // MARK: - The owner's certificates
 
-    /// Installs the certificate from the files if it has changed.
-    private func checkFiles() {
-        guard case .files(let files) = source else { return }
-        let loaded = files.load()
-        if let certificate = loaded.certificate, certificate != installedFromFiles {
-            if certificates.hasSource { logger.notice("there is a new certificate in \(files.certificateFile)") }
-            certificates.setSource { _ in certificate }
+    /// Installs the owner's certificates if they have changed.
+    private func checkOwnCertificates() {
+        guard case .own(let own) = source else { return }
+        if let primary = own.primary, (own.primary, own.named) != installedOwn {
+            let (pair, summary) = (primary.pair, primary.summary)
+            if certificates.hasSource { logger.notice("there is a new certificate of your own") }
+            certificates.setSource { _ in pair }
             removeACMECertificates()
-            installedFromFiles = certificate
-            let summary = certificate.leaf.flatMap(CertificateSummary.init)
+            if let named = own.named {
+                _ = certificates.install(named.pair, for: (named.summary?.names ?? []).map { $0.lowercased() })
+            }
+            installedOwn = (primary, own.named)
             let report = CertificateReport(
                 .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.notAfter)
             daemonState.update { $0.certificate = report }
         }
         let consequence =
             certificates.hasSource ? " The old one is used until then." : " Until then, there is no HTTPS."
-        let problem = loaded.problem.map { $0 + (loaded.certificate == nil ? consequence : "") }
+        let problem = own.fileProblem.map { $0 + consequence } ?? own.warning
         if setProblem(problem), let problem { logger.error("\(problem)") }
+    }
+
+    /// The default certificate stays until another source replaces it.
+    private func removeOwnCertificates() {
+        if installedOwn.named != nil { certificates.removeInstalled() }
+        installedOwn = (nil, nil)
     }
 
     // MARK: - ACME

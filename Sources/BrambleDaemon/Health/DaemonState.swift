@@ -40,6 +40,10 @@ final class DaemonState: Sendable {
         var accessLogProblem: String?
         /// Why the configured certificate can't be used.
         var certificateProblem: String?
+        /// The owner's certificates that this node serves; nil if it uses the cluster's CA and ACME.
+        var ownCertificates: OwnCertificates?
+        /// Warnings about the files that travel with the settings.
+        var sharedFileWarnings: [String] = []
         /// This node's certificate, loaded from files or issued by the cluster's own CA.
         var certificate: CertificateReport?
         /// Warnings about settings that match no page of a site.

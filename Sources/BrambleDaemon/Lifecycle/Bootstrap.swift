@@ -135,6 +135,10 @@ struct Bootstrap {
         endpoints.decideUpload = { uploads.decide($0) }
         let certificates = CertificateManager(
             configuration, site: site, daemonState: daemonState, mailbox: mailbox, logger: logger)
+        let sharedFiles = SharedFiles(
+            configuration, store: settings.store, files: files, certificates: certificates, daemonState: daemonState,
+            logger: logger)
+        await sharedFiles.apply(configuration, store: settings.store)
         endpoints.caCertificate = { certificates.caCertificate }
         endpoints.acmeKeyAuthorization = { certificates.keyAuthorization(forToken: $0) }
         for subscription in site.subscriptions { await subscription.apply(configuration) }
@@ -170,10 +174,12 @@ struct Bootstrap {
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
                 certificates, accessLog, web,
             ],
-            mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState, restart: restart, logger: logger)
+            sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
+            restart: restart, logger: logger)
+        let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)
         let reload = ReloadService(
             reloader: reloader, file: file, files: files, settings: settingsService, mailbox: mailbox,
-            subscribers: [folderPublisher], daemonState: daemonState, logger: logger)
+            subscribers: [folderPublisher, fileWatcher], daemonState: daemonState, logger: logger)
         let settingsCommands = SettingsCommandService(
             settings: settingsService, daemonState: daemonState, shutdown: shutdown, logger: logger)
         let fetcher = ReleaseFetcher(
@@ -211,6 +217,7 @@ struct Bootstrap {
             .init(service: fileWriter),
             .init(service: releasePortMonitor),
             .init(service: selfCheckLoop),
+            .init(service: KeptAliveService(fileWatcher)),
             .init(service: reload),
             // Stops after `settingsService`, which ends the change that it may be waiting for.
             .init(service: settingsCommands),

@@ -23,6 +23,7 @@ actor SettingsService: Service {
     /// Settings that need a restart have the values that the daemon started with.
     private var running: Configuration
     private let subscribers: [any SettingsSubscriber]
+    private let sharedFiles: SharedFiles
     private var verifier: SettingsVerifier
     private var verification: Task<Void, Never>?
     /// The proposals that wait for their outcome; nil once the service has stopped.
@@ -39,13 +40,12 @@ actor SettingsService: Service {
     private let logger: Logger
 
     init(
-        _ startup: StartupSettings, subscribers: [any SettingsSubscriber], mailbox: Mailbox, fileWriter: NodeFileWriter,
-        daemonState: DaemonState,
-        restart: RestartTrigger, logger: Logger
+        _ startup: StartupSettings, subscribers: [any SettingsSubscriber], sharedFiles: SharedFiles, mailbox: Mailbox,
+        fileWriter: NodeFileWriter, daemonState: DaemonState, restart: RestartTrigger, logger: Logger
     ) {
         (file, store, running) = (startup.file, startup.store, startup.resolved.configuration)
         (self.mailbox, self.fileWriter, self.daemonState) = (mailbox, fileWriter, daemonState)
-        (self.subscribers, self.restart, self.logger) = (subscribers, restart, logger)
+        (self.subscribers, self.sharedFiles, self.restart, self.logger) = (subscribers, sharedFiles, restart, logger)
         verifier = SettingsVerifier(startup.resolved.configuration, daemonState: daemonState)
         (events, eventQueue) = AsyncStream.makeStream()
     }
@@ -145,6 +145,7 @@ actor SettingsService: Service {
             for change in changes where !change.needsRestart { logger.notice("\(change)") }
             for subscription in subscriptions where !subscription.isUrgent { await subscription.apply(next) }
         }
+        await sharedFiles.apply(running, store: store)
         let restartChanges = changes.filter(\.needsRestart)
         if restartChanges != warnings.restartChanges {
             for change in restartChanges { logger.notice("\(change)") }

@@ -19,7 +19,8 @@ struct SettingsWarnings {
             "The setting \($0.key) isn't in force, because it doesn't go with the others: \($0.reason). "
                 + "Change it or them with `bramble config`."
         }
-        others += store.shared.openConflicts.map {
+        // Nodes may have different certificate files, as they could before the upgrade.
+        others += store.shared.openConflicts.filter { !$0.isFile }.map {
             "The nodes had different values for \($0) in their bramble.toml, so each keeps its own. To decide for "
                 + "all, run `bramble config set \(Self.shellWord("\($0)")) VALUE`, or `bramble config unset` for the "
                 + "default."
@@ -62,7 +63,7 @@ struct SettingsWarnings {
     }
 
     private static func missingChangesWarning(_ older: [Member], _ node: NodeSnapshot) -> String? {
-        let changed = node.settings.shared.changedKeys.filter { !$0.isProtection }.map(\.description)
+        let changed = node.settings.shared.changedKeys.filter { !$0.isProtection && !$0.isFile }.map(\.description)
         guard !older.isEmpty, !changed.isEmpty else { return nil }
         let settings = HumanFormat.list(changed.count > 6 ? changed.prefix(5) + ["\(changed.count - 5) more"] : changed)
         return

@@ -44,7 +44,9 @@ struct StartupSettings: Sendable {
 
     private static func firstStore(_ kind: SettingsStore.OfferKind, _ file: Configuration.LoadResult) -> SettingsStore {
         let baseline = FileBaseline(file.baselineValues, protectionHash: file.configuration?.privatePagesFingerprint)
-        return SettingsStore(kind, values: file.nonDefaultClusterValues, baseline: baseline, time: SettingsProposal.now)
+        let files = file.configuration.map { SharedFiles.firstValues($0.https) } ?? [:]
+        let values = file.nonDefaultClusterValues.merging(files) { $1 }
+        return SettingsStore(kind, values: values, baseline: baseline, time: SettingsProposal.now)
     }
 }
 

@@ -6,7 +6,7 @@ public struct CertificateReport: Codable, Hashable, Sendable {
     public enum Source: String, Codable, Sendable {
         /// The cluster's own CA.
         case cluster
-        /// The files named in the configuration.
+        /// The owner's files, on this node or sent by another.
         case files
         /// An ACME server.
         case acme

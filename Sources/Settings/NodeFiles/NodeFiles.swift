@@ -28,6 +28,8 @@ public struct NodeFiles: Sendable {
     private var pairingPath: String { directory + "/pairing" }
     private var sharedStatePath: String { directory + "/shared" }
     private var settingsPath: String { directory + "/settings" }
+    private var fileBaselinePath: String { directory + "/files.last" }
+    private var sshKeysPath: String { directory + "/ssh-keys" }
     private var configurationPath: String { directory + "/bramble.toml.last" }
     private var drainingPath: String { directory + "/draining" }
     private var drainedAppsPath: String { directory + "/drained-apps" }
@@ -112,6 +114,22 @@ public struct NodeFiles: Sendable {
     public func keepDamagedSettings() {
         unlink(settingsPath + ".damaged")
         link(settingsPath, settingsPath + ".damaged")
+    }
+
+    /// Loads the record of which certificate and SSH keys the node last read from its files; nil if there is none.
+    public func loadFileBaseline() -> String? { try? read(fileBaselinePath) }
+
+    /// Saves that record, owner-only, if it has changed.
+    public func save(fileBaseline text: String) throws(NodeFilesError) {
+        if text != loadFileBaseline() { try write(text, to: fileBaselinePath, mode: 0o600) }
+    }
+
+    /// Saves the SSH keys that sshd accepts on a card, owner-only, if they have changed. Nil removes the file.
+    public func save(sshKeys text: String?) throws(NodeFilesError) {
+        guard text != (try? read(sshKeysPath)) else { return }
+        if let text { return try write(text, to: sshKeysPath, mode: 0o600) }
+        guard unlink(sshKeysPath) == 0 || errno == ENOENT else { throw .fromErrno("remove \(sshKeysPath)") }
+        try syncDirectory()
     }
 
     /// Loads the key ring saved by key rotation; nil if the keys were never rotated. Throws if the file is corrupt.

@@ -5,6 +5,8 @@ internal import NIOSSL
 struct CertificateFile {
     private(set) var certificates: [NIOSSLCertificate] = []
     private(set) var key: NIOSSLPrivateKey?
+    /// The encoding of `key` as it was in the file.
+    private(set) var keyDER: [UInt8]?
     /// A user-facing reason why part of the file can't be used; the last one if there are several, and nil if none.
     private(set) var problem: String?
     /// Whether a certificate in the file can't be parsed, which would leave the chain incomplete.
@@ -93,7 +95,7 @@ struct CertificateFile {
                 "it's a PKCS #12 file (.pfx, .p12). Convert it, and use the result as both certificate and key: "
                 + "openssl pkcs12 -in FILE -out both.pem -nodes (for an old file, add -legacy)"
         } else if let found = try? NIOSSLPrivateKey(bytes: der, format: .der) {
-            key = key ?? found
+            (key, keyDER) = (key ?? found, keyDER ?? der)
         } else {
             parseCertificates(in: der)
         }

@@ -1,3 +1,4 @@
+internal import FoundationEssentials
 internal import NIOCore
 internal import NIOSSL
 
@@ -10,6 +11,20 @@ public struct ServerCertificate: Hashable, Sendable {
 
     /// Creates a certificate from the contents of its files.
     public init(chain: [UInt8], key: [UInt8]) { (self.chain, self.key) = (chain, key) }
+
+    /// Creates a certificate from one text that has both the chain and the key.
+    public init(pem: String) { self.init(chain: Array(pem.utf8), key: Array(pem.utf8)) }
+
+    /// The chain, leaf first, and the key as PEM blocks, without anything else that the files contain; nil if they can't
+    /// be used. Secret.
+    public var pem: String? {
+        guard let chain = try? load().chain.map({ try $0.toDERBytes() }),
+            let keyDER = CertificateFile(key).keyDER ?? CertificateFile(self.chain).keyDER
+        else { return nil }
+        return (chain.map { ("CERTIFICATE", $0) } + [("PRIVATE KEY", keyDER)]).map { label, der in
+            "-----BEGIN \(label)-----\n\(Data(der).base64EncodedString())\n-----END \(label)-----\n"
+        }.joined()
+    }
 
     /// A user-facing reason why the certificate can't be used; nil if it can.
     var problem: String? {
@@ -37,19 +52,24 @@ public struct ServerCertificate: Hashable, Sendable {
         case expired
         /// The certificate expires in this many days.
         case expires(days: Int64)
-    }
 
-    /// How many days before expiry the warning starts.
-    private static let warningDays: Int64 = 14
+        /// How many days before expiry the warning starts.
+        private static let warningDays: Int64 = 14
+
+        /// The warning about an expiry time; nil if it is far away, or if `now` is nil. Both are seconds since 1970.
+        public init?(notValidAfter: Int64, at now: Int64?) {
+            guard let now else { return nil }
+            let days = (notValidAfter - now + 86399) / 86400
+            guard days <= Self.warningDays else { return nil }
+            self = notValidAfter <= now ? .expired : .expires(days: days)
+        }
+    }
 
     /// The certificate's problem at `now`, in seconds since 1970; nil if there is none. If `now` is nil, expiry isn't
     /// checked.
     public func warning(at now: Int64?) -> Warning? {
         if let problem { return .unusable(problem) }
-        guard let notValidAfter, let now else { return nil }
-        if notValidAfter <= now { return .expired }
-        let days = (notValidAfter - now + 86399) / 86400
-        return days > Self.warningDays ? nil : .expires(days: days)
+        return notValidAfter.flatMap { Warning(notValidAfter: $0, at: now) }
     }
 
     private struct LoadError: Error { let text: String }

@@ -76,6 +76,6 @@ final class SNICertificates: Sendable {
         guard let name = name?.lowercased() else { return .noChanges }
         // RFC 6066 forbids a trailing dot, but some clients send it.
         let host = RuleRequest.withoutTrailingDot(name)
-        return overrides.withLock { $0[host] ?? .noChanges }
+        return overrides.withLock { $0[host] ?? $0["*" + host.drop { $0 != "." }] ?? .noChanges }
     }
 }

@@ -1,4 +1,5 @@
 import Certificates
+import ClusterState
 import ControlAPI
 import LinuxPlatform
 import Logging
@@ -158,7 +159,10 @@ struct LiveWebSettingsTests {
         #expect(daemonState.snapshot.certificate?.source == .cluster)
 
         let own = changed { ($0.https.certificateFile, $0.https.keyFile) = (folder.file("chain"), folder.file("key")) }
-        await apply(own, to: manager)
+        let files = SharedFiles(
+            initial, store: SettingsStore(), sshKeyPath: nil, files: NodeFiles(directory: folder.path),
+            certificates: manager, daemonState: daemonState, logger: logger)
+        await files.apply(own, store: SettingsStore())
         #expect(daemonState.snapshot.certificateProblem?.hasSuffix("The old one is used until then.") == true)
         #expect(manager.certificates.sslContext(for: Self.loopback) != nil)
 
@@ -166,11 +170,19 @@ struct LiveWebSettingsTests {
             for: ["own.local"], [], during: 1_700_000_000..<Int64.max)
         try TestFiles.write(issued.chain, to: own.https.certificateFile)
         try TestFiles.write(issued.key, to: own.https.keyFile)
-        await apply(own, to: manager)
+        // A certificate that couldn't be sent is served here, and sent again.
+        for _ in 0..<2 {
+            await confirmation { isSent in
+                await files.sendChanges { edits in
+                    if edits.map(\.key) == [.certificate] { isSent() }
+                    return .notStored
+                }
+            }
+        }
         #expect(daemonState.snapshot.certificate?.names == ["own.local"])
-        #expect(daemonState.snapshot.certificateProblem == nil)
+        #expect(daemonState.snapshot.certificateProblem == nil && daemonState.snapshot.sharedFileWarnings.count == 1)
 
-        await apply(initial, to: manager)
+        await files.apply(initial, store: SettingsStore())
         #expect(daemonState.snapshot.certificate?.source == .cluster)
         withExtendedLifetime(folder) {}
     }

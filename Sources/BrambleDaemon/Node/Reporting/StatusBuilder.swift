@@ -42,7 +42,7 @@ enum StatusBuilder {
         ]
         warnings += webServerProblems.compactMap { $0 } + snapshot.siteSettingsWarnings
         warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
-        warnings += snapshot.settingsWarnings + SettingsWarnings.clusterWarnings(node)
+        warnings += snapshot.settingsWarnings + snapshot.sharedFileWarnings + SettingsWarnings.clusterWarnings(node)
         warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
         warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)
         let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
