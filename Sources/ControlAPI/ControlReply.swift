@@ -34,6 +34,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var change: SettingsChangeReport?
     /// The cluster's settings for a file, if requested.
     public var preview: SettingsPreview?
+    /// The cards' SSH keys, if requested.
+    public var sshKeys: [SSHKeyStatus]?
     /// The private pages that a join may make public.
     public var exposure: PrivatePageExposure?
     /// What the user should know although the request succeeded, in full sentences.

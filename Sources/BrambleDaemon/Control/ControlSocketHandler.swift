@@ -1,6 +1,7 @@
 internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
+internal import NodeCore
 internal import Settings
 internal import Wire
 
@@ -119,6 +120,12 @@ private final class ControlSocketWorker {
                 let (inbox, connection) = (inbox, requestLine.connection)
                 let respond: @Sendable (ControlReply) -> Void = { reply in
                     inbox.post { $0.responses.append(.init(connection: connection, request: request, reply: reply)) }
+                }
+                if let refusal = RootOnlyRule.refusal(
+                    of: request, by: requestLine.userID, settings: setup.daemonState.snapshot.node?.settings)
+                {
+                    next = send(.failure(refusal), to: connection)
+                    continue
                 }
                 guard case .settings(let settingsRequest) = request else {
                     return setup.mailbox.post(.controlRequest(request, respond: respond))

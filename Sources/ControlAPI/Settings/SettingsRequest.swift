@@ -39,6 +39,14 @@ public enum SettingsRequest: Hashable, Sendable {
     case undo(change: String?)
     /// Confirms the removals that wait on this node.
     case confirm
+    /// Gives all nodes the owner's certificate chain and key, as PEM.
+    case setCertificate(pem: String)
+    /// Lists the cards' SSH keys.
+    case sshKeys
+    /// Adds the SSH keys in this text, one on each line.
+    case addSSHKeys(String)
+    /// Removes the SSH key with this fingerprint or comment; with `force`, even if it is the last.
+    case removeSSHKey(String, force: Bool)
 
     /// How long a change may wait for its turn. The daemon refuses it after that.
     public static let maxQueueTime = Duration.seconds(40)
@@ -46,8 +54,8 @@ public enum SettingsRequest: Hashable, Sendable {
     /// Whether the request may change the settings.
     public var isChange: Bool {
         switch self {
-        case .show, .get, .history, .diff, .dryRun, .preview: false
-        case .set, .unset, .apply, .protect, .undo, .confirm: true
+        case .show, .get, .history, .diff, .dryRun, .preview, .sshKeys: false
+        case .set, .unset, .apply, .protect, .undo, .confirm, .setCertificate, .addSSHKeys, .removeSSHKey: true
         }
     }
 
@@ -70,6 +78,7 @@ struct SettingsRequestPayload: Codable {
     var until: String?
     var defaults: Bool?
     var local: Bool?
+    var force: Bool?
 
     private static let maxNameLength = 4 << 10
     private static let maxValueLength = 64 << 10
@@ -96,10 +105,15 @@ struct SettingsRequestPayload: Codable {
                 path: try validPath(), user: try require(user, "user", max: Self.maxNameLength), hash: try validValue())
         case "undo": return .undo(change: try validChange(change))
         case "confirm": return .confirm
+        case "set_certificate": return .setCertificate(pem: try validValue())
+        case "ssh_keys": return .sshKeys
+        case "add_ssh_keys": return .addSSHKeys(try validValue())
+        case "remove_ssh_key":
+            return .removeSSHKey(try require(name, "name", max: Self.maxNameLength), force: force ?? false)
         default:
             throw ParseError(
                 description: "the \"config\" needs an \"action\": show, get, history, diff, dry_run, preview, set, "
-                    + "unset, apply, protect, undo or confirm")
+                    + "unset, apply, protect, undo, confirm, set_certificate, ssh_keys, add_ssh_keys or remove_ssh_key")
         }
     }
 
@@ -143,6 +157,10 @@ extension SettingsRequestPayload {
         case .protect(let path, let user, let hash): self.init(action: "protect", path: path, value: hash, user: user)
         case .undo(let change): self.init(action: "undo", change: change)
         case .confirm: self.init(action: "confirm")
+        case .setCertificate(let pem): self.init(action: "set_certificate", value: pem)
+        case .sshKeys: self.init(action: "ssh_keys")
+        case .addSSHKeys(let text): self.init(action: "add_ssh_keys", value: text)
+        case .removeSSHKey(let name, let force): self.init(action: "remove_ssh_key", name: name, force: force)
         }
     }
 }

@@ -25,7 +25,8 @@ public enum CardPart: String, Hashable, Sendable, Codable, CaseIterable {
         case .key:
             "bramble.toml: removed the cluster key. New cards pair, if pairing is on; a card that was in use keeps the key"
         case .wifi: "wpa_supplicant.conf: removed. The nodes need a network cable now"
-        case .sshKeys: "authorized_keys: removed. Nobody can log in now"
+        case .sshKeys:
+            "authorized_keys: removed. Nobody can log in now, except with keys from other cards of its cluster"
         case .timeZone: "time-zone.env: removed. The lights' quiet hours are in UTC now"
         }
     }

@@ -15,9 +15,14 @@ enum CertificateCheck {
     /// certificates.
     ///
     /// `storedState` is the replicated state from the node's disk. `now` is Unix time in seconds, or nil if the clock
-    /// is not set.
-    static func findings(_ https: Configuration.HTTPS, storedState: [UInt8]? = nil, now: Int64?) -> [Finding] {
+    /// is not set. With `isShared`, the cluster has the owner's certificate, so this node needs no files.
+    static func findings(_ https: Configuration.HTTPS, isShared: Bool = false, storedState: [UInt8]? = nil, now: Int64?)
+        -> [Finding]
+    {
         guard https.isEnabled else { return [] }
+        if isShared, access(https.certificateFile, F_OK) != 0, errno == ENOENT {
+            return [.good(subject, "your own, from the cluster; `bramble certificate` shows it")]
+        }
         if !https.certificateFile.isEmpty { return [checkFiles(https, now)] }
         let spec = CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
         return spec.names.isEmpty ? [] : [checkACME(spec, SiteReplication.records(in: storedState).issuance, now)]

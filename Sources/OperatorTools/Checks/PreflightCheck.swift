@@ -40,7 +40,7 @@ public enum PreflightCheck {
         findings += checkPorts(configuration, isDaemonRunning: daemon.isRunning)
         findings += serviceUser.withFilePermissions {
             CertificateCheck.findings(
-                configuration.https,
+                configuration.https, isShared: settings.preview?.hasOwnCertificate == true,
                 storedState: NodeFiles(directory: configuration.node.dataDirectory).loadSharedState(),
                 now: WallClock.isSynchronized ? Int64(time(nil)) : nil)
         }

@@ -31,6 +31,12 @@ public enum SettingsText {
         return entries.map { joined(lines(of: $0)) }.joined(separator: "\n")
     }
 
+    /// The output of `bramble ssh-key list`.
+    public static func sshKeys(_ keys: [SSHKeyStatus]) -> String {
+        guard !keys.isEmpty else { return "The cluster has no SSH keys. To add one, run `bramble ssh-key add FILE`.\n" }
+        return joined(keys.map { "\($0.fingerprint)  \($0.type)  \($0.comment)".trimmed })
+    }
+
     /// The output of `diff` and of a dry run.
     public static func difference(_ report: SettingsChangeReport) -> String {
         joined((report.differences.isEmpty ? ["No differences."] : report.differences.map(line)) + report.notes)

@@ -27,6 +27,9 @@ public struct SettingsEditor: Sendable {
         resolved = ResolvedConfiguration(file: file, values: values)
     }
 
+    /// The settings in force.
+    public var configuration: Configuration { resolved.configuration }
+
     /// Returns a stored value for history, diffs and logs: one line without secrets. For nil, returns the default, or
     /// `none` if there is no default.
     public static func display(_ value: String?, of key: SettingKey) -> String {

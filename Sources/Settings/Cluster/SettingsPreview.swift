@@ -14,15 +14,19 @@ public struct SettingsPreview: Codable, Hashable, Sendable {
     public let outOfDateLines: [String]
     /// Why the cluster would refuse the file's edits; empty if nothing is known against them.
     public let errors: [String]
+    /// Whether the cluster has a certificate of the owner.
+    public let hasOwnCertificate: Bool
 
     enum CodingKeys: String, CodingKey {
         case values, errors
         case outOfDateLines = "out_of_date"
+        case hasOwnCertificate = "own_certificate"
     }
 
     /// Creates the preview of a valid `file` on the node that has `store`.
     public init(file: Configuration.LoadResult, store: SettingsStore) {
         let edits = FileChanges(from: store.baseline.values, to: file, cluster: store.values).edits
+        hasOwnCertificate = store.values[.certificate] != nil
         let (current, edited) = (store.orderedValues, Set(edits.map(\.key)))
         errors = SettingsEditor(file: file, oldestFirst: current).check(edits).errors.map(\.problem.description)
         let next = current.filter { !edited.contains($0.key) } + SettingValues().applying(edits).sortedByKey

@@ -2,17 +2,19 @@ import ArgumentParser
 import ControlAPI
 import Glibc
 import OperatorTools
+import Settings
 
 struct Certificate: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show the certificate for HTTPS, or renew it now.",
+        abstract: "Show the certificate for HTTPS, renew it now, or set your own.",
         discussion: """
             EXAMPLES
               bramble certificate
               bramble certificate --json
               bramble certificate renew
+              bramble certificate set fullchain.pem key.pem
             """,
-        subcommands: [Show.self, Renew.self], defaultSubcommand: Show.self)
+        subcommands: [Show.self, Renew.self, SetFiles.self], defaultSubcommand: Show.self)
 
     /// Sends a request and returns the certificate report in the daemon's reply.
     static func fetchReport(_ request: ControlRequest, _ options: DaemonOptions) throws -> CertificateReport {
@@ -36,6 +38,35 @@ struct Certificate: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws { try Certificate.print(Certificate.fetchReport(.certificate, options), json: json) }
+    }
+
+    struct SetFiles: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Give all nodes a certificate of your own.",
+            discussion: """
+                The files are read once, so run this again after a renewal. `bramble config unset https.certificate` \
+                goes back to the cluster's certificates.
+
+                EXAMPLES
+                  bramble certificate set fullchain.pem key.pem
+                """)
+
+        @Argument(help: "The file with the certificate and its chain: PEM, DER or PKCS #7, at most 1 MB.")
+        var fullchain: String
+
+        @Argument(help: "The file with its key. It may be the same file.")
+        var key: String
+
+        @OptionGroup var options: SettingsOptions
+
+        func run() throws {
+            let pem: String
+            do throws(FileEditError) { pem = try SharedFileInput.certificate(chainFile: fullchain, keyFile: key) } catch
+            {
+                throw Output.report(error)
+            }
+            try options.change(.setCertificate(pem: pem))
+        }
     }
 
     struct Renew: ParsableCommand {

@@ -104,6 +104,7 @@ struct SettingsCommandService: Service {
         -> SettingsChangeReport
     {
         guard !plan.isEmpty else { return plan.report }
+        if let refusal = RootOnlyRule.refusal(of: plan.proposal.edits, by: userID) { throw SettingsRefusal(refusal) }
         var (proposal, report) = (plan.proposal, plan.report)
         proposal.time = SettingsProposal.now
         let outcome = await settings.submit(proposal)

@@ -44,6 +44,12 @@ struct SettingsCommands {
         case .diff(let first, let last): reply.change = try difference(of: first, until: last)
         case .dryRun(let document): reply.change = try plan(applying: document, original: nil).report
         case .preview(let document): reply.preview = try preview(of: document)
+        case .sshKeys: reply.sshKeys = sshKeys
+        case .addSSHKeys(let text): return .submit(try planSSHKeys(adding: text))
+        case .removeSSHKey(let name, let force): return .submit(try planSSHKeyRemoval(name, force: force))
+        case .setCertificate(let pem): return .submit(try planCertificate(pem))
+        case .set(let path, _) where Self.isCertificatePath(path): throw Self.certificatePathRefusal
+        case .unset(let path) where Self.isCertificatePath(path): return .submit(try planCertificateRemoval())
         case .set(let path, let value): return .submit(try plan(editor.set(path, to: value), at: path))
         case .unset(let path): return .submit(try plan(editor.unset(path), at: path))
         case .apply(let document, let original): return .submit(try plan(applying: document, original: original))
@@ -63,7 +69,7 @@ struct SettingsCommands {
     {
         let (edits, notes) = try editor.apply(document.text, name: document.name, editedFrom: original)
         // A whole document says what all nodes should have. An edit says that only about the lines that it changes.
-        let conflicts = original == nil ? store.shared.openConflicts.filter { !file.isOwn($0) } : []
+        let conflicts = original == nil ? store.shared.openConflicts.filter { !file.isOwn($0) && !$0.isFile } : []
         return try plan(edits, deciding: conflicts, notes: notes)
     }
 
@@ -100,7 +106,7 @@ struct SettingsCommands {
     }
 
     /// - Parameter conflicts: Upgrade conflicts that the change decides, even if it leaves this node's value as it is.
-    private func plan(_ edits: [SettingEdit], deciding conflicts: [SettingKey] = [], notes: [String] = [])
+    func plan(_ edits: [SettingEdit], deciding conflicts: [SettingKey] = [], notes: [String] = [])
         throws(SettingsEditError) -> Plan
     {
         let values = store.values

@@ -1,0 +1,29 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Settings
+
+/// Keeps the group `bramble` from getting an SSH key onto the cards, where it would log in as root.
+enum RootOnlyRule {
+    /// Returns why this user may not make these edits; nil if they may.
+    static func refusal(of edits: [SettingEdit], by userID: UInt32?) -> String? {
+        guard userID != 0, edits.contains(where: \.key.isSSHKey) else { return nil }
+        return "Nothing was changed, because only root may change the SSH keys. Use sudo."
+    }
+
+    /// Returns why this user may not send this request; nil if they may.
+    ///
+    /// Every node can change the SSH keys, and a cluster that joins another takes that cluster's keys.
+    static func refusal(of request: ControlRequest, by userID: UInt32?, settings: @autoclosure () -> SettingsStore?)
+        -> String?
+    {
+        switch request {
+        case .admit, .pair(.open), .pair(.join): break
+        default: return nil
+        }
+        guard userID != 0 else { return nil }
+        let keys = settings().map { Array($0.values.keys) + $0.shared.changedKeys }
+        guard keys?.contains(where: \.isSSHKey) != false else { return nil }
+        return "Nothing was changed. This cluster has SSH keys, which every node can change, so only root may let "
+            + "nodes join. Use sudo."
+    }
+}
