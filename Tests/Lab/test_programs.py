@@ -3,10 +3,12 @@
 import contextlib
 import json
 import os
+import shlex
 import signal
 import subprocess
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 from lab import Lab
@@ -54,7 +56,7 @@ class System(threading.Thread):
         self.processes[name] = subprocess.Popen(
             ["nsenter", f"--net=/run/netns/{self.node.namespace}", "--", f"{place}/run"],
             cwd=place,
-            env={"PATH": "/usr/bin:/bin", **dict(line.split("=", 1) for line in text.splitlines())},
+            env={"PATH": "/usr/bin:/bin", **dict(word.split("=", 1) for word in shlex.split(text))},
             start_new_session=True,
             stdin=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
@@ -139,6 +141,37 @@ def test_all_nodes_run_the_same_program(lab, program):
         )
         # Nobody gets the program itself.
         assert lab.http("/app.tar", headers={"Host": "guestbook.bramble-app"}).status == 404
+
+
+def test_new_settings_restart_one_copy_at_a_time_and_bad_ones_stop_at_the_first(lab, program):
+    run = '#!/bin/sh\n[ "$WHO" != hunter2 ] && exec /usr/bin/python3 app.py "${{WHO:-nobody}}" "$PORT"\n'
+
+    def change(path: str, value: str) -> None:
+        done = leader.run_command("config", "set", f"app.guestbook.{path}", value, "--socket", leader.socket_path)
+        assert done.returncode == 0, done
+
+    def wait_until(condition: Callable[[], bool], what: str) -> None:
+        fewest = []
+        lab.wait_until(lambda: fewest.append(well(leader)) or condition(), what, timeout=120)
+        assert min(fewest) >= 2
+
+    def started(line: str) -> bool:
+        return all(line in Path(node.directory, "started/guestbook").read_text(encoding="utf-8") for node in lab.nodes)
+
+    with cluster(lab) as leader:
+        assert publish(leader, program("one", run)).returncode == 0
+        lab.wait_until(lambda: well(leader) == 3, "all copies answer")
+        with crowd(lab, method="POST") as seen:
+            change("env.WHO", "ann")
+            change("port", "8001")
+            wait_until(lambda: started("PORT=8001\n") and started("ann") and well(leader) == 3, "all have restarted")
+            change("env.WHO", "hunter2")
+            wait_until(lambda: "its new env" in str(leader.status().report["warnings"]), "the status says so")
+            wait_until(lambda: well(leader) == 3, "the first copy is back")
+            lab.stays_true(lambda: started("ann"), "the others keep running", seconds=2)
+        assert not seen.failures and seen.apps[-1] == "ann", seen.failures[:3]
+        assert os.stat(f"{leader.data_path}/apps/guestbook.env").st_mode & 0o077 == 0
+        assert not any("hunter2" in node.log() + str(node.status().report) for node in lab.nodes)
 
 
 def test_one_node_changes_its_program_without_a_failed_request(single, program):

@@ -1,5 +1,6 @@
 """What systemd gives each app: its own user, a state directory that allows programs, and room for temporary files."""
 
+import json
 import os
 from pathlib import Path
 
@@ -80,6 +81,26 @@ def test_an_app_can_neither_signal_another_nor_read_its_files(installed):
     assert len({int(app.run("id -u")) for app in apps}) == len(apps)
     assert_isolated(apps[0], apps[1])
     assert_isolated(apps[2], apps[3])
+
+
+def test_env_arrives_exactly_and_nobody_else_can_read_it(installed):
+    shop, other = start(installed, "shop", "other")
+    value = ' hunter2 "a" \'b\' $HOME ${PORT} %i `id` \\n\\\nMEMORY=1\nPORT=1\r\t#é\\'
+    before = other.process
+    installed.run("bramble", "config", "set", "app.shop.env.SECRET", json.dumps(value), check=True)
+    dump = "perl -e 'print unpack(q(H*), $ENV{SECRET})'"
+    installed.lab.wait_until(lambda: shop.run(dump) == value.encode().hex(), "the app has the value")
+    assert shop.run("echo $PORT") == "8000" and other.process == before
+    assert installed.systemctl("show", "--value", "--property=MemoryMax", "bramble-app@shop") != "1"
+    assert installed.run("bramble", "config", "set", "app.shop.env.PORT", "1").returncode == 1
+
+    files = f"/var/lib/bramble /run/bramble-apps /run/systemd/system /proc/{shop.process}/environ"
+    search = f"grep -rlas -D skip hunter2 {files}"
+    assert "/run/bramble-apps/shop.env" in installed.run("sh", "-c", search).stdout
+    member = ("setpriv", "--reuid=nobody", "--regid=bramble", "--clear-groups")
+    assert installed.run(*member, "sh", "-c", search).stdout == "" == other.run(search)
+    shown = "systemctl show bramble-app@shop; journalctl; bramble config show; bramble config history"
+    assert "hunter2" not in installed.run("sh", "-c", shown).stdout
 
 
 def test_an_app_on_a_card_has_room_on_the_data_partition_and_runs_what_it_stores(installed):

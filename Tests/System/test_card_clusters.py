@@ -3,6 +3,7 @@
 import re
 import shutil
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -68,6 +69,43 @@ def identity_to_ssh(bench: Bench, guest: Guest) -> str:
     """The node's public key, once it is its own: a copied card has brought another's."""
     return bench.wait_until(lambda: re.findall(r"^ssh-ed25519 (\S+) " + guest.run("hostname"), guest.run("cat /data/ssh/*.pub")),
                             "it has a key of its own", BOOT)[0]
+
+
+def test_ssh_keys_reach_a_blank_card_and_a_removed_one_stays_out(tmp_path):
+    ann, bob, eve = (str(tmp_path / name) for name in ("ann", "bob", "eve"))
+    for key in (ann, bob, eve):
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", Path(key).name, "-f", key], check=True)
+    public = {key: Path(key + ".pub").read_text(encoding="ascii") for key in (ann, bob, eve)}
+
+    def lets_in(guest: Guest, key: str) -> bool:
+        return ssh(bench, key, guest.addresses()[0]).returncode == 0
+
+    def restart(guest: Guest, keys: str) -> None:
+        guest.run("sync")
+        guest.kill()
+        guest.write_boot("authorized_keys", keys)
+        guest.start()
+        guest.boot(BOOT)
+
+    with Bench(2, customized(str(tmp_path / "card.img"), "--key", "new")) as bench, Dnsmasq(bench):
+        first, blank = switch_on(bench).guests
+        floating_address(bench)
+        assert "sshd" not in blank.run("ps -e")
+        restart(first, public[ann] + public[bob])
+        bench.wait_until(lambda: lets_in(blank, ann) and lets_in(blank, bob), "the blank card has the keys", BOOT)
+        assert "is in force" in blank.run("bramble ssh-key remove bob")
+        for guest in (first, blank):
+            bench.wait_until(lambda guest=guest: lets_in(guest, ann) and not lets_in(guest, bob), "bob is out", BOOT)
+        # The file still has bob's key.
+        restart(first, public[bob] + public[eve])
+        for guest in (blank, first):
+            bench.wait_until(lambda guest=guest: lets_in(guest, eve) and not lets_in(guest, ann), "eve replaces ann", BOOT)
+            assert not lets_in(guest, bob)
+        # Without its daemon, a card keeps the cluster's keys, and takes a new file of its own.
+        blank.run("systemctl stop bramble")
+        assert lets_in(blank, eve)
+        blank.run(f"mount -o remount,rw /boot/firmware && echo '{public[ann].strip()}' >/boot/firmware/authorized_keys")
+        assert lets_in(blank, ann)
 
 
 def test_five():
