@@ -44,7 +44,7 @@ extension SettingsReplica {
             || peer.status?.committedRevision == journal.revision
     }
 
-    private mutating func wake(at deadline: Instant?, after now: Instant) {
+    mutating func wake(at deadline: Instant?, after now: Instant) {
         if let deadline, deadline > now { nextDeadline = min(nextDeadline ?? deadline, deadline) }
     }
 
@@ -68,7 +68,7 @@ extension SettingsReplica {
     }
 
     /// The rank of this node's offer: a published site first, then the kind of offer, the boot count and the uptime.
-    private func makeSeniority(at now: Instant) -> UInt64 {
+    func makeSeniority(at now: Instant) -> UInt64 {
         let kind = UInt64(journal.working.store.offer?.kind.rawValue ?? 0)
         let uptime = UInt64(clamping: Int64(startedAt.duration(to: now) / .milliseconds(1)))
         return (hasPublishedRelease ? 1 << 63 : 0) | kind << 56 | min(session.bootCounter, 0xFFFF) << 40
@@ -112,71 +112,6 @@ extension SettingsReplica {
                 && (status.number > store.shared.number || journal.retryAt != nil)
             peers[index].aheadSince = isAhead ? peers[index].aheadSince ?? now : nil
         }
-    }
-
-    private mutating func advanceProposals(at now: Instant) {
-        guard now >= discoveryEndsAt || peers.contains(where: { $0.status != nil }) else {
-            return wake(at: discoveryEndsAt, after: now)
-        }
-        let live = peers.filter { $0.member.isAlive && ($0.status == nil || isCompatible($0)) }
-        while let step = coordinator.advance(journal, peers: live, using: &random, at: now) {
-            switch step {
-            case .check(let blob, let edits): actions.append(.daemon(.check(edits, id: blob.digest)))
-            case .write(let request, let nonce): write(request, nonce: nonce, at: now)
-            case .finish(let request, let outcome): finish(request, outcome, at: now)
-            }
-        }
-    }
-
-    /// Writes a proposal that has passed its checks into the working store.
-    private mutating func write(_ request: ChangeCoordinator.Request, nonce: UInt64, at now: Instant) {
-        var store = journal.working.store
-        let (proposal, byteCount) = (request.proposal, store.shared.byteCount)
-        guard !store.isDamaged || proposal.acceptsMissingProtection else {
-            return finish(request, .settingsLost, at: now)
-        }
-        let number = apply(proposal, nonce: nonce, to: &store, at: now)
-        guard store.shared.byteCount <= max(byteCount, SharedSettings.maxByteCount) || proposal.edits.isEmpty else {
-            return finish(request, .tooLarge, at: now)
-        }
-        if request.isStartup { store.startupProposal = nil }
-        trials.start(nonce, at: now)
-        journal.update { $0 = store }
-        coordinator.didWrite(generation: journal.working.generation, number: number)
-    }
-
-    /// Applies a proposal to a store, and returns the number of the change; nil if no value differs.
-    private mutating func apply(
-        _ proposal: SettingsProposal, nonce: UInt64, to store: inout SettingsStore, at now: Instant
-    ) -> UInt64? {
-        store.baseline = proposal.baseline ?? store.baseline
-        let (values, conflicts) = (store.settledValues, store.shared.openConflicts)
-        let edits = proposal.edits.filter { values[$0.key] != $0.value || conflicts.contains($0.key) }
-        guard !edits.isEmpty || proposal.acceptsMissingProtection else { return nil }
-        store.resolveOffer(author: name, seniority: seniority ?? makeSeniority(at: now), using: &random)
-        store.establish(nonce: nonce)
-        if proposal.acceptsMissingProtection {
-            store.shared.acceptedProtection.formUnion(store.shared.requiredProtection)
-        }
-        let stamp = ChangeStamp(
-            number: store.shared.number + 1, nonce: nonce, source: proposal.source, author: name, time: proposal.time)
-        store.shared.write(edits, stamp: stamp)
-        return edits.isEmpty ? nil : stamp.number
-    }
-
-    private mutating func finish(_ request: ChangeCoordinator.Request, _ outcome: ProposalOutcome, at now: Instant) {
-        _ = coordinator.finish()
-        actions.append(.daemon(.finished(request.id, outcome)))
-        guard request.isStartup, journal.working.store.startupProposal != nil, outcome != .notStored else { return }
-        // The edits have been in force on this node, so their protections stay although the rest is dropped.
-        var store = journal.working.store
-        let protections = request.proposal.edits.filter { $0.key.isProtection && $0.value != nil }
-        if !store.isDamaged {
-            let proposal = SettingsProposal(protections, source: .file, time: request.proposal.time)
-            _ = apply(proposal, nonce: random.next(), to: &store, at: now)
-        }
-        store.startupProposal = nil
-        journal.update { $0 = store }
     }
 
     /// Records upgrade conflicts, and which private pages of older nodes the cluster has and lacks.

@@ -1,0 +1,69 @@
+internal import Wire
+
+/// Executes the steps of this node's proposals.
+extension SettingsReplica {
+    mutating func advanceProposals(at now: Instant) {
+        guard now >= discoveryEndsAt || peers.contains(where: { $0.status != nil }) else {
+            return wake(at: discoveryEndsAt, after: now)
+        }
+        let live = peers.filter { $0.member.isAlive && ($0.status == nil || isCompatible($0)) }
+        while let step = coordinator.advance(journal, peers: live, using: &random, at: now) {
+            switch step {
+            case .check(let blob, let edits): actions.append(.daemon(.check(edits, id: blob.digest)))
+            case .write(let request, let nonce): write(request, nonce: nonce, at: now)
+            case .finish(let request, let outcome): finish(request, outcome, at: now)
+            }
+        }
+    }
+
+    /// Writes a proposal that has passed its checks into the working store.
+    private mutating func write(_ request: ChangeCoordinator.Request, nonce: UInt64, at now: Instant) {
+        var store = journal.working.store
+        let (proposal, byteCount) = (request.proposal, store.shared.byteCount)
+        guard !store.isDamaged || proposal.acceptsMissingProtection else {
+            return finish(request, .settingsLost, at: now)
+        }
+        let number = apply(proposal, nonce: nonce, to: &store, at: now)
+        guard store.shared.byteCount <= max(byteCount, SharedSettings.maxByteCount) || proposal.edits.isEmpty else {
+            return finish(request, .tooLarge, at: now)
+        }
+        if request.isStartup { store.startupProposal = nil }
+        trials.start(nonce, at: now)
+        journal.update { $0 = store }
+        coordinator.didWrite(generation: journal.working.generation, number: number)
+    }
+
+    /// Applies a proposal to a store, and returns the number of the change; nil if no value differs.
+    private mutating func apply(
+        _ proposal: SettingsProposal, nonce: UInt64, to store: inout SettingsStore, at now: Instant
+    ) -> UInt64? {
+        store.baseline = proposal.baseline ?? store.baseline
+        let (values, conflicts) = (store.settledValues, store.shared.openConflicts)
+        let edits = proposal.edits.filter { values[$0.key] != $0.value || conflicts.contains($0.key) }
+        guard !edits.isEmpty || proposal.acceptsMissingProtection else { return nil }
+        store.resolveOffer(author: name, seniority: seniority ?? makeSeniority(at: now), using: &random)
+        store.establish(nonce: nonce)
+        if proposal.acceptsMissingProtection {
+            store.shared.acceptedProtection.formUnion(store.shared.requiredProtection)
+        }
+        let stamp = ChangeStamp(
+            number: store.shared.number + 1, nonce: nonce, source: proposal.source, author: name, time: proposal.time)
+        store.shared.write(edits, stamp: stamp)
+        return edits.isEmpty ? nil : stamp.number
+    }
+
+    private mutating func finish(_ request: ChangeCoordinator.Request, _ outcome: ProposalOutcome, at now: Instant) {
+        _ = coordinator.finish()
+        actions.append(.daemon(.finished(request.id, outcome)))
+        guard request.isStartup, journal.working.store.startupProposal != nil, outcome != .notStored else { return }
+        // The edits have been in force on this node, so their protections stay although the rest is dropped.
+        var store = journal.working.store
+        let protections = request.proposal.edits.filter { $0.key.isProtection && $0.value != nil }
+        if !store.isDamaged {
+            let proposal = SettingsProposal(protections, source: .file, time: request.proposal.time)
+            _ = apply(proposal, nonce: random.next(), to: &store, at: now)
+        }
+        store.startupProposal = nil
+        journal.update { $0 = store }
+    }
+}
