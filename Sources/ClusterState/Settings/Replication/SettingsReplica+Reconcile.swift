@@ -114,11 +114,12 @@ extension SettingsReplica {
         }
     }
 
-    /// Records upgrade conflicts, and which private pages of older nodes the cluster has and lacks.
+    /// Corrects undos, and records upgrade conflicts and which private pages of older nodes the cluster has and lacks.
     private mutating func updateMarkers() {
         let own = Set([protectionHash, store.baseline.protectionHash].compactMap { $0 })
         let legacy = Set(legacyHashes.values).subtracting([0])
         journal.update { store in
+            store.shared.correctUndos()
             store.updateConflicts()
             store.shared.requiredProtection.formUnion(
                 legacy.subtracting(own).subtracting(store.shared.acceptedProtection))

@@ -55,6 +55,8 @@ public struct SettingsReplica: Sendable {
     var downloads = BlobDownloads()
     var coordinator = ChangeCoordinator()
     var trials = ChangeTrials()
+    /// The first generation that has this node's latest automatic undo.
+    var undoGeneration: UInt64 = 0
     var restarts = RestartQueue()
     /// The seniority of this node's offer. It is fixed when the first peer appears.
     var seniority: UInt64?
@@ -229,7 +231,8 @@ public struct SettingsReplica: Sendable {
             journal.update { for nonce in nonces { $0.shared.undo(nonce, because: reason) } }
         }
         // After an undo, peers must not hear that the change is verified before they can see the undo.
-        if journal.working.generation == before { journal.markVerified(generation) }
+        if journal.working.generation != before { undoGeneration = journal.working.generation }
+        if generation >= undoGeneration { journal.markVerified(generation) }
     }
 
     /// Sets whether the daemon has to restart. It gets ``SettingsTask/restart`` when no other node is restarting.

@@ -26,13 +26,14 @@ public struct ChangeStamp: Hashable, Sendable {
     public let author: String
     /// Seconds since 1970; 0 if the author's clock wasn't set. For display only.
     public let time: UInt64
-    /// Orders concurrent `firstFile` writes: the higher value wins.
+    /// Orders concurrent `firstFile` writes: the higher value wins. For an automatic undo, counts its corrections.
     var seniority: UInt64 = 0
 
     /// Orders the writes of one setting. An automatic undo ranks directly above the change that it undoes, so it never
     /// overwrites a later or concurrent winner.
-    var rank: (UInt8, UInt64, UInt64, UInt8) {
-        source == .firstFile ? (0, seniority, nonce, 0) : (1, number, nonce, source == .automaticUndo ? 1 : 0)
+    var rank: (UInt8, UInt64, UInt64, UInt64) {
+        source == .firstFile
+            ? (0, seniority, nonce, 0) : (1, number, nonce, source == .automaticUndo ? 1 &+ seniority : 0)
     }
 
     var position: HistoryPosition { HistoryPosition(number: number, nonce: nonce) }

@@ -17,7 +17,11 @@ public struct SharedSettings: Hashable, Sendable {
 
         mutating func merge(_ other: Register) {
             additions.merge(other.additions) { $0 || $1 }
-            if stamp.rank < other.stamp.rank { (stamp, lastWritten) = (other.stamp, other.lastWritten) }
+            // Only concurrent corrections of one undo have the same rank and different values.
+            let isLower =
+                stamp.rank == other.stamp.rank
+                ? (lastWritten ?? "") < (other.lastWritten ?? "") : stamp.rank < other.stamp.rank
+            if isLower { (stamp, lastWritten) = (other.stamp, other.lastWritten) }
         }
     }
 
@@ -90,6 +94,29 @@ public struct SharedSettings: Hashable, Sendable {
         stamp.source = .automaticUndo
         for difference in history[index].differences where !difference.key.isProtection || difference.after == nil {
             write(SettingEdit(difference.key, to: difference.before), stamp: stamp)
+        }
+    }
+
+    /// Gives each undone setting the value of its latest change that still stands.
+    ///
+    /// An undo restores what the author had. That is wrong if the undone change had won over a concurrent one, or if
+    /// the change before it was undone too.
+    mutating func correctUndos() {
+        for (key, register) in registers where register.stamp.source == .automaticUndo && !key.isProtectedArea {
+            let writes = history.filter { [.command, .file].contains($0.stamp.source) }.compactMap { change in
+                change.differences.first { $0.key == key }.map {
+                    (difference: $0, stands: change.undoReason == nil || key.isProtection && $0.after != nil)
+                }
+            }
+            var value = register.lastWritten
+            if let latest = writes.first(where: \.stands) {
+                value = latest.difference.after
+            } else if writes.contains(where: { $0.difference.after == value }) {
+                value = writes.last?.difference.before
+            }
+            guard value != register.lastWritten else { continue }
+            registers[key]?.lastWritten = value
+            registers[key]?.stamp.seniority &+= 1
         }
     }
 
