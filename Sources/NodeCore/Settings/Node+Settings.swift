@@ -1,6 +1,7 @@
 public import ClusterState
 internal import Membership
 internal import Publishing
+internal import Releases
 public import Wire
 
 /// What the settings replica still has to be told, so that it doesn't run for every datagram.
@@ -11,6 +12,8 @@ struct SettingsSyncState: Sendable {
     var needsReconcile = true
     /// When the node last finished waiting for its peers' settings; nil if it never had to.
     var syncedAt: Instant?
+    /// The latest edition that the replica knows of.
+    var edition: Edition?
 }
 
 /// Connects the node to `SettingsReplica`, which keeps the settings of all nodes the same.
@@ -35,6 +38,13 @@ extension Node {
     /// Passes membership changes to the replica, and executes its actions.
     mutating func reconcileSettings(at now: Instant, into actions: inout [Action]) {
         updateSettingsMembers(at: now)
+        let edition = site.target?.edition ?? site.served
+        if edition != settingsSync.edition {
+            (settingsSync.edition, settingsSync.needsReconcile) = (edition, true)
+            settings.release =
+                edition.map { ReleaseMark(number: $0.number, checksum: Checksum64.of($0.release.bytes)) }
+                ?? ReleaseMark()
+        }
         guard settingsSync.needsReconcile || settings.nextDeadline.map({ $0 <= now }) == true else { return }
         settingsSync.needsReconcile = false
         settings.hasPublishedRelease = site.served != nil

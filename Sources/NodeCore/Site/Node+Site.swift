@@ -55,6 +55,7 @@ extension Node {
     public var storedSiteState: [UInt8] { site.encodedState }
 
     mutating func receiveSite(_ payload: [UInt8], sender: Session, at now: Instant, into actions: inout [Action]) {
+        guard settings.acceptsSiteMessage(from: sender.node) else { return }
         do {
             let siteActions = try site.receive(payload.dropFirst(), from: sender, at: now)
             // Apply the drain state before the records are stored: see `restoreDraining`.

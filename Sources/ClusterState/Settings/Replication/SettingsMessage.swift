@@ -1,10 +1,21 @@
 internal import Wire
 
+/// Identifies the latest release that a node has or is fetching.
+public struct ReleaseMark: Hashable, Sendable {
+    let number: UInt64
+    let checksum: UInt64
+
+    /// Creates a mark. The checksum tells apart releases with the same number. The default stands for no release.
+    public init(number: UInt64 = 0, checksum: UInt64 = 0) { (self.number, self.checksum) = (number, checksum) }
+}
+
 /// What a node tells one peer about its settings. It is retransmitted until it is acknowledged.
 struct SettingsStatus: Hashable, Sendable {
     /// Where a node is in a restart that a setting needs.
     enum Restart: UInt8, Hashable, Sendable { case notNeeded, waiting, running }
 
+    /// The salt of the receiver's session. After a card is replaced, another node listens at the same address.
+    var receiver: UInt64 = 0
     var lineage = Lineage.none
     /// The sender's committed state: its revision, digest and highest change number.
     var revision: UInt32 = 0
@@ -16,6 +27,8 @@ struct SettingsStatus: Hashable, Sendable {
     var verifiedRevision: UInt32 = 0
     /// The seniority of the sender's offer; 0 if it has none, or waits for others.
     var seniority: UInt64 = 0
+    /// The sender's latest release, if the committed state has that release's protections.
+    var release = ReleaseMark()
     var restart = Restart.notNeeded
     /// The digest of the proposal that the receiver should check; 0 for none.
     var proposal: UInt64 = 0
@@ -54,6 +67,9 @@ enum SettingsMessage: Hashable, Sendable {
             for value in [status.digest, status.number, status.seniority, status.proposal, status.checkedProposal] {
                 writer.writeInteger(value)
             }
+            for value in [status.receiver, status.release.number, status.release.checksum] {
+                writer.writeInteger(value)
+            }
             writer.writeLineage(status.lineage)
             writer.writeInteger(status.restart.rawValue)
             writer.writeOptional(status.objection) { $0.writeText($1) }
@@ -83,6 +99,8 @@ enum SettingsMessage: Hashable, Sendable {
             (status.digest, status.number) = (try reader.readInteger(), try reader.readInteger())
             status.seniority = try reader.readInteger()
             (status.proposal, status.checkedProposal) = (try reader.readInteger(), try reader.readInteger())
+            status.receiver = try reader.readInteger()
+            status.release = ReleaseMark(number: try reader.readInteger(), checksum: try reader.readInteger())
             status.lineage = try reader.readLineage()
             status.restart = SettingsStatus.Restart(rawValue: try reader.readInteger()) ?? .notNeeded
             status.objection = try reader.readOptionalText()

@@ -37,7 +37,7 @@ extension SettingsReplica {
     /// Whether a peer has committed all settings that are in force here, or are about to be.
     func hasSettings(_ peer: SettingsPeer) -> Bool {
         let digest = journal.committed.blob.digest
-        guard journal.working.blob.digest == digest || journal.retryAt != nil, !store.hasUnsharedProtection else {
+        guard journal.working.blob.digest == digest || journal.nextDeadline != nil, !store.hasUnsharedProtection else {
             return false
         }
         return digest == Blob.emptySettings.digest || digest == peer.status?.digest
@@ -85,6 +85,11 @@ extension SettingsReplica {
         guard !statuses.isEmpty, statuses.allSatisfy({ journal.generation(including: $0.digest) != nil }) else {
             return
         }
+        // A blank or outdated peer may lack the protections of this node's release.
+        guard
+            offer.kind != .damaged
+                || statuses.contains(where: { $0.release == release || $0.release.number > release.number })
+        else { return }
         if !journal.working.store.shared.isEstablished {
             // A peer that hasn't answered may have the cluster's settings, or the senior offer.
             let silentUntil = live.filter { $0.status == nil }.map { $0.firstSeen.advanced(by: Self.gracePeriod) }.max()
@@ -154,6 +159,8 @@ extension SettingsReplica {
         let offerSeniority = store.offer.map { $0.kind.isPassive ? 0 : seniority ?? 0 } ?? 0
         for index in peers.indices {
             var status = peers[index].outgoing
+            status.receiver = peers[index].member.session.salt
+            status.release = store.hasUnsharedProtection ? ReleaseMark() : release
             (status.lineage, status.revision) = (store.lineage, journal.revision)
             (status.digest, status.number) = (journal.committed.blob.digest, store.shared.number)
             (status.seniority, status.restart) = (offerSeniority, restarts.state)

@@ -41,6 +41,8 @@ public struct SettingsReplica: Sendable {
     public var hasServed = false
     /// Whether the node serves a published release. The offer of such a node wins over that of a new one.
     public var hasPublishedRelease = false
+    /// The node's latest release. Damaged settings are replaced only by those of a peer that has it, or a later one.
+    public var release = ReleaseMark()
 
     var session: Session
     let name: String
@@ -122,6 +124,7 @@ public struct SettingsReplica: Sendable {
         else { return }
         switch message {
         case .status(let status, let sequence, let ack, let wantsAck):
+            guard status.receiver == session.salt else { return }
             peers[index].receive(status, sequence: sequence, ack: ack, wantsAck: wantsAck, at: now)
         case .request(let digest, let first):
             let blob = [journal.committed.blob, coordinator.blob].first { $0?.digest == digest } ?? nil
@@ -154,6 +157,13 @@ public struct SettingsReplica: Sendable {
         guard let index = peers.firstIndex(where: { $0.id == node }), !hasSettings(peers[index]) else { return true }
         peers[index].hasMissedSiteMessages = true
         return false
+    }
+
+    /// Returns whether a member's site message may be handled now.
+    ///
+    /// The sender may have meant it for the node that had this address before, and that had the sender's settings.
+    public func acceptsSiteMessage(from node: NodeID) -> Bool {
+        peers.first { $0.id == node }?.outgoing.committedRevision != 0
     }
 
     /// The fingerprint of the cluster's newest key. Set it after a rotation.

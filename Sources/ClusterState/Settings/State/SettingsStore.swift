@@ -70,9 +70,9 @@ public struct SettingsStore: Hashable, Sendable {
         return values
     }
 
-    /// Whether this node enforces a protection that its peers can't get from `shared` yet.
+    /// Whether this node enforces, or may have lost, a protection that its peers can't get from `shared` yet.
     var hasUnsharedProtection: Bool {
-        offer.map { $0.kind != .admitted && $0.values.keys.contains(where: \.isProtection) } == true
+        isDamaged || offer.map { $0.kind != .admitted && $0.values.keys.contains(where: \.isProtection) } == true
             || startupProposal?.edits.contains { $0.key.isProtection && $0.value != nil } == true
     }
 
