@@ -50,19 +50,22 @@ extension SettingsReplica {
 
     /// Follows a peer that has joined another cluster, and adopts or merges the origins of the others.
     private mutating func reconcileLineage(at now: Instant) {
-        let origin = journal.working.store.lineage.origin
-        if origin != 0, peers.contains(where: { $0.status?.lineage.absorbed.contains(origin) == true }) {
+        let own = journal.working.store.lineage
+        if peers.contains(where: { $0.status.map { own.relation(to: $0.lineage) } == .localAbsorbed }) {
             joinCluster(withKey: journal.working.store.keyFingerprint, as: .admitted, bringsPeers: true, at: now)
         }
         for index in peers.indices {
             guard let theirs = peers[index].status?.lineage else { continue }
             let relation = journal.working.store.lineage.relation(to: theirs)
-            peers[index].divergedSince = relation == .diverged ? peers[index].divergedSince ?? now : nil
+            peers[index].divergedSince = relation == .compatible ? nil : peers[index].divergedSince ?? now
             let mergeAt = peers[index].divergedSince?.advanced(by: Self.divergenceTimeout)
             wake(at: mergeAt, after: now)
             journal.update { store in
                 if relation == .compatible { store.lineage.adopt(theirs) }
-                if let mergeAt, mergeAt <= now { store.lineage.merge(with: theirs) }
+                guard let mergeAt, mergeAt <= now else { return }
+                if relation == .diverged { store.lineage.merge(with: theirs) }
+                // No peer has another origin, so this node was admitted to its own cluster again.
+                if relation == .peerAbsorbed { store.lineage.restoreOrigin(theirs.origin) }
             }
         }
     }
@@ -197,7 +200,8 @@ extension SettingsReplica {
                 isSyncing = true
             }
             let isSynced = peer.status?.revision == peer.outgoing.committedRevision && store.offer == nil
-            let timeout = peer.firstSeen.advanced(by: Self.gracePeriod)
+            let isRejoining = store.offer?.kind == .admitted && peer.status?.lineage.origin ?? 0 != 0
+            let timeout = peer.firstSeen.advanced(by: Self.gracePeriod + (isRejoining ? Self.divergenceTimeout : .zero))
             guard !hasServed, peer.member.isAlive, !isSynced, now < timeout else { continue }
             wake(at: timeout, after: now)
             isSyncing = true

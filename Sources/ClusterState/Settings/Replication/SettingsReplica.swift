@@ -190,7 +190,7 @@ public struct SettingsReplica: Sendable {
         // The former peers have another key now, and what they last said must not be merged again.
         if !bringsPeers { peers = [] }
         for index in peers.indices {
-            peers[index].firstSeen = now
+            (peers[index].firstSeen, peers[index].divergedSince) = (now, nil)
             (peers[index].outgoing.committedRevision, peers[index].outgoing.verifiedRevision) = (0, 0)
         }
     }
