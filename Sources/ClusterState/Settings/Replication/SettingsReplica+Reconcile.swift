@@ -88,6 +88,12 @@ extension SettingsReplica {
         guard !statuses.isEmpty, statuses.allSatisfy({ journal.generation(including: $0.digest) != nil }) else {
             return
         }
+        // New nodes that start together may find each other before they find the cluster.
+        if now < discoveryEndsAt,
+            offer.values.keys.contains(where: { journal.working.store.shared.stamp(of: $0) == nil })
+        {
+            return wake(at: discoveryEndsAt, after: now)
+        }
         // A blank or outdated peer may lack the protections of this node's release.
         guard
             offer.kind != .damaged
