@@ -41,6 +41,9 @@ struct ChangeCoordinator: Sendable {
     /// The proposal that peers should check.
     var blob: Blob? { if case .checking(let blob, _) = phase { blob } else { nil } }
 
+    /// Whether no proposal is running or waiting.
+    var isIdle: Bool { queue.isEmpty }
+
     mutating func enqueue(_ request: Request) { queue.append(request) }
 
     mutating func checkCompleted(_ digest: UInt64, objection: String?) {

@@ -6,6 +6,10 @@ extension SettingsReplica {
         guard now >= discoveryEndsAt || peers.contains(where: { $0.status != nil }) else {
             return wake(at: discoveryEndsAt, after: now)
         }
+        // The edits of the file are still in force on this node alone if the disk was full.
+        if let proposal = journal.working.store.startupProposal, coordinator.isIdle, journal.retryAt == nil {
+            coordinator.enqueue(.init(id: SettingsTask.startupProposalID, proposal: proposal, isStartup: true))
+        }
         let live = peers.filter { $0.member.isAlive && ($0.status == nil || isCompatible($0)) }
         while let step = coordinator.advance(journal, peers: live, using: &random, at: now) {
             switch step {
@@ -28,6 +32,7 @@ extension SettingsReplica {
             return finish(request, .tooLarge, at: now)
         }
         if request.isStartup { store.startupProposal = nil }
+        store.startupProposal?.edits.removeAll { edit in proposal.edits.contains { $0.key == edit.key } }
         trials.start(nonce, at: now)
         journal.update { $0 = store }
         coordinator.didWrite(generation: journal.working.generation, number: number)
