@@ -75,9 +75,9 @@ struct BlobDownloads: Sendable {
         while download.chunks[download.next] != nil { download.next += 1 }
         guard download.next < count else {
             let blob = Blob((0..<count).flatMap { download.chunks[$0] ?? [] })
-            if blob.digest == digest { return blob }
+            // If the blob is corrupt or can't be decoded, it is still wanted. The delay prevents a busy loop.
             downloads[digest] = Download(sources: download.sources, requestAt: now.advanced(by: .seconds(1)))
-            return nil
+            return blob.digest == digest ? blob : nil
         }
         if download.next >= download.windowEnd { download.requestAt = now }
         downloads[digest] = download
