@@ -33,6 +33,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         body, frames, headerBlocks, certificateFile, listLine,
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
+        settingsMessage, sharedSettings, storedSettings,
     ]
 }
 
