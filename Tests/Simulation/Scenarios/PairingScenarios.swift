@@ -25,7 +25,7 @@ extension SimulatedNetwork where Host == NodeHost {
     fileprivate func pairingState(of id: HostID) -> PairingRecord.State? { snapshot(of: id)?.pairing?.state }
 
     /// A person runs a command about pairing on this host.
-    fileprivate mutating func pair(
+    mutating func pair(
         on id: HostID, _ change: @escaping @Sendable (inout Node, Instant) throws(PairingError) -> [Action]
     ) {
         withHost(id) { host, now in
@@ -34,7 +34,7 @@ extension SimulatedNetwork where Host == NodeHost {
     }
 
     /// A person lets the one host in that asks.
-    fileprivate mutating func admit(_ other: HostID, on id: HostID) {
+    mutating func admit(_ other: HostID, on id: HostID) {
         guard let fingerprint = snapshot(of: other)?.pairing?.fingerprint else { return }
         pair(on: id) { (node, now) throws(PairingError) in try node.admit(fingerprint, at: now).actions }
     }

@@ -16,7 +16,8 @@ struct CampaignTests {
         "every promise is kept in seeds that once failed",
         arguments: [918_274_664, 203_708, 207_652, 846_016_675, 846_019_257] as [UInt64])
     func regressions(seed: UInt64) {
-        let run = Campaign().run(seed: seed)
+        // These seeds were found before there were changes of settings.
+        let run = Campaign(kinds: FaultKind.allCases.filter { !FaultKind.settingsKinds.contains($0) }).run(seed: seed)
         #expect(run.failure == nil, "\(run.failure ?? "")")
     }
 
@@ -57,7 +58,7 @@ struct CampaignTests {
         #expect(Set(plans).count == 20)
         for plan in plans { #expect(zip(plan.steps, plan.steps.dropFirst()).allSatisfy { $0.at <= $1.at }) }
         let kinds = Set(plans.flatMap(\.steps).map { String("\($0.fault)".prefix { $0 != "(" }) })
-        #expect(kinds.count == 22, "\(kinds.sorted())")
+        #expect(kinds.count == 23, "\(kinds.sorted())")
     }
 
     @Test(
@@ -67,6 +68,8 @@ struct CampaignTests {
             (.neverReleasesAddress, "NoAddressLeftBehind"), (.frozenLights, "LightsTellTheTruth"),
             (.wrongKey, "Settles"),
             (.stopsReceivingAfterJunk, "Settles"), (.fakesFetches, "NoHalfRelease"), (.losesSiteWrites, "NoOldRelease"),
+            (.neverAppliesSettings, "PrivatePagesFailClosed"), (.losesSettingsWrites, "NoAcknowledgedChangeIsLost"),
+            (.reappliesSettingsFile, "NoOldValueComesBack"),
         ] as [(Flaw, String)])
     func flaws(_ flaw: Flaw, checker: String) {
         var campaign = Campaign()

@@ -1,3 +1,4 @@
+import ClusterState
 import NodeCore
 import Publishing
 import Wire
@@ -36,8 +37,10 @@ package struct Campaign: Sendable {
         let interval = Self.intervals.randomElement(using: &generator) ?? 2
         let plan = FaultPlan.random(seed: seed, hosts: count, length: length, kinds: kinds)
         let bounds = CampaignBounds(interval: interval, hasClonedDisks: plan.clonesDisks)
+        let hasFiles = kinds.contains(where: FaultKind.settingsKinds.contains)
         var network = NodeNetwork.ofNodes(
-            count, seed: seed, interval: interval, started: false, randomClockOffsets: true, flaw: { _ in flaw })
+            count, seed: seed, interval: interval, started: false, randomClockOffsets: true, flaw: { _ in flaw },
+            firstFile: { hasFiles ? FaultPlan.firstFile(seed: seed, host: $0) : [:] })
         network.replayCommand = replayCommand(seed)
         network.trace.isPrinted = isTracing
         network.checkers = bounds.checkers
@@ -107,6 +110,8 @@ struct CampaignBounds {
             NoOldRelease(bound: NodeBounds.siteCatchUp + cloneDelay),
             NoHalfRelease(), StatusTellsTheTruth(bound: election + cloneDelay),
             ConnectionsFindTheirOwner(newBound: election + cloneDelay, establishedBound: settling),
+            SameSettingsAfterHeal(bound: NodeBounds.convergence + cloneDelay), NoAcknowledgedChangeIsLost(),
+            NoOldValueComesBack(), PrivatePagesFailClosed(),
         ]
     }
 }
@@ -140,18 +145,22 @@ extension SimulatedNetwork where Host == NodeHost {
         }
     }
 
-    /// Whether there is one holder, and all hosts see each other, use the same key, are in service and serve the same
-    /// release.
+    /// Whether there is one holder, and all hosts see each other, use the same key, are in service and have the same
+    /// release and settings.
     private var isSettled: Bool {
         activeHosts.count == 1 && hosts.allSatisfy { clusterView(of: $0).count == hosts.count } && newestKeys.count == 1
             && hosts.allSatisfy { snapshot(of: $0)?.keysAreConverged == true }
             && hosts.allSatisfy { snapshot(of: $0)?.isDraining == false }
             && Set(hosts.map { site(of: $0) }).count == 1 && hosts.allSatisfy { site(of: $0).isServing }
+            && Set(hosts.map { settings(of: $0)?.values }).count == 1
+            && Set(hosts.map { settings(of: $0)?.history }).count == 1
+            && hosts.allSatisfy { programs[$0.index]?.settingsDaemon.isBusy == false }
     }
 
     private var stateSummary: String {
         let views = hosts.map { "\($0) sees \(clusterView(of: $0).count)" }.joined(separator: ", ")
         return "Active: \(activeHosts); \(views); \(newestKeys.count) newest keys; "
+            + "settings: \(hosts.map { settings(of: $0)?.values.text ?? "-" }); "
             + "sites: " + hosts.map { "\(site(of: $0).edition?.description ?? "-")" }.joined(separator: ", ")
     }
 

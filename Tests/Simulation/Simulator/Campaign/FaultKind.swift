@@ -10,6 +10,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case drain, sickness, keys, forgery
     // The site and the replicated records.
     case publish, rollback, full, damage, service
+    // The cluster's settings.
+    case set, protect, undo, file
 
     /// The description in `--help`.
     package var explanation: String {
@@ -42,6 +44,10 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .damage: "a power cut damages what a disk has of the site"
         case .service: "a node is taken out of service from another one while it's off, and put back so"
         case .rollback: "somebody goes back to an earlier release"
+        case .set: "somebody sets a setting, or unsets it"
+        case .protect: "somebody protects a path, or removes its protection"
+        case .undo: "somebody makes a change that a node refuses, or that is undone"
+        case .file: "a node is killed, its file is edited, and it is started again"
         case .forgery: "somebody without the key changes what was heard, and sends it"
         }
     }
@@ -87,6 +93,10 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .full: \.fullDisks
         case .damage: \.corruptions
         case .service: \.remoteDrains
+        case .set: \.settingChanges
+        case .protect: \.protectionChanges
+        case .undo: \.badChanges
+        case .file: \.fileEdits
         }
     }
 }

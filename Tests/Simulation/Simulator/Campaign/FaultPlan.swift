@@ -18,6 +18,8 @@ struct FaultPlan: Hashable, Sendable {
         var random = SeededGenerator(seed: seed ^ 0xFA17)
         var plan = FaultPlan()
         var at = Duration.zero
+        let settingsKinds = kinds.filter(FaultKind.settingsKinds.contains)
+        let kinds = kinds.filter { !settingsKinds.contains($0) }
         while let kind = kinds.randomElement(using: &random) {
             // One in four starts together with the previous one.
             let isSimultaneous = Int.random(in: 0..<4, using: &random) == 0
@@ -25,6 +27,7 @@ struct FaultPlan: Hashable, Sendable {
             guard at < length else { break }
             plan.add(kind, among: kinds, hosts: hosts, at: at, &random)
         }
+        plan.steps += settingsSteps(seed: seed, hosts: hosts, length: length, kinds: settingsKinds, near: plan.steps)
         plan.steps = plan.steps.enumerated().sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }.map(
             \.element)
         return plan
@@ -101,6 +104,7 @@ struct FaultPlan: Hashable, Sendable {
                     at: at + duration * Double.random(in: 0...1.5, using: &random), fault: .start(id, keepingDisk: true)
                 ))
         case .forgery: for _ in 0..<Int.random(in: 1...20, using: &random) { schedule(.forge(id)) }
+        case .set, .protect, .undo, .file: break  // see `settingsSteps`
         }
     }
 }

@@ -76,6 +76,11 @@ struct FaultCounters: Hashable, Sendable {
     var corruptions = 0
     /// Drains that were requested on another host.
     var remoteDrains = 0
+    var settingChanges = 0
+    var protectionChanges = 0
+    /// Changes that a check refuses, or that fail their verification.
+    var badChanges = 0
+    var fileEdits = 0
     var restarts = 0
     var restartsWithoutDisk = 0
     var powerCuts = 0

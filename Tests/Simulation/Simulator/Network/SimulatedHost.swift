@@ -111,6 +111,8 @@ protocol SimulatedHost {
     var lights: String { get }
     /// The release that it serves.
     var site: SiteObservation { get }
+    /// Its settings; nil for a host without any.
+    var settings: SettingsObservation? { get }
     /// The plan by which its kernel forwards packets for the floating addresses; nil if it forwards none.
     var sharePlan: SharePlan? { get }
     /// The floating addresses about which its status reports no problem.
@@ -122,6 +124,7 @@ protocol SimulatedHost {
 extension SimulatedHost {
     var lights: String { "" }
     var site: SiteObservation { SiteObservation() }
+    var settings: SettingsObservation? { nil }
     var sharePlan: SharePlan? { nil }
     var reportedAsServed: [IPAddress] { [] }
     mutating func fetchCompleted(_ name: String, _ succeeded: Bool, at now: Instant) -> [HostAction] { [] }

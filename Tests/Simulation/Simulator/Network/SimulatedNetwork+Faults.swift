@@ -1,3 +1,4 @@
+import ClusterState
 import Wire
 
 /// A fault to inject into a host or the network, or the recovery from one.
@@ -44,6 +45,8 @@ enum Fault: Hashable, Sendable {
     case intervene(Intervention, HostID)
     /// Corrupts the replicated site state or deletes a release, on a host that is powered off.
     case corruptDisk(HostID)
+    /// Kills the process, and appends a line to its `bramble.toml`.
+    case editFile(SettingEdit, HostID)
 }
 
 extension SimulatedNetwork {
@@ -85,6 +88,7 @@ extension SimulatedNetwork {
         case .forge(let id): forge(at: id)
         case .intervene(let intervention, let id): intervene(intervention, id)
         case .corruptDisk(let id): corruptDisk(id)
+        case .editFile(let edit, let id): editFile(edit, on: id)
         }
         runCheckers()
     }
@@ -122,6 +126,7 @@ extension SimulatedNetwork {
         case .rotateKey: counters.rotations += 1
         case .publish: counters.publications += 1
         case .rollBack: counters.rollbacks += 1
+        case .changeSettings(let edits): counters.count(edits)
         case .fillDisk: counters.fullDisks += 1
         case .resume, .resumeOther, .cure, .emptyDisk: break
         }

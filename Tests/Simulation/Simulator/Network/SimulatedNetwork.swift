@@ -139,7 +139,7 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         machines[id.index].deadline = host.nextDeadline?.advanced(by: .zero - machines[id.index].clockOffset)
         let observation = HostObservation(
             isHealthy: host.isHealthy, clusterView: host.clusterView, lights: host.lights, site: host.site,
-            sharePlan: host.sharePlan, reportedAsServed: host.reportedAsServed)
+            settings: host.settings, sharePlan: host.sharePlan, reportedAsServed: host.reportedAsServed)
         guard observation != machines[id.index].observation else { return }
         machines[id.index].observation = observation
         hasChanged = true
@@ -258,6 +258,7 @@ extension SimulatedNetwork: WorldView {
     func clusterView(of host: HostID) -> [String] { machines[host.index].observation.clusterView }
     func lights(of host: HostID) -> String { machines[host.index].observation.lights }
     func site(of host: HostID) -> SiteObservation { machines[host.index].observation.site }
+    func settings(of host: HostID) -> SettingsObservation? { machines[host.index].observation.settings }
     func sharePlan(of host: HostID) -> SharePlan? { machines[host.index].observation.sharePlan }
     func reportedAsServed(by host: HostID) -> [IPAddress] { machines[host.index].observation.reportedAsServed }
     func bootCount(of host: HostID) -> Int { machines[host.index].bootCount }

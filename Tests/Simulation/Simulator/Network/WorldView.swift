@@ -38,6 +38,7 @@ struct HostObservation: Hashable, Sendable {
     var clusterView: [String] = []
     var lights = ""
     var site = SiteObservation()
+    var settings: SettingsObservation?
     var sharePlan: SharePlan?
     var reportedAsServed: [IPAddress] = []
 }
@@ -66,6 +67,7 @@ protocol WorldView {
     func clusterView(of host: HostID) -> [String]
     func lights(of host: HostID) -> String
     func site(of host: HostID) -> SiteObservation
+    func settings(of host: HostID) -> SettingsObservation?
     func sharePlan(of host: HostID) -> SharePlan?
     func reportedAsServed(by host: HostID) -> [IPAddress]
     /// How often the host's process has started.

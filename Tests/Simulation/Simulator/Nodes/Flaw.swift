@@ -29,6 +29,12 @@ enum Flaw: Hashable, Sendable {
     case dropsSharedAddressPackets
     /// Stores the replicated records, but not its own drain state.
     case losesDrainState
+    /// Reports the cluster's settings as stored without writing them.
+    case losesSettingsWrites
+    /// Stores new settings, but keeps the ones in force that it started with.
+    case neverAppliesSettings
+    /// Takes every line of its file for a change, at each start.
+    case reappliesSettingsFile
     /// Its status reports no problem with any floating address.
     case hidesAddressProblems
 }

@@ -1,3 +1,4 @@
+import ClusterState
 import NodeCore
 import Wire
 
@@ -13,6 +14,8 @@ enum Intervention: Hashable, Sendable {
     /// `bramble publish`, of `sampleRelease` of this number.
     case publish(UInt64)
     case rollBack
+    /// `bramble config set`, `unset` or `bramble password`.
+    case changeSettings([SettingEdit])
     /// The disk becomes full, or has free space again.
     case fillDisk, emptyDisk
 }
@@ -27,6 +30,7 @@ extension NodeHost {
         case .cure: setHealth(.healthy, at: now)
         case .publish(let number): publish(sampleRelease(number), at: now)
         case .rollBack: rollBack(at: now)
+        case .changeSettings(let edits): changeSettings(edits, at: now)
         case .fillDisk, .emptyDisk: setDisk(isFull: intervention == .fillDisk)
         case .rotateKey(let number):
             changeKeys(at: now) { (node) throws(KeyRotationError) in try node.rotateKey(to: sampleKey(number), at: now)

@@ -1,3 +1,4 @@
+import ClusterState
 import Membership
 import NodeCore
 import Releases
@@ -46,11 +47,15 @@ struct NodeFactory: Sendable {
     }
 
     /// Creates the node of a starting process from its disk.
-    func makeNode(_ session: Session, from boot: HostBoot, active: ReleaseID, using random: inout SeededGenerator)
+    func makeNode(
+        _ session: Session, from boot: HostBoot, settings: SettingsStore, active: ReleaseID,
+        using random: inout SeededGenerator
+    )
         -> Node
     {
         makeNode(
-            session, keys: KeyRing(text: boot.text("keys")), site: boot.disk["site"], active: active, using: &random,
+            session, keys: KeyRing(text: boot.text("keys")), site: boot.disk["site"], active: active,
+            settings: settings, using: &random,
             at: boot.now)
     }
 
@@ -70,6 +75,7 @@ struct NodeFactory: Sendable {
 
     private func makeNode(
         _ session: Session, keys: KeyRing?, site: [UInt8]?, active: ReleaseID, live: LiveSettings? = nil,
+        settings: SettingsStore = SettingsStore(),
         using random: inout SeededGenerator, at now: Instant
     ) -> Node {
         let sealingKeys = storedPairing.map { SealingKeys($0.record.key) } ?? cluster.sealingKeys
@@ -77,6 +83,7 @@ struct NodeFactory: Sendable {
             name: id.description, httpPort: 80, sealingKeys: sealingKeys, floatingAddresses: cluster.floating,
             priority: cluster.priority, interval: cluster.interval)
         if let live { configuration.live = live }
+        configuration.settings = settings
         configuration.membership.versions = versions
         (configuration.storedSiteState, configuration.activeRelease) = (site, active)
         configuration.keyRing = keys?.applying(file: storedPairing == nil ? sealingKeys : nil).ring

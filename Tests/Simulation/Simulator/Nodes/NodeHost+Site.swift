@@ -33,6 +33,8 @@ extension NodeHost {
     mutating func publish(_ release: ReleaseID, at now: Instant) -> [HostAction] {
         // The real command fails on a full disk.
         guard !store.isFull else { return [] }
+        let areas = settingsDaemon.observation.protectedAreas
+        settingsDaemon.record(.published(SiteStore.fileName(of: release), protectedAreas: areas))
         let added = store.add(release)
         let new = PublishedRelease(Edition(number: 0, publisher: node.session.node, release: release))
         return added + execute(node.updateSite(at: now) { $0.publish(new, at: now).actions }, at: now)

@@ -21,6 +21,7 @@ struct NodeHost: SimulatedHost {
     private var lifelines: [LifelinePeer] = []
     private var pendingTCPProbes: [SocketAddress: LifelinePeer] = [:]
     var store: SiteStore
+    var settingsDaemon: SettingsDaemon
     /// Nil unless the cluster has a drain timeout.
     var drain: DrainReporter?
     /// Keys that were written, and when the node is told so. See `ClusterSettings.keyStoreDelay`.
@@ -33,21 +34,24 @@ struct NodeHost: SimulatedHost {
     /// Marks a datagram as an advertisement of standard mode, which really has an IP protocol of its own.
     private static let plainVRRPPrefix = Array("VRRP".utf8)
 
-    init(_ boot: HostBoot, _ cluster: ClusterSettings, flaw: Flaw? = nil) {
+    init(_ boot: HostBoot, _ cluster: ClusterSettings, firstFile: SettingValues = [:], flaw: Flaw? = nil) {
         random = boot.random
         flawInjector = FlawInjector(flaw)
         store = SiteStore(boot)
+        settingsDaemon = SettingsDaemon(boot, firstFile: firstFile, flaw: flaw)
         wasDraining = boot.disk["draining"] == [1]
         drain = cluster.drainTimeout.map { DrainReporter(timeout: $0, at: boot.now) }
         let session = NodeFactory.session(for: boot, using: &random)
         factory = NodeFactory(boot, cluster, using: &random)
-        node = factory.makeNode(session, from: boot, active: store.active, using: &random)
+        node = factory.makeNode(
+            session, from: boot, settings: settingsDaemon.startupStore, active: store.active, using: &random)
     }
 
     // MARK: - Events
 
     mutating func start(at now: Instant) -> [HostAction] {
-        factory.storeIdentity(node.session) + execute(node.restoreDraining(wasDraining, at: now), at: now)
+        factory.storeIdentity(node.session) + [settingsDaemon.fileWrite]
+            + execute(node.restoreDraining(wasDraining, at: now), at: now)
             + execute(node.update(health: health, release: 1, at: now), at: now) + reportLocalSite(at: now)
             + execute(node.setShareCapability(shareCapability, at: now), at: now)
             + execute(node.update(primary: PrimaryAddresses(ipv4: factory.id.address.ip), at: now), at: now)
@@ -102,6 +106,7 @@ struct NodeHost: SimulatedHost {
             let keepsWrites = flawInjector.flaw != .losesSiteWrites
             actions += (keepsWrites ? writes : []) + execute(node.updateSite(at: now, notify), at: now)
         }
+        actions += completeSettingsOperations(at: now)
         return actions + execute(node.deadlineReached(at: now), at: now) + reportCounts(at: now)
     }
 
@@ -188,11 +193,16 @@ struct NodeHost: SimulatedHost {
     var snapshot: NodeSnapshot { node.snapshot }
 
     var nextDeadline: Instant? {
-        [node.nextDeadline, node.stopDeadline, pendingKeys?.notifyAt, store.nextDeadline, drain?.nextDeadline]
-            .compactMap { $0 }.min()
+        [
+            node.nextDeadline, node.stopDeadline, pendingKeys?.notifyAt, store.nextDeadline, drain?.nextDeadline,
+            settingsDaemon.nextDeadline,
+        ]
+        .compactMap { $0 }.min()
     }
 
-    var isHealthy: Bool { health.isServing && !node.isDraining && !node.site.isBehind && node.stopDeadline == nil }
+    var isHealthy: Bool {
+        health.isServing && !node.isDraining && node.siteAccess?.isBlocked != true && node.stopDeadline == nil
+    }
 
     var reportedAsServed: [IPAddress] {
         let problems = flawInjector.flaw == .hidesAddressProblems ? [] : node.addressProblems
@@ -276,13 +286,7 @@ struct NodeHost: SimulatedHost {
         case .storeSite(let bytes, let number):
             store.scheduleStateWrite(bytes, number: number, after: randomDiskLatency(), at: now)
             return []
-        case .settings(.commit(_, let generation)):
-            let actions = node.updateSettings(at: now) { settings in
-                settings.commitCompleted(generation)
-                settings.verificationCompleted(generation, problem: nil, at: now)
-            }
-            return execute(actions, at: now)
-        case .settings: return []
+        case .settings(let task): return settingsDaemon.enqueue(task, at: now)
         case .setFloatingAddresses: return execute(node.update(health: health, release: 1, at: now), at: now)
         case .showSignal(let signal):
             if flawInjector.flaw != .frozenLights || lights != "member" { lights = "\(signal)" }

@@ -1,3 +1,4 @@
+import ClusterState
 import Membership
 import NodeCore
 import VRRP
@@ -41,6 +42,7 @@ extension SimulatedNetwork where Host == NodeHost {
         keyStoreDelay: Duration = .zero, isKeyless: Bool = false, randomClockOffsets: Bool = false,
         drainTimeout: Duration? = nil,
         flaw: @escaping @Sendable (HostID) -> Flaw? = { _ in nil },
+        firstFile: @escaping @Sendable (HostID) -> SettingValues = { _ in [:] },
         versions: @escaping @Sendable (HostBoot) -> ClosedRange<UInt8> = { _ in SWIM.Configuration.lan.versions }
     ) -> NodeNetwork {
         let floating = [FloatingAddress(ip: sampleAddress, virtualRouterID: 51)]
@@ -53,7 +55,7 @@ extension SimulatedNetwork where Host == NodeHost {
             let cluster = ClusterSettings(
                 sealingKeys: SealingKeys(key), floating: floating, interval: interval, isKeyless: isKeyless,
                 keyStoreDelay: keyStoreDelay, drainTimeout: drainTimeout, versions: versions)
-            return NodeHost(boot, cluster, flaw: flaw)
+            return NodeHost(boot, cluster, firstFile: firstFile(boot.id), flaw: flaw)
         }
         network.checkers = [
             OneActivePerPartition(bound: NodeBounds.election), NoAddressLeftBehind(bound: NodeBounds.addressRelease),
@@ -62,6 +64,8 @@ extension SimulatedNetwork where Host == NodeHost {
             NoOldRelease(bound: NodeBounds.siteCatchUp), NoHalfRelease(),
             StatusTellsTheTruth(bound: NodeBounds.election),
             ConnectionsFindTheirOwner(newBound: NodeBounds.election, establishedBound: NodeBounds.rediscovery),
+            SameSettingsAfterHeal(bound: NodeBounds.convergence), NoAcknowledgedChangeIsLost(), NoOldValueComesBack(),
+            PrivatePagesFailClosed(),
         ]
         if started {
             network.startAll()
