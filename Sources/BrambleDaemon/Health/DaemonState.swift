@@ -34,6 +34,8 @@ final class DaemonState: Sendable {
         var httpListener = HTTPListenerState.closed
         /// Why the web server isn't listening on the configured port. It may still listen on the previous one.
         var httpProblem: String?
+        /// From when the node counts as unhealthy because the web server is still on its previous port; nil if it isn't.
+        var wrongPortDeadline: Instant?
         /// Why HTTPS is enabled but not on the configured port. It may still be on the previous one.
         var httpsProblem: String?
         /// Why the access log can't be written.
@@ -106,6 +108,12 @@ final class DaemonState: Sendable {
 
         /// The port on which the web server listens for HTTP, or else the configured one.
         var httpPort: UInt16 { if case .open(let port, _) = httpListener { port } else { configuration.http.port } }
+
+        /// Why the node must not get visitors, who use the configured port; nil if it is bound or may still be undone.
+        func wrongPortReason(at now: Instant) -> Health.Reason? {
+            guard let wrongPortDeadline, wrongPortDeadline <= now else { return nil }
+            return .httpUnanswered("this node's web server is still on port \(httpPort), and can't use the new one")
+        }
 
         /// The floating address that the cluster has leased by DHCP; nil while it has none.
         var leasedAddress: IPAddress? {

@@ -1,5 +1,6 @@
 internal import LinuxPlatform
 internal import Logging
+internal import NodeCore
 internal import ReverseProxy
 internal import ServiceLifecycle
 internal import Settings
@@ -8,7 +9,7 @@ internal import WebServer
 internal import Wire
 
 /// Runs the web server, applies its settings and reports its listeners. A port in use doesn't stop the daemon, but a node
-/// without any HTTP port doesn't lead.
+/// without its HTTP port doesn't lead.
 final class WebService: Service {
     private let server: HTTPServer
     /// The parts of the server's configuration that never change.
@@ -89,6 +90,10 @@ final class WebService: Service {
         let now = MonotonicClock.now()
         daemonState.update {
             ($0.httpProblem, $0.httpsProblem) = (httpProblem, httpsProblem)
+            // A serving node keeps its addresses while the change may be undone. One that is catching up undoes nothing.
+            let deadline =
+                $0.wrongPortDeadline ?? now.advanced(by: $0.node?.isServing == true ? Node.settlingPeriod : .zero)
+            $0.wrongPortDeadline = httpProblem != nil && status.http.number != nil ? deadline : nil
             if let port = status.http.number, port != previous.http.number {
                 $0.httpListener = .open(port: port, since: now)
             }

@@ -90,6 +90,18 @@ struct LiveWebSettingsTests {
         }
     }
 
+    @Test("a node that isn't serving yet is unhealthy as soon as it can't bind the new port, and until it can")
+    func wrongPort() async throws {
+        let other = try ListeningSocket.open(Self.loopback, port: Self.freePort())
+        defer { other.close() }
+        try await withWebService { web in
+            await apply(changed { $0.http.port = other.address.port }, to: web)
+            #expect(daemonState.snapshot.wrongPortReason(at: MonotonicClock.now()) != nil)
+            await apply(initial, to: web)
+            #expect(daemonState.snapshot.wrongPortReason(at: MonotonicClock.now()) == nil)
+        }
+    }
+
     @Test("the check before a change names what stands in the way, and accepts the daemon's own ports")
     func listenerCheck() async throws {
         let other = try ListeningSocket.open(Self.loopback, port: Self.freePort())

@@ -10,22 +10,24 @@ final class HealthReporter {
     private let addresses: LocalAddresses
     private let standardMode: StandardModeVRRP
     private let conflicts: ConflictMonitor
+    private let daemonState: DaemonState
     var lastSelfCheck = SelfCheckResult(reasons: [.starting], release: 0, provesLiveness: false)
 
     init(
         driver: NodeDriver, network: NetworkState, addresses: LocalAddresses, standardMode: StandardModeVRRP,
-        conflicts: ConflictMonitor
+        conflicts: ConflictMonitor, daemonState: DaemonState
     ) {
-        (self.driver, self.network) = (driver, network)
+        (self.driver, self.network, self.daemonState) = (driver, network, daemonState)
         (self.addresses, self.standardMode, self.conflicts) = (addresses, standardMode, conflicts)
     }
 
-    /// Tells the node its health, from the last self-check and the state of the network.
+    /// Tells the node its health, from the last self-check, the web server's port and the state of the network.
     func update(at now: Instant) {
         guard network.isInitialized else { return }
+        let portReasons = daemonState.snapshot.wrongPortReason(at: now).map { [$0] } ?? []
         let actions = driver.node.update(
             health: Health(
-                lastSelfCheck.reasons + network.selector.nodeFaults(network.interfaces),
+                lastSelfCheck.reasons + portReasons + network.selector.nodeFaults(network.interfaces),
                 needsAttention: lastSelfCheck.needsAttention,
                 lacksData: lastSelfCheck.hasLostData),
             faults: addressProblems(),

@@ -37,6 +37,8 @@ extension NodeLoop {
         case .dhcpSocketOpened(let result): dhcp.handleSocketOpened(result, at: now)
         case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
         case .updateSettings(let change):
+            // A completed commit may let the node serve, so it must first know whether the new port is bound.
+            health.update(at: now)
             driver.perform(driver.node.updateSettings(at: now) { change(&$0, now) })
             publishState(at: now)
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))

@@ -109,7 +109,8 @@ final class NodeLoop {
             setup, driver: driver, interfaceManager: interfaceManager, network: network, addresses: addresses,
             announcer: announcer, probe: conflictProbe)
         health = HealthReporter(
-            driver: driver, network: network, addresses: addresses, standardMode: standardMode, conflicts: conflicts)
+            driver: driver, network: network, addresses: addresses, standardMode: standardMode, conflicts: conflicts,
+            daemonState: setup.daemonState)
         dhcp = DHCPTransport(
             setup, driver: driver, poller: poller, interfaceManager: interfaceManager, network: network)
         // The threads of `sharing` and `handover` run until `tearDown`, so nothing below may throw.
