@@ -77,8 +77,13 @@ def test_ssh_keys_reach_a_blank_card_and_a_removed_one_stays_out(tmp_path):
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", Path(key).name, "-f", key], check=True)
     public = {key: Path(key + ".pub").read_text(encoding="ascii") for key in (ann, bob, eve)}
 
-    def lets_in(guest: Guest, key: str) -> bool:
-        return ssh(bench, key, guest.addresses()[0]).returncode == 0
+    def expect(guest: Guest, key: str, is_accepted: bool) -> None:
+        # After a few failed logins, sshd drops all connections for a while (PerSourcePenalties). That isn't a refusal.
+        def is_as_expected() -> bool:
+            logins = [ssh(bench, key, address) for address in guest.addresses()[:1]]
+            return any(login.returncode == 0 if is_accepted else "Permission denied" in login.stderr for login in logins)
+
+        bench.wait_until(is_as_expected, f"{guest.port} {'accepts' if is_accepted else 'refuses'} {Path(key).name}", BOOT)
 
     def restart(guest: Guest, keys: str) -> None:
         guest.run("sync")
@@ -92,20 +97,23 @@ def test_ssh_keys_reach_a_blank_card_and_a_removed_one_stays_out(tmp_path):
         floating_address(bench)
         assert "sshd" not in blank.run("ps -e")
         restart(first, public[ann] + public[bob])
-        bench.wait_until(lambda: lets_in(blank, ann) and lets_in(blank, bob), "the blank card has the keys", BOOT)
+        expect(blank, ann, True)
+        expect(blank, bob, True)
         assert "is in force" in blank.run("bramble ssh-key remove bob")
         for guest in (first, blank):
-            bench.wait_until(lambda guest=guest: lets_in(guest, ann) and not lets_in(guest, bob), "bob is out", BOOT)
+            expect(guest, ann, True)
+            expect(guest, bob, False)
         # The file still has bob's key.
         restart(first, public[bob] + public[eve])
         for guest in (blank, first):
-            bench.wait_until(lambda guest=guest: lets_in(guest, eve) and not lets_in(guest, ann), "eve replaces ann", BOOT)
-            assert not lets_in(guest, bob)
+            expect(guest, eve, True)
+            expect(guest, ann, False)
+            expect(guest, bob, False)
         # Without its daemon, a card keeps the cluster's keys, and takes a new file of its own.
         blank.run("systemctl stop bramble")
-        assert lets_in(blank, eve)
+        expect(blank, eve, True)
         blank.run(f"mount -o remount,rw /boot/firmware && echo '{public[ann].strip()}' >/boot/firmware/authorized_keys")
-        assert lets_in(blank, ann)
+        expect(blank, ann, True)
 
 
 def test_five():
