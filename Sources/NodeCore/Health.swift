@@ -53,14 +53,15 @@ public struct Health: Hashable, Sendable {
     /// Whether a local problem that does not prevent serving needs an operator.
     public var needsAttention: Bool
 
-    /// Whether this node has lost its data, including the cluster's site. It then leads only if no other node can.
-    public var lacksData: Bool
+    /// Whether this node should lead only if no other node can: it has lost its data, including the cluster's site, or
+    /// its web server doesn't listen at a floating address.
+    public var isLastResort: Bool
 
     /// Creates a health value with the given reasons not to serve.
-    public init(_ reasons: [Reason], needsAttention: Bool = false, lacksData: Bool = false) {
+    public init(_ reasons: [Reason], needsAttention: Bool = false, isLastResort: Bool = false) {
         self.reasons = reasons
         self.needsAttention = needsAttention
-        self.lacksData = lacksData
+        self.isLastResort = isLastResort
     }
 
     /// Nothing is wrong.

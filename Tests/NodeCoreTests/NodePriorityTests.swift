@@ -14,30 +14,30 @@ struct NodePriorityTests {
         }
     }
 
-    private static func health(lacksData: Bool) -> Health {
-        Health([], needsAttention: lacksData, lacksData: lacksData)
+    private static func health(isLastResort: Bool) -> Health {
+        Health([], needsAttention: isLastResort, isLastResort: isLastResort)
     }
 
     @Test("a leader that lacks its data has the lowest priority, and hands over to a node that has its own")
-    func lacksData() throws {
+    func isLastResort() throws {
         var bench = Bench(peers: [1])
         bench.run(for: .seconds(2))
-        bench.call { node, now in node.update(health: Self.health(lacksData: true), release: 1, at: now) }
+        bench.call { node, now in node.update(health: Self.health(isLastResort: true), release: 1, at: now) }
         #expect(bench.snapshot.floatingAddresses.first?.priority == 1)
         #expect(bench.state == .active)
         bench.run(for: .seconds(6))
         #expect(bench.peers[0].heard.contains([0x22, 51, 4, 10, 0, 0, 250]), "the other is asked to take over")
         try bench.advertise(100)
         #expect(bench.state == .backup)
-        bench.call { node, now in node.update(health: Self.health(lacksData: false), release: 1, at: now) }
+        bench.call { node, now in node.update(health: Self.health(isLastResort: false), release: 1, at: now) }
         #expect(bench.snapshot.floatingAddresses.first?.priority == 100)
     }
 
     @Test("alone it leads on")
-    func lacksDataAlone() {
+    func isLastResortAlone() {
         var bench = Bench()
         bench.run(for: .seconds(2))
-        bench.call { node, now in node.update(health: Self.health(lacksData: true), release: 1, at: now) }
+        bench.call { node, now in node.update(health: Self.health(isLastResort: true), release: 1, at: now) }
         bench.run(for: .seconds(20))
         #expect(bench.state == .active)
     }

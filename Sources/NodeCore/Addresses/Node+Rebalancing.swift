@@ -35,18 +35,18 @@ struct AddressRebalancer: Sendable {
 /// Rebalancing of floating addresses.
 ///
 /// A holder moves one address at a time to a node that holds at least two fewer, so a lone address never moves for
-/// balance. A node that has lost its data hands all its addresses to nodes that have theirs.
+/// balance. A last-resort node hands all its addresses to the others.
 extension Node {
     /// Moves at most one address, if a move is due. Called after every event.
     mutating func rebalanceAddresses(at now: Instant, into actions: inout [Action]) {
         guard configuration.live.mode == .sealed, !configuration.live.preempt, !isDraining, !isStopping,
-            let move = health.lacksData ? nextEvacuation(at: now) : nextMove(at: now)
+            let move = health.isLastResort ? nextEvacuation(at: now) : nextMove(at: now)
         else { return rebalancer.resetTimer() }
         guard rebalancer.pollTimer(at: now) else { return }
         startHandover(move.router, .rebalancing, onlyTo: move.successor, at: now, into: &actions)
     }
 
-    /// The next address that a node without its data should hand over, and its successor; nil if there is none.
+    /// The next address that a last-resort node should hand over, and its successor; nil if there is none.
     private func nextEvacuation(at now: Instant) -> (router: Int, successor: NodeID)? {
         let held = routers.indices.first { routers[$0].vrrp.state == .active && routers[$0].handover == nil }
         let successors = held.map { routers[$0].successors(in: membershipView) } ?? []

@@ -102,6 +102,14 @@ struct LiveWebSettingsTests {
         }
     }
 
+    @Test("a node can serve only the floating addresses that its listen addresses cover")
+    func listenAddresses() {
+        let floating = IPAddress.v4(0xC000_0215)
+        let lists: [[IPAddress]] = [[], [floating], [.v4(0)], [Self.loopback], [.v6(0, 0)]]
+        let results = lists.map { list in changed { $0.http.addresses = list }.http.listens(at: floating) }
+        #expect(results == [true, true, true, false, false])
+    }
+
     @Test("the check before a change names what stands in the way, and accepts the daemon's own ports")
     func listenerCheck() async throws {
         let other = try ListeningSocket.open(Self.loopback, port: Self.freePort())

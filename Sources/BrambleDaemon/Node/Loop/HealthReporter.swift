@@ -29,10 +29,19 @@ final class HealthReporter {
             health: Health(
                 lastSelfCheck.reasons + portReasons + network.selector.nodeFaults(network.interfaces),
                 needsAttention: lastSelfCheck.needsAttention,
-                lacksData: lastSelfCheck.hasLostData),
+                isLastResort: lastSelfCheck.hasLostData || omitsFloatingAddress),
             faults: addressProblems(),
             release: lastSelfCheck.release, at: now)
         driver.perform(actions)
+    }
+
+    /// Whether `[http] addresses` leaves out a floating address, so that visitors would get nothing from this node.
+    ///
+    /// Another program may listen there on purpose. So the node may still hold it, and explicit priorities still count.
+    private var omitsFloatingAddress: Bool {
+        let configuration = driver.configuration
+        return configuration.floating.mode == .sealed && !configuration.floating.preempt
+            && driver.floatingAddresses.contains { !configuration.http.listens(at: $0.ip) }
     }
 
     /// Returns why this node can't hold each address. Problems are per address, so that one bad address doesn't affect
@@ -69,5 +78,12 @@ final class HealthReporter {
     private static func reservedAddressMessage(_ ip: IPAddress, on interface: Interface) -> String {
         "\(ip) is the network address or the broadcast address on \(interface.name), which no device can have. Set another "
             + "one in [floating] addresses"
+    }
+}
+
+extension Configuration.HTTP {
+    /// Whether the web server accepts connections to `ip`. A listed wildcard covers only its own IP version.
+    func listens(at ip: IPAddress) -> Bool {
+        addresses.isEmpty || addresses.contains(ip) || addresses.contains(ip.isIPv4 ? .v4(0) : .v6(0, 0))
     }
 }
