@@ -66,7 +66,11 @@ final class DrainController {
         if let lingeringUntil { driver.node.postponeStop(until: lingeringUntil) }
         if let drainActions {
             driver.perform(drainActions)
-            if driver.node.isSharing { sharing.ruleManager?.startCountingConnections() } else { connectionCount = 0 }
+            // An earlier count would miss the connections that the holder sends here until it hears of the stop.
+            connectionCount = driver.node.isSharing ? nil : 0
+            if driver.node.isSharing {
+                sharing.ruleManager?.startCountingConnections(at: now.advanced(by: Node.minDrainDuration))
+            }
         }
         driver.perform(driver.node.stop(at: now))
     }

@@ -24,8 +24,10 @@ final class ShareRuleManager: Sendable {
     fileprivate struct PendingRequests: Sendable {
         /// Nil if nothing has changed; `.some(nil)` to stop sharing.
         var desired: DesiredState??
-        /// Whether connections are counted often, for a shutdown, or rarely, after load sharing was switched off.
-        var isCounting = (forShutdown: false, forWindDown: false)
+        /// From when connections are counted often, for a shutdown; nil while the node isn't stopping.
+        var shutdownCountStart: Instant?
+        /// Whether connections are counted rarely, after load sharing was switched off.
+        var isCountingForWindDown = false
         var isStopping = false
     }
 
@@ -46,10 +48,10 @@ final class ShareRuleManager: Sendable {
     func apply(_ desired: DesiredState?) { inbox.post { $0.desired = .some(desired) } }
 
     /// Starts reporting the number of open connections to the addresses periodically, for a shutdown.
-    func startCountingConnections() { inbox.post { $0.isCounting.forShutdown = true } }
+    func startCountingConnections(at start: Instant) { inbox.post { $0.shutdownCountStart = start } }
 
     /// Starts or stops reporting that number once a second.
-    func setCountsForWindDown(_ isCounting: Bool) { inbox.post { $0.isCounting.forWindDown = isCounting } }
+    func setCountsForWindDown(_ isCounting: Bool) { inbox.post { $0.isCountingForWindDown = isCounting } }
 
     /// Tells the thread to remove all rules and routes and exit.
     func stop() { inbox.post { $0.isStopping = true } }
@@ -221,9 +223,10 @@ private final class ShareRuleWorker {
 
     /// When to count the connections next, less often if counting is slow; nil if no count is wanted.
     private func nextCountAt(for requests: ShareRuleManager.PendingRequests) -> Instant? {
-        guard requests.isCounting.forShutdown || requests.isCounting.forWindDown else { return nil }
-        let interval = requests.isCounting.forShutdown ? Self.minCountInterval.shutdown : Self.minCountInterval.windDown
-        return lastCount.endedAt.advanced(by: max(interval, lastCount.duration * 20))
+        let start = requests.shutdownCountStart
+        guard start != nil || requests.isCountingForWindDown else { return nil }
+        let interval = start != nil ? Self.minCountInterval.shutdown : Self.minCountInterval.windDown
+        return max(start ?? .zero, lastCount.endedAt.advanced(by: max(interval, lastCount.duration * 20)))
     }
 
     /// Removes all installed rules and routes, and the routes that a failed installation may have added for
