@@ -85,7 +85,7 @@ def test_an_app_can_neither_signal_another_nor_read_its_files(installed):
 
 def test_env_arrives_exactly_and_nobody_else_can_read_it(installed):
     shop, other = start(installed, "shop", "other")
-    value = ' hunter2 "a" \'b\' $HOME ${PORT} %i `id` \\n\\\nMEMORY=1\nPORT=1\r\t#é\\'
+    value = " hunter2 \"a\" 'b' $HOME ${PORT} %i `id` \\n\\\nMEMORY=1\nPORT=1\r\t#é\\"
     before = other.process
     installed.run("bramble", "config", "set", "app.shop.env.SECRET", json.dumps(value), check=True)
     dump = "perl -e 'print unpack(q(H*), $ENV{SECRET})'"
