@@ -3,25 +3,36 @@
 /// Renders the files that are generated from the settings table.
 enum GeneratedFiles {
     private static let fileHeader = """
-        # The settings of this node and its cluster. You don't have to change anything: lines like `#port = 7373` show the default
-        # or an example. To change a setting, remove its "#" and edit the value. What you change here goes to all nodes, except for
-        # the settings that describe one machine:
-        \(perNodeSettings(quote: "").map { "#   " + $0 }.joined(separator: "\n"))
+        # You don't have to change anything here: lines like `#port = 7373` show the default or an example.
         #
-        # Then run `sudo systemctl reload bramble`, or start the Pi with the edited card. `sudo bramble check` finds mistakes.
-        # The lights and the node's page show them, too, and the node keeps using its last good settings.
+        # Settings belong to the cluster. Change them once, on any node: with `sudo bramble config set` or `edit`, or in this file.
+        # Here, remove the "#" and edit the value. Then run `sudo systemctl reload bramble`, or start the Pi with the edited card.
+        # What you have changed goes to all nodes. On a new node, this file only fills in what the cluster has never set.
+        # Changes from elsewhere don't appear here: `sudo bramble config show` prints what is in force.
+        #
+        # These settings stay on this node:
+        \(perNodeSettings(quote: "").map { "#   " + $0 }.joined(separator: "\n"))
+        # Of these, \(mustMatch) must be the same on all nodes.
+        #
+        # `sudo bramble check` finds mistakes. The lights and the node's page show them, too, and the node keeps using its last
+        # good settings.
         """
 
-    /// The start of the paragraph in `docs/configuration.md` that lists the settings that may differ between nodes.
-    static let perNodeHeader =
-        "**Use the same file on all nodes,** except for the settings that describe one machine:\n"
+    /// The settings with node scope that may not differ between nodes.
+    private static var mustMatch: String {
+        documented.filter { $0.scope == .node && !$0.mayDiffer }.map { "[\($0.section)] \($0.key)" }
+            .joined(separator: " and ")
+    }
+
+    /// The start of the paragraph in `docs/configuration.md` that lists the settings with node scope.
+    static let perNodeHeader = "**These settings stay on one node,** and you change them in its `bramble.toml`:\n"
 
     /// That paragraph, without the final newline.
     static var perNodeParagraph: String {
         perNodeHeader + perNodeSettings(quote: "`").map { "- " + $0 }.joined(separator: "\n")
     }
 
-    /// The settings that may differ between nodes: a line with the whole sections, then one for each other section.
+    /// The settings with node scope: a line with the whole sections, then one for each other section.
     private static func perNodeSettings(quote: String) -> [String] {
         var (wholeSections, lines): ([String], [String]) = ([], [])
         var remaining = documented
@@ -29,7 +40,7 @@ enum GeneratedFiles {
             let settings = remaining.filter { $0.section == section }
             remaining.removeAll { $0.section == section }
             let header = "\(quote)[\(section)]\(quote)"
-            let keys = settings.filter(\.mayDiffer).map { quote + $0.key + quote }
+            let keys = settings.filter { $0.scope == .node }.map { quote + $0.key + quote }
             if keys.count == settings.count {
                 wholeSections.append(header)
             } else if !keys.isEmpty {
@@ -82,7 +93,9 @@ enum GeneratedFiles {
                     "[\(setting.section)] \(setting.key)"
                 }
             let value = setting.defaultDescription ?? setting.defaultValue.map { "`\($0)`" } ?? "none"
-            return "| `\(name)`\(setting.needsRestart ? "" : " ↻") | \(value) | \(setting.help) |"
+            let marks = (setting.scope == .node ? ["node"] : []) + (setting.needsRestart ? ["restarts"] : [])
+            let suffix = marks.isEmpty ? "" : " *(\(marks.joined(separator: ", ")))*"
+            return "| `\(name)`\(suffix) | \(value) | \(setting.help) |"
         }
         return tableHeader + rows.joined(separator: "\n")
     }

@@ -124,7 +124,7 @@ extension SettingDefinition {
             "https.eab_hmac_key", \.https.eabHMACKey,
             .string(Configuration.HTTPS.parseHMACKey, text: Configuration.HTTPS.checksum), [.secret, .reloadable],
             validate: { $0.https.validateAccountBinding(&$1) },
-            help: "its HMAC key"),
+            help: "its HMAC key. Set the two together, with `bramble config edit` or `apply`"),
         Self(
             "https.redirect", \.https.redirectsHTTP, .boolean, [.reloadable],
             help: "whether visitors are sent from HTTP to HTTPS",

@@ -34,7 +34,7 @@ extension SettingDefinition {
             "git.branch", \.git.branch, .string(Configuration.Git.parseBranch), [.reloadable],
             defaultDescription: "`main`, or `master` if there's no `main`",
             help: "the branch that's published when you [push it](publish.md#with-git-push). Changes to these four "
-                + "settings apply to the next push, without a reload",
+                + "settings apply to the next push",
             comment: "For a site that you push with git. The branch to publish, such as \"live\". Default: main, or "
                 + "master if there's no main."),
         Self(
@@ -46,8 +46,8 @@ extension SettingDefinition {
         Self(
             "git.build", \.git.buildCommand, .string(Configuration.Git.parseCommand), [.reloadable],
             help: "the command that [builds your site](publish.md#build-it-on-the-pi) when you push: `\"hugo\"`",
-            comment: "The command that builds the website first, such as \"hugo\". It must be installed on this Pi, "
-                + "and folder must be the one\nthat it makes. After time_limit it's stopped."),
+            comment: "The command that builds the website first, such as \"hugo\". It must be installed on the Pi "
+                + "that you push to, and folder\nmust be the one that it makes. After time_limit it's stopped."),
         Self(
             "git.time_limit", \.git.buildTimeout, .duration(from: .seconds(1), to: .seconds(3600)), [.reloadable],
             example: "\"10min\"",
@@ -62,7 +62,8 @@ extension SettingDefinition {
             format: { TOMLNode.list($0.protect.map(\.summary)) }, copy: { $0.protect = $1.protect },
             help: "[pages that need a name and a password](web-server.md#private-pages)",
             comment: "Pages that need a name and a password: everything below the path, or the whole site with \"/\". "
-                + "`bramble password ann` makes\nthese three lines. Write them once for each path.\n"),
+                + "Easier than these\nlines: `sudo bramble password ann --protect /private`. Without --protect, it prints them.\n"
+        ),
         Self(
             "app", .sections("[[app]]", SectionField.app(), defaults: Configuration.App()), [.secret, .reloadable],
             read: { $0.readApps(&$1) }, format: { TOMLNode.list($0.apps) }, copy: { $0.apps = $1.apps },
