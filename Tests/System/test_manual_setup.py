@@ -40,10 +40,8 @@ def test_the_package_is_installed_checked_and_configured_and_admits_a_node(plain
     assert lab.http("/nowhere", headers=browser).status == 404
     reader.on_pi(block("configuration.md", "sudo systemctl reload bramble"))
     lab.wait_until(lambda: reader.sees("<title>", "/nowhere", browser), "the reload has set the fallback")
-    assert plain.daemon == daemon and plain.run("ss", "-Hltn", "sport = 443").stdout
-    reader.on_pi(block("configuration.md", "sudo systemctl restart bramble"))
-    lab.wait_formed()
-    assert plain.daemon != daemon and not plain.run("ss", "-Hltn", "sport = 443").stdout
+    lab.wait_until(lambda: not plain.run("ss", "-Hltn", "sport = 443").stdout, "the reload has turned HTTPS off")
+    assert plain.daemon == daemon
 
     lab.node_type = Node
     new = lab.add_node({"cluster": {"key": None}})

@@ -89,10 +89,8 @@ def test_redirects_headers_passwords_and_a_second_site_work(reader):
     assert lab.http("/members/a.html").status == 401
     assert reader.sees("This is members", "/members/a.html", login("anna:secret"))
 
-    printed = reader.on_pi(block("web-server.md", "bramble password"), {"Password: ": "plums", "Again: ": "plums"})
-    reader.add_settings(printed[printed.index("[[protect]]") :])
-    reader.on_pi("sudo systemctl reload bramble")
-    lab.wait_until(lambda: lab.http("/private/a.html").status == 401, "the page is private")
+    reader.on_pi(block("web-server.md", "bramble password"), {"Password: ": "plums", "Again: ": "plums"})
+    assert lab.http("/private/a.html").status == 401
     assert reader.sees("This is private", "/private/a.html", login("ann:plums"))
 
     reader.write_on_pi("blog/index.html", "The blog")
