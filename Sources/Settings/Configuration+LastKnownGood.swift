@@ -4,7 +4,11 @@ extension Configuration.LoadResult {
     ///
     /// The saved copy is in the data directory and is used only if it names that same directory.
     public func effectiveFile(hostName: String = ConfigurationFile.hostName) -> Configuration.LoadResult? {
-        guard isRejected else { return self }
+        isRejected ? lastValidFile(hostName: hostName) : self
+    }
+
+    /// Returns the valid file that the node read last; nil if none was saved.
+    public func lastValidFile(hostName: String = ConfigurationFile.hostName) -> Configuration.LoadResult? {
         let directory = (partial ?? Configuration(nodeName: "")).node.dataDirectory
         guard let text = NodeFiles(directory: directory).loadLastConfiguration() else { return nil }
         let saved = Configuration.parse(text, file: "bramble.toml", hostName: hostName)

@@ -69,7 +69,10 @@ struct ReloadService: Service {
 
     /// Sends the file's changes to the cluster. Returns nil if there was nothing to wait for.
     private func propose(_ readResult: Configuration.LoadResult, keys: SealingKeys?) async -> ProposalOutcome? {
-        guard let proposal = SettingsProposal(changesIn: readResult, since: await settings.store) else { return nil }
+        let (previous, store, _) = await settings.state
+        guard let proposal = SettingsProposal(changesIn: readResult, since: store, previous: previous) else {
+            return nil
+        }
         guard let keys, isForeign(keys) else { return await settings.submit(proposal) }
         // The file moves this node to another cluster, so its edits must reach neither cluster as changes.
         mailbox.post(.setConfiguredKeys(keys))

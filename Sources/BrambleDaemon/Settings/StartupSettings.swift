@@ -28,7 +28,7 @@ struct StartupSettings: Sendable {
         } catch {
             (store, isNew) = (Self.firstStore(.damaged, file), true)
         }
-        store.startupProposal = SettingsProposal(changesIn: file, since: store)
+        store.startupProposal = SettingsProposal(changesIn: file, since: store, previous: file.lastValidFile() ?? file)
         self.store = store
         resolved = ResolvedConfiguration(file: file, values: store.orderedValues)
     }
@@ -55,8 +55,10 @@ extension SettingsProposal {
     static var now: UInt64 { WallClock.isSynchronized ? UInt64(max(0, Glibc.time(nil))) : 0 }
 
     /// Proposes what has changed in a file since the node last read it; nil if nothing has.
-    init?(changesIn file: Configuration.LoadResult, since store: SettingsStore) {
-        let changes = FileChanges(from: store.baseline.values, to: file, cluster: store.values)
+    init?(changesIn file: Configuration.LoadResult, since store: SettingsStore, previous: Configuration.LoadResult) {
+        let old = FileChanges.droppingFinishedRemovals(
+            from: store.baseline.values, previous: previous, cluster: store.values)
+        let changes = FileChanges(from: old, to: file, cluster: store.values)
         let baseline = FileBaseline(changes.baseline, protectionHash: file.configuration?.privatePagesFingerprint)
         guard baseline != store.baseline || !changes.edits.isEmpty else { return nil }
         self.init(changes.edits, source: .file, time: Self.now, baseline: baseline)

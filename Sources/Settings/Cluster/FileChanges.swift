@@ -56,6 +56,17 @@ public struct FileChanges: Sendable {
         (self.edits, heldRemovals, self.baseline) = (edits, held, next)
     }
 
+    /// Returns `baseline` without the held removals that the cluster has made since, on another node or by a command.
+    /// If those lines come back after `previous`, the file that was read last, they are a change again.
+    public static func droppingFinishedRemovals(
+        from baseline: SettingValues, previous: Configuration.LoadResult, cluster: SettingValues
+    ) -> SettingValues {
+        let statedOrHeld = FileChanges(from: baseline, to: previous, cluster: cluster).baseline
+        return baseline.filter { key, _ in
+            statedOrHeld[key] != nil || cluster[key] != nil || !key.isProtection && key != .floatingAddresses
+        }
+    }
+
     /// Applies the change from `old` to `new` to `current`: field by field, and in `env` variable by variable.
     private static func merge(from old: TOMLNode?, to new: TOMLNode?, into current: TOMLNode?) -> TOMLNode? {
         guard old != new else { return current }

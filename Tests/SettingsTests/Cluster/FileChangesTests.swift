@@ -75,6 +75,18 @@ struct FileChangesTests {
         #expect(respelled.edits == [] && respelled.heldRemovals == [])
     }
 
+    @Test("lines that come back after their removal was confirmed elsewhere are a change; unchanged ones aren't")
+    func restoredLines() throws {
+        let (file, empty) = (try Sample.file(address + Sample.privatePath), try Sample.file(""))
+        func edits(after previous: Configuration.LoadResult) -> [SettingEdit] {
+            let baseline = FileChanges.droppingFinishedRemovals(
+                from: file.baselineValues, previous: previous, cluster: [:])
+            return FileChanges(from: baseline, to: file, cluster: [:]).edits
+        }
+        #expect(Set(edits(after: empty).map(\.key)) == Set(file.clusterValues.keys))
+        #expect(edits(after: file) == [])
+    }
+
     @Test("moving a setting into or out of own sends nothing")
     func own() throws {
         let own = "node.own = [\"floating.addresses\", \"app\"]\nfloating.address = \"10.0.0.2\"\n" + Sample.app
