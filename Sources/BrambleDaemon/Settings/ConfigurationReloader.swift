@@ -69,6 +69,10 @@ struct ReloadService: Service {
 
     /// Sends the file's changes to the cluster. Returns nil if there was nothing to wait for.
     private func propose(_ readResult: Configuration.LoadResult, keys: SealingKeys?) async -> ProposalOutcome? {
+        // The edits found at the start count as in force, but may yet be refused. An empty proposal waits for them.
+        if await settings.store.startupProposal != nil {
+            _ = await settings.submit(SettingsProposal([], source: .file))
+        }
         let (previous, store, _) = await settings.state
         guard let proposal = SettingsProposal(changesIn: readResult, since: store, previous: previous) else {
             return nil
