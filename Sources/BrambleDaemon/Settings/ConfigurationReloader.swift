@@ -63,6 +63,8 @@ struct ReloadService: Service {
         for warning in readResult.problems { logger.warning("\(warning)") }
         daemonState.recordConfiguration(problems: readResult.problems, isRejected: false)
         if let keys = configuration.cluster.sealingKeys { mailbox.post(.setConfiguredKeys(keys)) }
+        // The site folder may have pages that only the refused edit makes private.
+        guard outcome != .settingsLost else { return }
         let running = daemonState.snapshot.configuration
         for subscription in subscribers.flatMap(\.subscriptions) { await subscription.apply(running) }
     }

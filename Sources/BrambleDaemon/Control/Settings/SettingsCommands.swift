@@ -87,8 +87,12 @@ struct SettingsCommands {
 
     private func planConfirmation() throws(SettingsEditError) -> Plan {
         let changes = FileChanges(from: store.baseline.values, to: file, cluster: store.values)
-        var plan = try plan(changes.heldRemovals)
-        if !changes.heldRemovals.isEmpty {
+        // A damaged store takes no edits of the file, so the node would go on without its newest private pages.
+        var plan = try plan(changes.heldRemovals + (store.isDamaged ? changes.edits : []))
+        if store.isDamaged {
+            plan.proposal.baseline = FileBaseline(
+                file.baselineValues, protectionHash: file.configuration?.privatePagesFingerprint)
+        } else if !changes.heldRemovals.isEmpty {
             // Only the held lines leave the baseline. An edit of the file that was refused must be found again.
             let stated = file.baselineValues
             var baseline = store.baseline
