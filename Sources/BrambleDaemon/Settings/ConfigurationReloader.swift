@@ -52,7 +52,7 @@ struct ReloadService: Service {
         guard let configuration = readResult.configuration else { return reject(readResult.problems) }
         if let problem = problem(with: configuration) { return reject([problem]) }
         let outcome = await propose(readResult, keys: configuration.cluster.sealingKeys)
-        await settings.setFileProblem(outcome?.fileProblem)
+        await settings.setFileOutcome(outcome)
         switch outcome {
         case nil, .applied, .undone, .settingsLost: break
         case .refused, .tooLarge, .notStored, .interrupted:

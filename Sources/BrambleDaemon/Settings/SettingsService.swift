@@ -76,9 +76,9 @@ actor SettingsService: Service {
         for await _ in completion {}
     }
 
-    /// Sets why the last edit of the file isn't in force; nil if it is.
-    func setFileProblem(_ problem: String?) {
-        warnings.fileProblem = problem
+    /// Sets how the last edit of the file ended; nil if there was none.
+    func setFileOutcome(_ outcome: ProposalOutcome?) {
+        warnings.fileOutcome = outcome
         publishWarnings()
     }
 
@@ -106,7 +106,7 @@ actor SettingsService: Service {
             let problem = SettingsCheck(file: file, store: store, running: running).problem(with: edits)
             mailbox.post(.updateSettings { replica, _ in replica.checkCompleted(id, problem: problem) })
         case .commit(let newStore, let generation): await commit(newStore, generation: generation)
-        case .finished(SettingsTask.startupProposalID, let outcome): setFileProblem(outcome.fileProblem)
+        case .finished(SettingsTask.startupProposalID, let outcome): setFileOutcome(outcome)
         case .finished(let id, let outcome): waiting?.removeValue(forKey: id)?.resume(returning: outcome)
         case .restart:
             logger.notice("this node restarts for its new settings")
@@ -122,6 +122,7 @@ actor SettingsService: Service {
         await verification?.value
         verifier.recordHeldAddresses()
         logUndoneChanges(in: newStore)
+        warnings.storeChanged(from: store, to: newStore)
         store = newStore
         await apply()
         mailbox.post(.updateSettings { replica, _ in replica.commitCompleted(generation) })

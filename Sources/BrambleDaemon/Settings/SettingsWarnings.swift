@@ -6,13 +6,22 @@ internal import Wire
 
 /// What `bramble status` says about settings that are not in force as a person wrote them.
 struct SettingsWarnings {
-    /// Why the last edit of the file isn't in force.
-    var fileProblem: String?
+    /// How the last edit of the file ended.
+    var fileOutcome: ProposalOutcome?
     /// The changes that wait for this node's restart.
     var restartChanges: [SettingChange] = []
     private var others: [String] = []
 
-    var all: [String] { [fileProblem].compactMap { $0 } + others }
+    var all: [String] { [fileOutcome?.fileProblem].compactMap { $0 } + others }
+
+    /// Drops the warning about the file if a person has followed its advice, which wasn't to reload.
+    mutating func storeChanged(from old: SettingsStore, to new: SettingsStore) {
+        switch fileOutcome {
+        case .undone? where new.shared.number > old.shared.number: fileOutcome = nil
+        case .settingsLost? where new.baseline != old.baseline: fileOutcome = nil
+        default: break
+        }
+    }
 
     mutating func update(_ resolved: ResolvedConfiguration, file: Configuration.LoadResult, store: SettingsStore) {
         others = resolved.skipped.map {
