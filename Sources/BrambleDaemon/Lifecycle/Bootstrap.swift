@@ -7,6 +7,7 @@ internal import Publishing
 internal import Releases
 internal import ServiceLifecycle
 internal import Settings
+internal import Synchronization
 internal import UnixSignals
 internal import WebServer
 internal import Wire
@@ -166,7 +167,11 @@ struct Bootstrap {
             endpoints: endpoints,
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
-        let (reloader, restart) = (ConfigurationReloader(), RestartTrigger(shutdown))
+        let reloader = ConfigurationReloader()
+        // The reload that needs a restart also publishes the site folder.
+        let restart = RestartTrigger(shutdown) { [folderPublisher] in
+            reloader.isReloading.load(ordering: .sequentiallyConsistent) || folderPublisher.isPublishing
+        }
         let settingsService = SettingsService(
             settings,
             subscribers: [

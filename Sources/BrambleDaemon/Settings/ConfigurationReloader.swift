@@ -4,11 +4,14 @@ internal import Logging
 internal import NodeCore
 internal import ServiceLifecycle
 internal import Settings
+internal import Synchronization
 internal import UnixSignals
 internal import Wire
 
 /// Coalesces requests to reload the configuration, which `ReloadService` performs.
-struct ConfigurationReloader: Sendable {
+final class ConfigurationReloader: Sendable {
+    /// Whether a reload is running.
+    let isReloading = Atomic(false)
     let requests: AsyncStream<Void>
     private let requestContinuation: AsyncStream<Void>.Continuation
 
@@ -46,6 +49,8 @@ struct ReloadService: Service {
     }
 
     private func reload() async {
+        reloader.isReloading.store(true, ordering: .sequentiallyConsistent)
+        defer { reloader.isReloading.store(false, ordering: .sequentiallyConsistent) }
         Systemd.notify(.reloading)
         defer { Systemd.notify(.ready) }
         let readResult = file.read()

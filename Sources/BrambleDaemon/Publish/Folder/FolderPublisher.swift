@@ -21,6 +21,8 @@ final class FolderPublisher: Service {
         var needsImport = true
         /// Whether a user has requested the import, as opposed to daemon startup.
         var isUserRequest = false
+        /// Whether the thread is working on a user's request.
+        var isPublishing = false
         var isStopping = false
     }
 
@@ -61,6 +63,9 @@ final class FolderPublisher: Service {
         }
         wakeUp.signal()
     }
+
+    /// Whether a user's request is queued or running.
+    var isPublishing: Bool { inbox.withLock { $0.isUserRequest || $0.isPublishing } }
 
     /// Publishes a site from the publish socket or an upload, as it is. If the site came from the site folder, it
     /// becomes the baseline for the next reload.
@@ -110,6 +115,7 @@ final class FolderPublisher: Service {
                 wakeUp.clear()
                 let pending = inbox.withLock { inbox in
                     defer { (inbox.needsImport, inbox.isUserRequest) = (false, false) }
+                    inbox.isPublishing = inbox.isUserRequest
                     return inbox
                 }
                 if pending.isStopping { return }
@@ -120,6 +126,7 @@ final class FolderPublisher: Service {
                         pending.directory, needsImport: pending.needsImport, isUserRequest: isUserRequest, retry)
                     debouncer = retry == nil && importer.servesWelcomePage ? debouncer ?? FolderChangeDebouncer() : nil
                 }
+                inbox.withLock { $0.isPublishing = false }
                 if let current = debouncer { (debouncer, retry) = checkForNewSite(pending.directory, current) }
                 let delay = retry?.scanInterval ?? debouncer?.scanInterval
                 _ = try poller.wait(until: delay.map { MonotonicClock.now().advanced(by: $0) })
