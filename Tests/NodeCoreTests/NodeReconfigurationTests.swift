@@ -177,7 +177,8 @@ struct NodeReconfigurationTests {
         setAddresses([other], usesDHCP: true, in: &bench)
         bench.run(for: .seconds(10))
         #expect(bench.holders(Self.leased).count == 1)
-        for case .transition(let address, _, _, _) in bench.places.flatMap(\.events) { #expect(address.ip == other) }
+        let events = bench.places.flatMap(\.events)
+        for case .transition(let address, _, _, _) in events { #expect(address.ip == other, "\(events.map(\.text))") }
     }
 
     @Test("without DHCP the leased address goes, and the server hears nothing more")

@@ -26,7 +26,9 @@ extension Node {
 
     /// The effective VRRP priority.
     var priority: UInt8 {
-        guard !health.isLastResort, configuration.live.priority > priorityPenalty else { return Self.lastResortPriority }
+        guard !health.isLastResort, configuration.live.priority > priorityPenalty else {
+            return Self.lastResortPriority
+        }
         return configuration.live.priority - priorityPenalty
     }
 }
