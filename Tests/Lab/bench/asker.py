@@ -87,6 +87,8 @@ class _Asking:
             print(json.dumps([time.monotonic_ns(), *self.last]), flush=True)
         elif command == b"q":
             self.ending = True
+        elif command == b"d":
+            self.count, self.ending = len(self.planned), True
         else:
             sys.exit(0)
 
@@ -201,6 +203,10 @@ class Asker(Child):
     def finish(self) -> Answers:
         """Ends it (once all have been asked and answered, if there is a count), and says what came."""
         return Answers(*self.tell(b"q"))
+
+    def drain(self) -> Answers:
+        """As `finish`, but it asks no more, and waits for the open requests: none is left pending."""
+        return Answers(*self.tell(b"d"))
 
 
 if __name__ == "__main__":
