@@ -9,6 +9,7 @@ import os
 import sys
 import tarfile
 
+from cluster_settings import PLUM
 from issuer import ADDRESS, DIRECTORY, Issuer
 from lab import FLOATING, Lab
 from node import Node
@@ -35,7 +36,7 @@ def publish(node: Node, text: str, *options: str) -> dict:
 
 
 def fill(lab: Lab) -> dict:
-    """Releases, a removal, a draft, a host's site, a token and certificates. Returns what a test needs to know."""
+    """Releases, a removal, a draft, a host's site, a token, certificates and settings. Returns what a test needs."""
     node, issuer = lab.nodes[0], Issuer(lab, lifetime=TWENTY_YEARS)
     issuer.lead(NAME, FLOATING)
     issuer.lead(FAILING, ADDRESS)
@@ -56,6 +57,10 @@ def fill(lab: Lab) -> dict:
         "authority": lab.http("/.bramble/authority").body.hex(),
     }
     publish(node, "blog", "--site", HOST)
+    if "\n  config " in node.run_command("--help").stdout:
+        command(node, "config", "set", 'protect."/private".users.ann', PLUM)
+        command(node, "config", "set", "http.idle_timeout", "31s")
+        known["change"] = command(node, "config", "set", "http.idle_timeout", "32s")["id"]
     node.stop()
     return known
 

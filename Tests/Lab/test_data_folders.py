@@ -5,6 +5,7 @@ import os
 import tarfile
 
 import pytest
+from cluster_settings import get, status_at
 from data_folder import FOLDER, HOST, NAME, command
 from lab import FLOATING
 from test_upload import curl, shell
@@ -32,6 +33,12 @@ def test_everything_is_still_there(single, name):
     certificate = command(node, "certificate")
     assert certificate["names"] == [NAME]
     assert [NAME, *(entry["name"] for entry in certificate["failed_names"])] == known["settings"]["https"]["names"]
+
+    if "change" in known:
+        assert (status_at(node), status_at(node, login="ann:plum")) == (401, 404)
+        assert get(node, "http.idle_timeout") == "32s"
+        command(node, "config", "undo", known["change"])
+        assert get(node, "http.idle_timeout") == "31s"
 
     numbers = [release.get("number") for release in command(node, "releases")]
     assert known["numbers"]["removed"] not in numbers
