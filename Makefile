@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate fuzz \
-        lab conformance test-slow test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -110,7 +110,7 @@ $(OLD_TREE)/$(DEBUG): | setup
 
 test-mixed: setup-lab $(if $(BRAMBLE),,program) $(if $(OLD),,$(OLD_TREE)/$(DEBUG)) ## clusters of this version and an earlier one (OLD=file: that program)
 	@exec $(LAB) BRAMBLE_OLD="$(abspath $(or $(OLD),$(OLD_TREE)/$(DEBUG)))" $(PYTHON) -m pytest -p no:cacheprovider -n 4 \
-	    Tests/Lab/mixed_versions.py $(ARGS)
+	    Tests/Lab/mixed_versions.py Tests/Lab/mixed_settings.py $(ARGS)
 
 # The processor of the nodes that are built for.
 ARCH     ?= arm64
@@ -175,6 +175,9 @@ bench-balance: setup-bench $(MEASURED) ## apps beside nginx and HAProxy, their f
 
 bench-publish: setup-bench $(MEASURED) ## a new site on all nodes, beside rsync, half an hour (SHORT=1: three nodes only)
 	@exec $(BENCH) Tests/Lab/bench_publish.py $(if $(SHORT),--short)
+
+bench-settings: setup-bench $(MEASURED) ## a changed setting on ten nodes, beside nginx, a minute (NODES=3 RUNS=10)
+	@exec $(BENCH) Tests/Lab/bench_settings.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
 
 bench-boot: setup-qemu ## the image's start, memory and writes beside a stock Debian 13 with nginx, an hour (RUNS=3 MINUTES=20)
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image

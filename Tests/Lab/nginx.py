@@ -18,7 +18,7 @@ http {
   client_body_temp_path PLACE/a; proxy_temp_path PLACE/b; fastcgi_temp_path PLACE/c;
   uwsgi_temp_path PLACE/d; scgi_temp_path PLACE/e;
   server {
-    listen 80; root SITE; absolute_redirect off; error_page 404 /404.html;
+    listen PORT; root SITE; absolute_redirect off; error_page 404 /404.html;
     location / { try_files $uri $uri.html $uri/ =404; }
   }
 }
@@ -26,14 +26,14 @@ http {
 
 
 class Nginx:
-    """Serves a folder at port 80 of a namespace, in a `with` statement."""
+    """Serves a folder at a port of a namespace, in a `with` statement."""
 
-    def __init__(self, namespace: str, site: str, place: str) -> None:
-        self._namespace = namespace
+    def __init__(self, namespace: str, site: str, place: str, port: int = 80) -> None:
+        self._namespace, self._port = namespace, port
         os.makedirs(place)
         settings = f"{place}/nginx.conf"
         with open(settings, "w", encoding="utf-8") as file:
-            file.write(SETTINGS.replace("PLACE", place).replace("SITE", site))
+            file.write(SETTINGS.replace("PORT", str(port)).replace("PLACE", place).replace("SITE", site))
         self._log = f"{place}/log"
         inside = ["nsenter", f"--net=/run/netns/{namespace}", "--"]
         with open(self._log, "wb") as log:
@@ -52,7 +52,7 @@ class Nginx:
 
     def _listens(self) -> bool:
         with socket_in(self._namespace, 2, 1) as wire:
-            return wire.connect_ex(("127.0.0.1", 80)) == 0
+            return wire.connect_ex(("127.0.0.1", self._port)) == 0
 
     def __exit__(self, *_: object) -> None:
         self._process.terminate()
