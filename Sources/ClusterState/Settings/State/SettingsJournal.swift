@@ -7,10 +7,16 @@ internal import Wire
 /// Each version of the working store has a *generation*.
 struct SettingsJournal: Sendable {
     /// A store with its generation, and the encoding and digest of its shared part.
-    struct Version: Sendable {
+    ///
+    /// It is an immutable class, because three inline stores would make every copy of a `Node` slower.
+    final class Version: Sendable {
         let store: SettingsStore
         let generation: UInt64
         let blob: Blob
+
+        init(store: SettingsStore, generation: UInt64, blob: Blob) {
+            (self.store, self.generation, self.blob) = (store, generation, blob)
+        }
     }
 
     /// How many digests are remembered. A peer whose digest was forgotten only costs one transfer.
