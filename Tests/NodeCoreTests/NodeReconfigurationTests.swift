@@ -161,6 +161,8 @@ struct NodeReconfigurationTests {
                 node.change(at: now) {
                     $0.floatingAddresses = fixed.map { FloatingAddress(ip: $0, virtualRouterID: 51) }
                     $0.leasedRouterID = usesDHCP ? 51 + UInt8(fixed.count) : nil
+                    // A node that gets two addresses would hand one over on purpose.
+                    $0.rebalancesAddresses = false
                 }
             }
             bench.call(index) { $0.setLeaseLink(LeaseBench.link(), at: $1) }
