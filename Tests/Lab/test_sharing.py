@@ -263,6 +263,7 @@ def test_shares_follow_the_weights_and_one_may_keep_out_of_it():
         lab.nodes[1].configuration["floating"]["weight"] = 4
         loner = lab.nodes[2]
         loner.configuration["floating"]["share"] = False
+        loner.configuration["node"]["own"] = ["floating.share"]
         lab.start(loner)
         lab.wait_formed(loner)
         lab.start(*lab.backups(loner))
