@@ -38,8 +38,8 @@ struct SettingsHistoryTests {
         #expect(node.refusal(.diff(change: "9", until: nil)).contains("There is no change \"9\""))
     }
 
-    @Test("undo skips a change that undid itself, and is a new change")
-    func skipsAutomaticUndo() throws {
+    @Test("undo stops at a change that undid itself, and is a new change")
+    func stopsAtAutomaticUndo() throws {
         var node = try SettingsFixture("git.branch = \"first\"")
         #expect(node.refusal(.undo(change: nil)).contains("no change by a person"))
         try node.set("http.port", "81")
@@ -47,7 +47,9 @@ struct SettingsHistoryTests {
         node.store.shared.undo(node.nonce, because: "n2: port 82 can't be used")
         #expect(try node.history()[0].undoReason == "n2: port 82 can't be used")
         #expect(try node.history().allSatisfy { $0.differences[0].lost == nil })
-        let report = try node.run(.undo(change: nil))
+        #expect(node.refusal(.undo(change: nil)).contains("change 3 was already undone"))
+        #expect(node.refusal(.undo(change: nil)).contains("`bramble config undo 2`"))
+        let report = try node.run(.undo(change: "2"))
         #expect(report.notes == ["This undoes change 2."])
         #expect(try node.get("http.port") == "80")
         #expect(try node.history().count == 4)

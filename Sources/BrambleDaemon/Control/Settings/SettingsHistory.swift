@@ -75,8 +75,8 @@ struct SettingsHistory {
     /// Returns the change to undo, and the edits that restore the values before it. For a join, those are the values
     /// that the node had.
     ///
-    /// Without an ID, it is the latest change by a person that wasn't undone automatically, and nothing may have
-    /// overwritten it.
+    /// Without an ID, it is the latest change by a person. It must not have been undone automatically, and nothing may
+    /// have overwritten it.
     func undo(_ id: String?) throws(SettingsRefusal) -> (id: String, edits: [SettingEdit]) {
         let change = if let id { try change(id) } else { try latestByPerson() }
         let differences = change.stamp.source == .join ? change.differences : change.lastingDifferences
@@ -84,9 +84,18 @@ struct SettingsHistory {
     }
 
     private func latestByPerson() throws(SettingsRefusal) -> SettingsChange {
-        let change = changes.first { [.command, .file].contains($0.stamp.source) && $0.undoReason == nil }
-        guard let change else {
+        let byPerson = changes.filter { [.command, .file].contains($0.stamp.source) }
+        guard let change = byPerson.first else {
             throw SettingsRefusal("The history has no change by a person to undo. `bramble config history` lists it.")
+        }
+        guard change.undoReason == nil else {
+            let earlier = byPerson.first { $0.undoReason == nil }.map { self.id(of: $0.stamp) }
+            let advice = earlier.map {
+                " To undo the earlier change \($0), look at `bramble config diff \($0)`, and run `bramble config undo \($0)`."
+            }
+            throw SettingsRefusal(
+                "Nothing was changed, because change \(self.id(of: change.stamp)) was already undone automatically."
+                    + (advice ?? ""))
         }
         let overwritten = change.differences.filter { values[$0.key] != $0.after }.map(\.key.description)
         guard overwritten.isEmpty else {
