@@ -68,6 +68,7 @@ enum SettingPath {
     // The message of each problem below is the advice for the user.
 
     private static func setting(_ parts: [String]) throws(SettingProblem) -> Self {
+        if parts[0] == "files" { throw SettingProblem(advice(forFile: parts.dropFirst().first)) }
         let all = SettingDefinition.plain
         let section = all.filter { $0.section == parts[0] }
         if parts.count == 2, let match = section.first(where: { $0.fileKeys.contains(parts[1]) }) {
@@ -85,6 +86,15 @@ enum SettingPath {
         if let suggestion { throw SettingProblem("Did you mean \(suggestion)?") }
         if section.isEmpty { throw SettingProblem("Known sections: \(sections.joined(separator: ", ")).") }
         throw SettingProblem("Known settings: \(section.map(\.path).joined(separator: ", ")).")
+    }
+
+    /// Returns the commands for a key below `files`, which appears in the history.
+    private static func advice(forFile name: String?) -> String {
+        let certificate =
+            "`bramble certificate` shows your certificate, `bramble certificate set FULLCHAIN KEY` replaces it, and "
+            + "`bramble config unset https.certificate` removes it."
+        let ssh = "For the SSH keys, use `bramble ssh-key list`, `add` and `remove`."
+        return name == "certificate" ? certificate : name == "ssh" ? ssh : certificate + " " + ssh
     }
 
     private static func entry(_ kind: EntryKind, _ parts: [LineParser.Part]) throws(SettingProblem) -> Self {

@@ -55,6 +55,14 @@ struct SettingsHistoryTests {
         #expect(try node.history().count == 4)
     }
 
+    @Test("show mentions a shared certificate")
+    func sharedCertificate() throws {
+        var node = try SettingsFixture()
+        node.write([SettingEdit(.certificate, to: "\"hunter2\"")], source: .command)
+        let toml = node.commands.listing(includingDefaults: false, includingNodeSettings: true).toml
+        #expect(toml.contains("`bramble certificate`") && !toml.contains("hunter2"))
+    }
+
     @Test("undo needs the number of a change whose setting has another value now")
     func overwritten() throws {
         var node = try SettingsFixture(SettingsFixture.privatePath)

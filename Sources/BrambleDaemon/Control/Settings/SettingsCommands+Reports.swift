@@ -18,10 +18,21 @@ extension SettingsCommands {
             }
             return describe(stamp)
         }
+        let toml = editor.render(includingDefaults: defaults, includingNodeSettings: local, origin: origin)
         return SettingsListing(
-            toml: editor.render(includingDefaults: defaults, includingNodeSettings: local, origin: origin),
+            toml: [toml, local ? sharedFileComments : ""].filter { !$0.isEmpty }.joined(separator: "\n"),
             settings: editor.list(includingDefaults: defaults, includingNodeSettings: local, origin: origin),
             outOfDateLines: editor.outOfDateLines().map(\.description))
+    }
+
+    /// A TOML comment for each kind of shared file that the cluster has.
+    private var sharedFileComments: String {
+        var text = ""
+        if store.values[.certificate] != nil {
+            text += "# The cluster has a certificate of your own. `bramble certificate` shows it.\n"
+        }
+        if !sshKeys.isEmpty { text += "# The cluster has SSH keys. `bramble ssh-key list` shows them.\n" }
+        return text
     }
 
     func historyEntry(_ change: SettingsChange) -> SettingsHistoryEntry {
