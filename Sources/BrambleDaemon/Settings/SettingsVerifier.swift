@@ -16,6 +16,8 @@ struct SettingsVerifier: Sendable {
     private static let electionTimeout = Duration.seconds(3)
     /// How long a DHCP server may take. Many test an address for some seconds before they offer it.
     private static let leaseTimeout = Duration.seconds(20)
+    /// In Unicode scalars. A message carries 220, which include the node's name of up to 63 bytes and ": ".
+    private static let maxReasonLength = 155
 
     init(_ before: Configuration, daemonState: DaemonState) { (self.before, self.daemonState) = (before, daemonState) }
 
@@ -71,7 +73,23 @@ struct SettingsVerifier: Sendable {
 
     private static func explanation(for ip: IPAddress, _ snapshot: DaemonState.Snapshot) -> String {
         let status = snapshot.node?.floatingAddresses.first { $0.address.ip == ip }
-        let cause = status?.conflictingMAC.map { "another device (\($0)) is using it" } ?? status?.fault?.text
-        return "no node can hold \(ip)" + (cause.map { ": \($0)" } ?? "")
+        if let mac = status?.conflictingMAC {
+            return "no node can hold \(ip): another device (\(mac)) is using it. Choose a free address"
+        }
+        return explanation(for: "\(ip)", fault: status?.fault?.text)
+    }
+
+    /// Returns the reason with the first sentence of `fault`, cut at a word if it exceeds the max length.
+    static func explanation(for address: String, fault: String?) -> String {
+        var text = "no node can hold \(address)"
+        guard let fault else { return text }
+        let sentence = fault[..<(fault.firstRange(of: ". ")?.lowerBound ?? fault.endIndex)]
+        text += ":"
+        for (index, word) in sentence.split(separator: " ").enumerated() {
+            let longer = text + " " + (index == 0 && String(word) == address ? "it" : String(word))
+            guard longer.unicodeScalars.count + 2 <= maxReasonLength else { return text + " …" }
+            text = longer
+        }
+        return text
     }
 }

@@ -122,6 +122,6 @@ extension ProposalOutcome {
 extension StatusBuilder {
     /// Escapes a peer's text for the terminal, and ends it with one period.
     fileprivate static func withPeriod(_ text: String) -> String {
-        TerminalText.escape(text) + (text.hasSuffix(".") || text.hasSuffix("?") ? "" : ".")
+        TerminalText.escape(text) + (text.hasSuffix(".") || text.hasSuffix("?") || text.hasSuffix("…") ? "" : ".")
     }
 }
