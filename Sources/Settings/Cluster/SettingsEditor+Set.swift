@@ -95,7 +95,8 @@ extension SettingsEditor {
     /// Returns the error for an app, service or site that the cluster doesn't have.
     func missingEntry(_ key: SettingKey) -> SettingsEditError {
         let names = values.keys.filter { $0.parts.count == 2 && $0.parts[0] == key.parts[0] }.map { $0.parts[1] }
-        let example = "To add it, run `bramble config set \(key) '{ path = \"/guestbook\", port = 8000 }'`."
+        let path = TOMLNode.string("/" + key.parts[1]).line
+        let example = "To add it, run `bramble config set \(key) '{ path = \(path), port = 8000 }'`."
         return Self.notFound(key.description, key.parts[1], among: names, else: key.parts[0] == "app" ? example : nil)
     }
 

@@ -46,6 +46,7 @@ struct SettingsEditorTests {
             ["protect.a.users.ann", Sample.hash, "must start with /"], ["https.eab_hmac_key", "hunter2!", "Base64"],
             ["https.eab_key_id", "", "config edit"], ["files.key", "hunter2", "isn't a setting"],
             ["files.certificate", "hunter2", "bramble certificate set"], ["files.ssh.a", "hunter2", "bramble ssh-key"],
+            ["app.shop.env.A", "hunter2", "path = \"/shop\""],
         ])
     func refusals(words: [String]) throws {
         let editor = try Sample.editor(file: "node.own = [\"site.listings\"]")
