@@ -38,13 +38,24 @@ extension SettingsEditor {
         guard errors.isEmpty else { throw .invalid(errors.inLineOrder) }
 
         var notes: [String] = []
-        let ignored = StatedSetting.all(in: document.root).map(\.key).filter(isLocal).map(\.description)
+        let ignored = differing(StatedSetting.all(in: document.root).filter { isLocal($0.key) }).map(\.key.description)
         if !ignored.isEmpty {
             notes.append(
                 "Settings that belong to one node are ignored: \(ignored.joined(separator: ", ")). "
                     + SettingsEditError.fileAdvice)
         }
         return (edits, notes)
+    }
+
+    /// Returns the settings whose value is neither the one in this node's file nor the one that `show` prints.
+    private func differing(_ settings: [StatedSetting]) -> [StatedSetting] {
+        guard !settings.isEmpty else { return [] }
+        var current = StatedSetting.all(in: file.settings.root)
+        for defaults in [false, true] {
+            let text = render(includingDefaults: defaults, includingNodeSettings: true) { _ in nil }
+            if let shown = try? TOMLDocument(text) { current += StatedSetting.all(in: shown.root) }
+        }
+        return settings.filter { setting in !current.contains { $0.key == setting.key && $0.node == setting.node } }
     }
 
     private static func parse(document text: String, name: String) throws(SettingsEditError) -> TOMLDocument {

@@ -113,7 +113,7 @@ struct SettingsEditorTests {
             let text = editor.render(includingDefaults: defaults, includingNodeSettings: nodeSettings) { _ in "a\nb = 1"
             }
             let result = try editor.apply(text, name: "f")
-            #expect(result.edits == [] && result.notes.count == (nodeSettings ? 1 : 0), "\(text)")
+            #expect(result.edits == [] && result.notes.isEmpty, "\(text)")
         }
     }
 
