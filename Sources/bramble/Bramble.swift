@@ -30,8 +30,11 @@ struct Bramble: AsyncParsableCommand {
     /// Runs off the main thread, which must stay free to handle signals even if the parent process has blocked them.
     @concurrent private static func runCommand() async {
         do {
-            var command = try parseAsRoot(
-                SettingsArguments.protectingValue(in: Array(CommandLine.arguments.dropFirst())))
+            let arguments = SettingsArguments.protectingValue(in: Array(CommandLine.arguments.dropFirst()))
+            if let problem = SettingsArguments.usageProblem(in: arguments, subcommands: Config.subcommandNames) {
+                throw Output.report(ValidationError(problem), code: ExitCode.validationFailure.rawValue)
+            }
+            var command = try parseAsRoot(arguments)
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
         } catch {
             JSONFailure.printIfRequested(error)

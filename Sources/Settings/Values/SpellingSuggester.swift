@@ -1,7 +1,7 @@
 /// Finds "did you mean" suggestions for a mistyped name.
-enum SpellingSuggester {
+public enum SpellingSuggester {
     /// Returns the candidate closest to `name` if it is close enough to be a typo. The first one wins a tie.
-    static func closestMatch(_ name: String, among candidates: [String]) -> String? {
+    public static func closestMatch(_ name: String, among candidates: [String]) -> String? {
         let target = normalized(name)
         let limit = max(1, target.count / 3)
         var best: (name: String, distance: Int)?

@@ -13,7 +13,7 @@ struct Config: ParsableCommand {
             it, and names those that are off. Settings that describe one machine stay in its bramble.toml.
 
             Exit status: 0 when it's done, 1 if it's refused or undone, 2 if the daemon on this machine can't be \
-            reached.
+            reached, 64 if the command line has a mistake.
 
             EXAMPLES
               bramble config
@@ -25,6 +25,11 @@ struct Config: ParsableCommand {
             Show.self, Get.self, SetValue.self, Unset.self, Edit.self, Apply.self, History.self, Difference.self,
             Undo.self, Confirm.self,
         ], defaultSubcommand: Show.self)
+
+    /// The subcommands as people type them.
+    static var subcommandNames: [String] {
+        configuration.subcommands.map { $0.configuration.commandName ?? String(describing: $0).lowercased() }
+    }
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(

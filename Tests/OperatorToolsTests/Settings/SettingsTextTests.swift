@@ -49,11 +49,24 @@ struct SettingsTextTests {
             ("a -x --json", "--json -- a -x"), ("--socket s a ---x", "--socket s -- a ---x"), ("a -", "-- a -"),
             ("a --config=f -- --json", "--config=f -- a --json"), ("--help", "--help"),
             ("a b --jsno", "--jsno -- a b"), ("a b --socket", "a b --socket"),
+            ("a = -x", "-- a -x"), ("a=b=c", "-- a b=c"), ("a =", "-- a ="), ("a 1 - 2", "-- a 1 - 2"),
         ])
     func dashes(given: String, expected: String) {
         func words(_ text: String) -> [String] { ["config", "set"] + text.split(separator: " ").map(String.init) }
         #expect(SettingsArguments.protectingValue(in: words(given)) == words(expected))
         #expect(SettingsArguments.protectingValue(in: ["config", "get", "-x"]) == ["config", "get", "-x"])
+    }
+
+    @Test(
+        "a mistyped subcommand and a value of several words get advice",
+        arguments: [
+            ("sett a b", "config set`?"), ("frob", "get or set"), ("set a 1 - 2", "in quotes"), ("set a = 1", ""),
+            ("--json", ""), ("get a", ""),
+        ])
+    func usage(given: String, expected: String) {
+        let words = SettingsArguments.protectingValue(in: ["config"] + given.split(separator: " ").map(String.init))
+        let problem = SettingsArguments.usageProblem(in: words, subcommands: ["get", "set"]) ?? ""
+        #expect(expected.isEmpty ? problem.isEmpty : problem.contains(expected))
     }
 
     @Test("changes are told from files")
