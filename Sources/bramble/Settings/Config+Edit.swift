@@ -30,13 +30,16 @@ extension Config {
                     guard (try? draft.read()) != original else { throw error }
                     // Said before the prompt, because Ctrl-C there leaves the file behind, too.
                     let location = "Your text is in \(draft.path)."
+                    var advice = "To use it, run:"
                     if error as? ExitCode == .failure, ConfirmationPrompt.isInteractive {
                         if ConfirmationPrompt.confirm(location, "Edit it again?") { continue }
+                        advice = "Nothing was changed. To use your text, fix that file first, and then run:"
                     } else {
                         Output.writeDiagnostic(location)
                     }
                     draft.keep()
-                    Output.writeDiagnostic("To use it, run `bramble config apply \(ShellWord.quoted(draft.path))`.")
+                    Output.writeDiagnostic(advice)
+                    Output.writeDiagnostic("  bramble config apply \(ShellWord.quoted(draft.path))")
                     throw error
                 }
             }

@@ -88,7 +88,10 @@ struct SettingsCommandsTests {
         #expect(report.notes.contains("This makes \"/private\" public."))
         #expect(node.store.values == node.file.clusterValues && node.store.baseline.values == node.file.baselineValues)
         let again = try node.run(.confirm)
-        #expect(again.notes == ["Nothing on this node waits for a confirmation."])
+        #expect(
+            again.notes == [
+                "Nothing on this node waits for a confirmation. Run this on the node whose bramble.toml was changed."
+            ])
     }
 
     @Test("confirm gives up missing private pages only on a node that lacks some", arguments: [true, false])

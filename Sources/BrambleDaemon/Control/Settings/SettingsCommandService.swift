@@ -119,6 +119,10 @@ struct SettingsCommandService: Service {
             SettingsChangeReport.Nodes(
                 $0.members, unseen: $0.unseenPeers.map(\.name), confirmed: confirmed.union([$0.session.node]))
         }
+        if snapshot.node?.pairing?.isWaitingForAdmission == true {
+            report.notes.append(
+                "This node waits to be admitted. When it joins, the cluster's settings replace its own.")
+        }
         if let id = report.id { logger.info("user \(userID.map { "\($0)" } ?? "?") made change \(id) of the settings") }
         return report
     }

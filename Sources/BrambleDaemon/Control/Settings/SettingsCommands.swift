@@ -105,7 +105,10 @@ struct SettingsCommands {
                 "This node goes on with the private pages that `bramble config show` lists. All other pages are public."
             )
         }
-        if plan.isEmpty { plan.report.notes.append("Nothing on this node waits for a confirmation.") }
+        if plan.isEmpty {
+            plan.report.notes.append(
+                "Nothing on this node waits for a confirmation. Run this on the node whose bramble.toml was changed.")
+        }
         return plan
     }
 
