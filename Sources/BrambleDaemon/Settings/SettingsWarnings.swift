@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import ControlAPI
 internal import Membership
 internal import NodeCore
 internal import Settings
@@ -115,7 +116,7 @@ extension ProposalOutcome {
             } else {
                 "When you have fixed that, run `sudo systemctl reload bramble`."
             }
-        return self == .interrupted ? nil : problem.map { "The edit of bramble.toml isn't in force. \($0) \(advice)" }
+        return self == .interrupted ? nil : problem.map { "\(StatusReport.fileEditWarningPrefix) \($0) \(advice)" }
     }
 }
 

@@ -45,6 +45,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var lifelines: LifelineStatus?
     /// Warnings for the user in full sentences, most important first.
     public var warnings: [String]
+    /// The start of the warning about an edit of the file that was refused or undone.
+    public static let fileEditWarningPrefix = "The edit of bramble.toml isn't in force."
 
     /// Creates a report with the current schema version.
     public init(

@@ -28,6 +28,9 @@ public enum PreflightCheck {
         }
         let configuration = settings.configuration
         findings += settings.findings
+        for warning in daemon.report?.warnings ?? [] where warning.hasPrefix(StatusReport.fileEditWarningPrefix) {
+            findings.append(Finding(severity: .warning, subject: "cluster settings", message: warning))
+        }
         findings += serviceUser.withFilePermissions { KeyFileCheck.checkReadable(file.path, owner: serviceUser.owner) }
         findings.append(serviceUser.finding)
         findings.append(daemon.finding)
