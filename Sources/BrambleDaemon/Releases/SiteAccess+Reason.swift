@@ -17,8 +17,8 @@ extension SiteAccess {
                 + "pages public instead, run `sudo bramble config confirm`"
         case .settingsDamaged:
             "this node's stored settings are damaged, so it doesn't know which pages are private. It gets them back "
-                + "from any other node. If there is none, run `sudo bramble config confirm` to go on with those in "
-                + "bramble.toml"
+                + "from a node that has this node's release of the site or a later one. If there is none, run "
+                + "`sudo bramble config confirm` to go on with those in bramble.toml"
         }
     }
 
