@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Membership
 internal import Publishing
 internal import VRRP
@@ -94,5 +95,9 @@ extension Node {
         return !routers.isEmpty && routers.allSatisfy { $0.fault?.isLinkDown == true }
     }
 
-    private func isStarting(at now: Instant) -> Bool { health.reasons.contains(.starting) || now < startupDelayEndsAt }
+    /// Whether the node hasn't begun to serve yet. Getting the peers' settings can outlast the startup delay.
+    private func isStarting(at now: Instant) -> Bool {
+        let isSyncing = siteAccess == .awaitingPeers && (settings.hold == .syncing || settingsSync.syncedAt != nil)
+        return health.reasons.contains(.starting) || now < startupDelayEndsAt || isSyncing
+    }
 }
