@@ -75,6 +75,7 @@ public struct KeyRing: Hashable, Sendable {
     /// Whether there has been a rotation. Until then, the keys come from the configuration alone.
     public var isRotated: Bool { newest.generation > 0 }
 
+    /// Whether the key is in the ring, or once was.
     public func containsOrHasDropped(_ key: ClusterKey) -> Bool {
         entries.contains { $0.key == key } || hasDropped(key)
     }

@@ -76,7 +76,9 @@ struct LeaseReportTests {
         let report = try #require(LeaseReporting.report(node, Self.names, at: now))
         #expect(report.state == .searching && report.requesterName == "pi" && (report.unanswered ?? 0) >= 2)
         let problem = try #require(report.problem)
-        for words in ["No DHCP server answers", "pi has asked", "keeps trying", "own address", "config set floating.addresses"] {
+        for words in [
+            "No DHCP server answers", "pi has asked", "keeps trying", "own address", "config set floating.addresses",
+        ] {
             #expect(problem.contains(words))
         }
     }
