@@ -50,7 +50,7 @@ let layers: [Target] = [
         name: "BrambleDaemon",
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
-            "LinuxPlatform", "NodeCore", "Publishing", "Membership",
+            "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", logging, lifecycle, signals,
         ],
         swiftSettings: strict),
@@ -77,6 +77,17 @@ let layers: [Target] = [
         ],
         swiftSettings: strict),
     .target(
+        name: "Outside",
+        dependencies: ["LinuxPlatform", "Homes", "Wire", crypto, httpClient, nioCore, nioPosix, nioHTTP1, nioSSL],
+        swiftSettings: strict),
+    .target(
+        name: "HomeLink",
+        dependencies: [
+            "Exchange", "Homes", "Releases", "Wire", crypto, logging, nioCore, nioPosix, nioHTTP1, nioSSL, nioTLS,
+            .product(name: "NIOWebSocket", package: "swift-nio"),
+        ],
+        swiftSettings: strict),
+    .target(
         name: "WebServer",
         dependencies: [
             "ReverseProxy", "HTTPCore", "Releases", "SiteRules", "Wire", "CCrypt", nioCore, nioPosix, nioTLS, nioSSL,
@@ -100,6 +111,9 @@ let layers: [Target] = [
         name: "LinuxPlatform",
         dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system],
         swiftSettings: strict),
+    .target(
+        name: "Homes", dependencies: ["Publishing", "Releases", "ClusterState", "Wire", crypto],
+        swiftSettings: simulated),
     .target(
         name: "NodeCore",
         dependencies: ["Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire"],

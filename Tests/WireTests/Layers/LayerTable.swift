@@ -24,6 +24,18 @@ struct Layer: Sendable {
             name: "Settings", butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange", "Archives"],
             others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage", "TOMLKit"]),
         Layer(
+            name: "Outside", butNot: ["HomeLink", "WebServer", "ReverseProxy", "Exchange", "NodeCore"],
+            others: [
+                "AsyncHTTPClient", "Crypto", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1", "NIOPosix",
+                "NIOSSL", "Synchronization",
+            ]),
+        Layer(
+            name: "HomeLink", butNot: ["WebServer", "ReverseProxy", "LinuxPlatform", "NodeCore"],
+            others: [
+                "Crypto", "Glibc", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL", "NIOTLS", "NIOWebSocket",
+                "Synchronization",
+            ]),
+        Layer(
             name: "WebServer", butNot: ["LinuxPlatform"],
             others: [
                 "CCrypt", "Crypto", "FoundationEssentials", "Glibc", "Logging", "NIOCore", "NIOPosix",
@@ -47,6 +59,7 @@ struct Layer: Sendable {
             name: "Exchange", butNot: ["LinuxPlatform", "NodeCore", "Membership", "VRRP", "DHCP", "Archives"],
             others: ["Crypto", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
         Layer(name: "LinuxPlatform", others: cModules.union(["Glibc", "Synchronization", "SystemPackage"])),
+        Layer(name: "Homes", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto"]),
         Layer(name: "NodeCore", isPure: true, butNot: ["Archives"]),
         Layer(name: "Publishing", isPure: true, butNot: ["Membership", "VRRP", "DHCP", "Archives"]),
         Layer(name: "Membership", isPure: true),
