@@ -158,6 +158,7 @@ struct UpstreamResponseParser {
             head.keepAliveTimeout = Self.parseKeepAliveTimeout(bytes.text(value))
             return true
         case 11 where bytes.matchesIgnoringCase(name, "x-served-by"): return true
+        case 13 where bytes.matchesIgnoringCase(name, "x-served-from"): return true
         case 14 where bytes.matchesIgnoringCase(name, "content-length"):
             return framing.parseContentLength(value, in: bytes)
         case 16 where bytes.matchesIgnoringCase(name, "proxy-connection"): return true

@@ -1,12 +1,14 @@
 internal import Glibc
 internal import NIOCore
 
-/// The pre-encoded headers that are added to every response: `X-Served-By`, `Date` and HSTS. Rebuilt once a second.
+/// The pre-encoded headers that are added to every response: `X-Served-By`, `X-Served-From`, `Date` and HSTS. Rebuilt
+/// once a second.
 ///
 /// RFC 9110 §6.6.1 forbids `Date` while the clock isn't set, as on a Pi after a power cut: caches would calculate with
 /// a date that is months old.
 struct CommonHeaders {
     private let servedBy: String
+    private let homeName: @Sendable () -> String?
     private let isClockSet: @Sendable () -> Bool
     private var cachedSecond: Int = .min
     private(set) var http1Lines = ByteBuffer()
@@ -18,14 +20,16 @@ struct CommonHeaders {
     private(set) var http2FieldsWithoutHSTS = ByteBuffer()
     private let sendsHSTS: Bool
 
-    /// Bytes of the node's name that aren't visible ASCII become hyphens.
-    ///
     /// `sendsHSTS` adds `Strict-Transport-Security` for one year to HTTPS responses (RFC 6797).
     init(_ node: NodeEndpoints, sendsHSTS: Bool = false) {
         self.sendsHSTS = sendsHSTS
-        isClockSet = node.isClockSet
-        let name = node.nodeName.utf8.map { $0 > 0x20 && $0 < 0x7F ? $0 : UInt8(ascii: "-") }
-        servedBy = String(decoding: name, as: UTF8.self)
+        (isClockSet, homeName) = (node.isClockSet, node.homeName)
+        servedBy = Self.headerValue(node.nodeName)
+    }
+
+    /// Replaces the bytes of a name that aren't visible ASCII with hyphens.
+    private static func headerValue(_ name: String) -> String {
+        String(decoding: name.utf8.map { $0 > 0x20 && $0 < 0x7F ? $0 : UInt8(ascii: "-") }, as: UTF8.self)
     }
 
     /// Rebuilds the headers if the current second has changed.
@@ -36,6 +40,10 @@ struct CommonHeaders {
         cachedSecond = now.tv_sec
         var fields = [(name: "x-served-by", value: servedBy)]
         var lines = "X-Served-By: \(servedBy)\r\n"
+        if let home = homeName().map(Self.headerValue) {
+            fields.append(("x-served-from", home))
+            lines += "X-Served-From: \(home)\r\n"
+        }
         if isClockSet() {
             let date = Self.httpDate(cachedSecond)
             fields.append(("date", date))

@@ -7,6 +7,9 @@ public import Wire
 public struct NodeEndpoints: Sendable {
     /// The node's name, for `X-Served-By` and the built-in pages.
     public var nodeName: String
+    /// The name of the node's home, for `X-Served-From`; nil if it has none. Each event loop calls it once a second at
+    /// most.
+    public var homeName: @Sendable () -> String? = { nil }
     /// Whether a client may see details of the node and its cluster. Other clients see only the site and the health,
     /// leader and backup endpoints.
     public var isTrustedClient: @Sendable (ClientInfo) -> Bool

@@ -51,7 +51,7 @@ struct UpstreamResponseTests {
         let head = try #require(
             Self.parse(
                 "HTTP/1.1 418 I'm a teapot\nServer: tea\nDate: now\nKeep-Alive: timeout=7, max=9\nConnection: keep-alive\n"
-                    + "Set-Cookie: a=b\nset-cookie: c=d\nX-Served-By: me\nContent-Length: 2\n\n"))
+                    + "Set-Cookie: a=b\nset-cookie: c=d\nX-Served-By: me\nx-served-FROM: here\nContent-Length: 2\n\n"))
         #expect(head.status == 418 && head.keepAliveTimeout == 7)
         let fields = "Server: tea\r\nSet-Cookie: a=b\r\nset-cookie: c=d\r\nContent-Length: 2\r\n"
         #expect(String(buffer: head.headerLines) == fields)
