@@ -64,6 +64,9 @@ def test_a_port_that_is_taken_on_one_node_is_refused_and_an_address_that_nobody_
             assert [values(node) for node in lab.nodes] == [before] * 3
             wait_answering(lab, lab.nodes)
             assert f"no node can hold {address}" in history(third)[0]["undone"]
+        # The second change comes before a node has taken the old address again.
+        for _ in range(2):
+            assert "undone" in refusal(first, "set", "floating.addresses", '["10.99.0.250"]')
         wait_well(lab)
 
 

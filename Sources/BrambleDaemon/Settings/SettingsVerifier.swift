@@ -1,13 +1,14 @@
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
+internal import VRRP
 internal import Wire
 
 /// Finds out whether a node is worse off after a change, by comparing it with the last verified configuration.
 struct SettingsVerifier: Sendable {
     private let before: Configuration
     private let daemonState: DaemonState
-    /// The floating addresses that had a holder before the change; nil until they are recorded.
+    /// The floating addresses that had a holder before the change, or were about to get one; nil until they are recorded.
     private var heldBefore: Set<IPAddress>?
 
     /// How long a holder may take to notice that it can't keep an address.
@@ -22,7 +23,15 @@ struct SettingsVerifier: Sendable {
     init(_ before: Configuration, daemonState: DaemonState) { (self.before, self.daemonState) = (before, daemonState) }
 
     /// Records which addresses have a holder. Call it before the first change is applied; later calls do nothing.
-    mutating func recordHeldAddresses() { heldBefore = heldBefore ?? Self.heldAddresses(daemonState.snapshot) }
+    ///
+    /// An address that is being probed or elected counts as held, because a change may closely follow an undo.
+    mutating func recordHeldAddresses() {
+        guard heldBefore == nil else { return }
+        let available = (daemonState.snapshot.node?.floatingAddresses ?? []).filter {
+            $0.isHeld || $0.conflictingMAC == nil && ($0.fault == .starting || $0.state == .backup)
+        }
+        heldBefore = Set(available.map(\.address.ip))
+    }
 
     /// Returns how the node is worse off with the configuration now in force; nil if it isn't, or the task is cancelled.
     func problem(with after: Configuration) async -> String? {
