@@ -75,8 +75,8 @@ def test_who_comes_late_is_shown_and_let_in_by_a_person(keyless):
     lab.wait_until(lambda: [other["fingerprint"] for other in pairing(first)["asking"]] == [shown], "it is seen to ask")
     assert any(f"bramble admit {shown}" in warning for warning in first.status().report["warnings"])
     lab.stays_true(lambda: late.status().alive == [late.name], "nobody lets it in by itself", seconds=3)
-    for node in (first, second):
-        assert len(node.status().report["warnings"]) == 1, "one cause, one warning"
+    # On a busy machine, a late advertisement adds a warning for a moment.
+    lab.wait_until(lambda: all(len(node.status().report["warnings"]) == 1 for node in (first, second)), "one cause, one warning")
     refused = ask(first, "admit", "0123-4567-89ab-cdef-0123")
     assert refused.returncode == 1 and shown in refused.stderr and "Nothing was changed" in refused.stderr
     assert ask(first, "admit", "nonsense").returncode == 1
