@@ -78,7 +78,9 @@ let layers: [Target] = [
         swiftSettings: strict),
     .target(
         name: "Outside",
-        dependencies: ["LinuxPlatform", "Homes", "Wire", crypto, httpClient, nioCore, nioPosix, nioHTTP1, nioSSL],
+        dependencies: [
+            "LinuxPlatform", "Homes", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1, nioSSL,
+        ],
         swiftSettings: strict),
     .target(
         name: "HomeLink",
@@ -136,6 +138,7 @@ let layers: [Target] = [
     .systemLibrary(
         name: "CCompression", providers: [.apt(["libbrotli-dev", "libzstd-dev", "zlib1g-dev"])]),
     .systemLibrary(name: "CCrypt", providers: [.apt(["libcrypt-dev"])]),
+    .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
     .systemLibrary(name: "CLinux"),
 ]
 

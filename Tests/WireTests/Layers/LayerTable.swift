@@ -26,8 +26,8 @@ struct Layer: Sendable {
         Layer(
             name: "Outside", butNot: ["HomeLink", "WebServer", "ReverseProxy", "Exchange", "NodeCore"],
             others: [
-                "AsyncHTTPClient", "Crypto", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1", "NIOPosix",
-                "NIOSSL", "Synchronization",
+                "AsyncHTTPClient", "CExpat", "Crypto", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1",
+                "NIOPosix", "NIOSSL", "Synchronization",
             ]),
         Layer(
             name: "HomeLink", butNot: ["WebServer", "ReverseProxy", "LinuxPlatform", "NodeCore"],

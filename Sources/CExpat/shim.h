@@ -1,0 +1,4 @@
+#ifndef BRAMBLE_CEXPAT_H
+#define BRAMBLE_CEXPAT_H
+#include <expat.h>
+#endif
