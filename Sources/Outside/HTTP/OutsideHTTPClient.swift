@@ -1,0 +1,95 @@
+internal import AsyncHTTPClient
+internal import Glibc
+internal import NIOCore
+internal import NIOHTTP1
+internal import NIOPosix
+internal import NIOSSL
+internal import Synchronization
+
+/// An HTTP client with time and size limits. It follows no redirects, so credentials reach only the given host.
+///
+/// Its thread starts with the first request, and ends with its connections when the client is released.
+public final class OutsideHTTPClient: OutsideHTTPTransport {
+    private let userAgent: String
+    private let trustRootsFile: String?
+    private let started = Mutex<HTTPClient?>(nil)
+
+    /// Creates a client.
+    /// - Parameters:
+    ///   - userAgent: The program's name and version.
+    ///   - trustRootsFile: A file of root certificates for verifying servers; nil for the system's.
+    public init(userAgent: String = "bramble", trustRootsFile: String? = nil) {
+        self.userAgent = userAgent
+        self.trustRootsFile = trustRootsFile
+    }
+
+    deinit {
+        guard let client = started.withLock({ $0 }) else { return }
+        let group = client.eventLoopGroup
+        client.shutdown { _ in group.shutdownGracefully { _ in } }
+    }
+
+    /// Sends `request`, and returns the response whatever its status.
+    public func send(_ request: OutsideHTTPRequest) async throws(OutsideHTTPError) -> OutsideHTTPResponse {
+        let (client, userAgent) = (startIfNeeded(), userAgent)
+        // The client's own deadline ends with the response head, and a server can send the body slowly.
+        let result = await Timeout.run(request.timeout) { try await Self.execute(request, on: client, as: userAgent) }
+        switch withExtendedLifetime(self, { result }) {
+        case .success(let response): return response
+        case .failure(let error): throw OutsideHTTPError(Self.describe(error))
+        }
+    }
+
+    private func startIfNeeded() -> HTTPClient {
+        started.withLock { started in
+            if let started { return started }
+            var configuration = HTTPClient.Configuration()
+            configuration.redirectConfiguration = .disallow
+            configuration.timeout = .init(connect: .seconds(8))
+            configuration.httpVersion = .http1Only
+            configuration.connectionPool.retryConnectionEstablishment = false
+            if let trustRootsFile {
+                var tls = TLSConfiguration.makeClientConfiguration()
+                tls.trustRoots = .file(trustRootsFile)
+                configuration.tlsConfiguration = tls
+            }
+            let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+            let client = HTTPClient(eventLoopGroupProvider: .shared(group), configuration: configuration)
+            started = client
+            return client
+        }
+    }
+
+    private static func execute(
+        _ request: OutsideHTTPRequest, on client: HTTPClient, as userAgent: String
+    ) async throws -> OutsideHTTPResponse {
+        var message = HTTPClientRequest(url: request.url)
+        message.method = HTTPMethod(rawValue: request.method)
+        message.headers.add(name: "User-Agent", value: userAgent)
+        for (name, value) in request.headers { message.headers.replaceOrAdd(name: name, value: value) }
+        if let body = request.body { message.body = .bytes(ByteBuffer(bytes: body)) }
+        let response = try await client.execute(message, deadline: .distantFuture)
+        let body = try await response.body.collect(upTo: request.maxResponseSize)
+        return OutsideHTTPResponse(
+            status: Int(response.status.code),
+            headers: Dictionary(response.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first },
+            body: Array(body.readableBytesView))
+    }
+
+    /// Describes an error without its associated values, which can hold the URL or a header.
+    private static func describe(_ error: any Error) -> String {
+        switch error {
+        case let error as NIOConnectionError:
+            error.connectionErrors.last.map { describe($0.error) } ?? "its name can't be resolved"
+        case let error as IOError: String(cString: strerror(error.errnoCode))
+        case is Timeout.Expired: "there was no answer in time"
+        case let error as HTTPClientError: error.shortDescription
+        case is NIOTooManyBytesError: "the answer is too large"
+        case is HTTPParserError: "the answer isn't valid HTTP"
+        case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:
+            "TLS failed: its certificate isn't trusted, or this node's clock is wrong"
+        case is CancellationError: "the request was cancelled"
+        default: "the connection failed"
+        }
+    }
+}

@@ -1,0 +1,17 @@
+/// Percent-encoding for URLs (RFC 3986 §2).
+public enum URLEncoding {
+    /// Encodes every byte but the unreserved characters.
+    public static func encode(_ text: String) -> String {
+        text.utf8.map { byte in
+            switch Unicode.Scalar(byte) {
+            case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))
+            default: (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
+            }
+        }.joined()
+    }
+
+    /// A query string with its leading `?`; empty without parameters.
+    public static func query(_ parameters: [(String, String)]) -> String {
+        parameters.isEmpty ? "" : "?" + parameters.map { encode($0) + "=" + encode($1) }.joined(separator: "&")
+    }
+}
