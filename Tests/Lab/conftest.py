@@ -13,6 +13,7 @@ from again import Again  # noqa: E402
 from bench.arithmetic import MILLISECOND  # noqa: E402
 from bench.weather import Weather  # noqa: E402
 from bounds import ends_within  # noqa: E402
+from internet import Internet  # noqa: E402
 from lab import Lab  # noqa: E402
 from node import BRAMBLE  # noqa: E402
 
@@ -31,6 +32,8 @@ def pytest_configure(config: pytest.Config) -> None:
     if not hasattr(config, "workerinput"):
         os.environ[HAD_USUAL_FOLDER] = "yes" if os.path.exists(USUAL_FOLDER) else ""
     config.addinivalue_line("markers", "slow: left out of `make test`, and run by `make test-slow`")
+    config.addinivalue_line("markers", "homes: uses the lab's Internet; run by `make test-homes`")
+    config.addinivalue_line("markers", "short: a test of homes that `make test` runs, too")
     config.addinivalue_line("markers", "alone: needs the whole machine; `make test` runs it after the others")
     config.addinivalue_line("markers", "max_stall(ms): a failure is retried if the machine stalled for this long (again.py)")
     # Whoever wants to see pauses of 100 ms need not look oftener than every 10.
@@ -71,6 +74,13 @@ def formed(lab):
 def single():
     """One node, not started."""
     with Lab(1) as made:
+        yield made
+
+
+@pytest.fixture
+def internet():
+    """A small Internet, with no homes yet."""
+    with Internet() as made:
         yield made
 
 
