@@ -95,6 +95,7 @@ extension Node {
         info.replicatesSite = true
         info.readsAppDrainRecords = true
         info.sharesSettings = true
+        info.canBeWorker = true
         info.protectedPathsHash = privatePagesFingerprint
         info.cannotFetchReleases = siteGossip.areReleaseSourcesUnreachable
         siteGossip.lastGossipedIsServing = siteAccess == .open

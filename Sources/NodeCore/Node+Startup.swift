@@ -53,6 +53,7 @@ extension Node {
         info.replicatesSite = true
         info.readsAppDrainRecords = true
         info.sharesSettings = true
+        info.canBeWorker = true
         privatePagesFingerprint = configuration.privatePagesFingerprint
         info.protectedPathsHash = privatePagesFingerprint
         settings = SettingsReplica(

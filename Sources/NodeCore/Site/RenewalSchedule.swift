@@ -106,11 +106,5 @@ extension Issuance {
 }
 
 extension NodeSnapshot {
-    /// The number of nodes ahead of this one; nil while it is pairing or syncing. Nodes that are not serving come last.
-    fileprivate var renewalRank: Int? {
-        guard pairing?.closesAt == nil, siteAccess != .awaitingPeers else { return nil }
-        let alive = members.filter { $0.state == .alive && $0.info.replicatesSite }
-        let (serving, others) = (alive.filter(\.info.isServing), alive.filter { !$0.info.isServing })
-        return (serving.map(\.id).sorted() + others.map(\.id).sorted()).firstIndex(of: session.node)
-    }
+    fileprivate var renewalRank: Int? { workRank(among: \.replicatesSite) }
 }

@@ -1,0 +1,79 @@
+public import ClusterState
+public import Membership
+public import Wire
+
+/// Which node does the outside work of its home: links to other homes, DNS and probes.
+///
+/// The worker keeps its role for as long as it is present, so a node that returns doesn't interrupt the work.
+public struct WorkerStatus: Hashable, Sendable {
+    /// The worker; nil if no node is ready.
+    public var worker: NodeID?
+    /// Whether this node is the worker, and is ready.
+    public var isWorker = false
+    /// Whether the worker has recorded its claim.
+    public var isClaimed = false
+    /// Whether the worker can't serve visitors, and this node is the first of those that can.
+    public var mayTakeOver = false
+
+    /// Creates the status of a node that has just started.
+    public init() {}
+
+    /// Picks the worker: the node that has claimed the role if it is present, or else the first in rank.
+    /// - Parameter node: This node; nil while it isn't ready for work.
+    init(members: [Member], claim: NodeID?, node: NodeID?) {
+        let first = Member.ranked(members, among: \.canBeWorker).first
+        let incumbent = members.first { $0.id == claim && $0.state.isPresent && $0.info.canBeWorker }
+        worker = (incumbent ?? first)?.id
+        isWorker = node != nil && worker == node
+        isClaimed = incumbent != nil
+        mayTakeOver = incumbent?.info.isServing == false && first?.id == node && first?.info.isServing == true
+    }
+}
+
+/// The shared record that names the worker. It is only written while the home has outside work.
+public struct WorkerClaim: RecordValue {
+    /// The first word of the record's name.
+    public static let kind = "worker"
+    /// The value fits into one record.
+    public static let isMultipart = false
+    /// The key of the only record of this kind.
+    public static let key = RecordKey<WorkerClaim>("outside")
+
+    /// The node that does the work.
+    public let node: NodeID
+
+    /// Creates a claim.
+    public init(_ node: NodeID) { self.node = node }
+
+    /// Decodes a claim.
+    public init(from reader: inout ByteReader) throws(DecodeError) { node = try reader.readNodeID() }
+
+    /// Encodes the claim.
+    public func write(to writer: inout ByteWriter) { writer.writeNodeID(node) }
+}
+
+extension NodeSnapshot {
+    /// Which node does the outside work.
+    public var workerStatus: WorkerStatus {
+        WorkerStatus(members: members, claim: records[WorkerClaim.key]?.node, node: isReadyForWork ? session.node : nil)
+    }
+
+    /// Returns the number of nodes ahead of this one for work that one node does for all; nil while this node is
+    /// pairing or syncing.
+    /// - Parameter isCapable: Whether a member's version can do the work.
+    public func workRank(among isCapable: (MemberInfo) -> Bool) -> Int? {
+        guard isReadyForWork else { return nil }
+        return Member.ranked(members, among: isCapable).firstIndex { $0.id == session.node }
+    }
+
+    private var isReadyForWork: Bool { pairing?.closesAt == nil && siteAccess != .awaitingPeers }
+}
+
+extension Member {
+    /// Returns the live, capable members by ID. Those that are not serving come last.
+    fileprivate static func ranked(_ members: [Member], among isCapable: (MemberInfo) -> Bool) -> [Member] {
+        members.filter { $0.state == .alive && isCapable($0.info) }.sorted {
+            $0.info.isServing == $1.info.isServing ? $0.id < $1.id : $0.info.isServing
+        }
+    }
+}
