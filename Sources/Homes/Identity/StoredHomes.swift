@@ -1,0 +1,97 @@
+public import ClusterState
+internal import Wire
+
+extension SettingKey {
+    /// The start of the keys of ``StoredHomes``. Older versions hide and mask everything below `files`.
+    static let homesPrefix = ["files", "homes"]
+
+    /// Whether the value belongs to ``StoredHomes``. Only `bramble home` and the links may change it.
+    public var isHomeEntry: Bool { parts.starts(with: Self.homesPrefix) }
+}
+
+/// What a cluster keeps about homes, as hidden entries of its settings. They include secrets.
+///
+/// | key below `files.homes` | value, in hexadecimal digits |
+/// |---|---|
+/// | `key` | this home's private key |
+/// | `join` | a ``PendingJoin`` |
+/// | `OWN.home.ID` | a ``Home`` |
+/// | `OWN.removed.ID` | its membership, in a key of its own, so that no concurrent edit of the entry undoes a removal |
+/// | `OWN.invitation.ID` | an ``Invitation`` |
+///
+/// `OWN` is this home's ID. So if two parts of a split cluster each create an identity, their lists don't mix.
+public struct StoredHomes: Hashable, Sendable {
+    /// This home and the others; nil until a command has named this home.
+    public internal(set) var linked: LinkedHomes?
+    /// This home's invitations, sorted by ID.
+    public internal(set) var invitations: [Invitation] = []
+    /// The join that has started.
+    public internal(set) var pendingJoin: PendingJoin?
+
+    /// Reads the entries among a cluster's settings. Damaged and unknown ones are ignored.
+    public init(_ values: SettingValues = [:]) {
+        func reader(_ parts: String...) -> ByteReader { Self.reader(of: values[Self.key(parts)]) }
+        var (key, join) = (reader("key"), reader("join"))
+        pendingJoin = try? join.readPendingJoin()
+        guard let identity = try? key.readIdentity() else { return }
+        func readers(_ kind: String) -> [ByteReader] {
+            let prefix = Self.key(["\(identity.id)", kind]).parts
+            return values.keys.filter { $0.parts.starts(with: prefix) }.sorted().map { Self.reader(of: values[$0]) }
+        }
+        var list = HomeList()
+        for var entry in readers("home") {
+            guard var home = try? entry.readHome() else { continue }
+            var removal = reader("\(identity.id)", "removed", "\(home.id)")
+            if let state = try? removal.readInteger(UInt8.self) {
+                home.advance(to: Home.Membership(rawValue: state) ?? .removalConfirmed)
+            }
+            list.insert(home)
+        }
+        linked = LinkedHomes(identity: identity, list: list)
+        for var entry in readers("invitation") {
+            if let invitation = try? entry.readInvitation() { invitations.append(invitation) }
+        }
+    }
+
+    /// Returns the edits that turn `old` into this state.
+    public func edits(from old: StoredHomes) -> [SettingEdit] {
+        let (before, after) = (old.values, values)
+        return Set(before.keys).union(after.keys).sorted().filter { before[$0] != after[$0] }.map {
+            SettingEdit($0, to: after[$0])
+        }
+    }
+
+    private var values: SettingValues {
+        var values = SettingValues()
+        func set(_ parts: String..., write: (inout ByteWriter) -> Void) {
+            var writer = ByteWriter()
+            write(&writer)
+            values[Self.key(parts)] = "\"" + writer.bytes.map(\.hexadecimal).joined() + "\""
+        }
+        if let pendingJoin { set("join") { $0.writePendingJoin(pendingJoin) } }
+        guard let linked else { return values }
+        let own = "\(linked.own.id)"
+        set("key") { $0.writeBytes(linked.identity.privateKey) }
+        for home in linked.list.all {
+            set(own, "home", "\(home.id)") { $0.writeHome(home) }
+            if home.isRemoved { set(own, "removed", "\(home.id)") { $0.writeInteger(home.membership.rawValue) } }
+        }
+        for invitation in invitations {
+            set(own, "invitation", invitation.secret.id) { $0.writeInvitation(invitation) }
+        }
+        return values
+    }
+
+    private static func key(_ parts: [String]) -> SettingKey { SettingKey(SettingKey.homesPrefix + parts) }
+
+    /// Returns a reader for the bytes of a value; an empty one if it is missing or isn't hexadecimal.
+    private static func reader(of value: String?) -> ByteReader {
+        let digits = (value ?? "").dropFirst().dropLast().map(\.hexDigitValue)
+        var bytes: [UInt8] = []
+        for index in stride(from: 1, to: digits.count, by: 2) {
+            guard let high = digits[index - 1], let low = digits[index] else { return ByteReader([UInt8]()) }
+            bytes.append(UInt8(high << 4 | low))
+        }
+        return ByteReader(bytes)
+    }
+}

@@ -1,0 +1,34 @@
+/// An independent stream of messages on a link. Each has its own flow control, and they take turns on the line.
+///
+/// The numbers are part of the protocol. A version discards the messages of channels that it doesn't know.
+public enum LinkChannel: UInt8, Hashable, Sendable, CaseIterable {
+    /// The list of homes, and the exchange in which a home joins.
+    case homes = 0
+    /// Requests and their responses.
+    case requests = 1
+    /// The state that the homes share.
+    case state = 2
+    /// The objects of releases.
+    case objects = 3
+    /// Connections to an app in another home.
+    case backup = 4
+
+    /// The maximum size of a message, in bytes.
+    public static let maxMessageSize = 1 << 20
+}
+
+/// What a request to another home asks for. The numbers are part of the protocol.
+public struct LinkRequestKind: RawRepresentable, Hashable, Sendable {
+    /// The number on the wire.
+    public let rawValue: UInt8
+
+    /// Creates a kind.
+    public init(rawValue: UInt8) { self.rawValue = rawValue }
+
+    /// Probe the asking home as a visitor would.
+    public static let probe = Self(rawValue: 1)
+    /// Help with a certificate.
+    public static let certificate = Self(rawValue: 2)
+    /// Exchange the state of DNS failover.
+    public static let dns = Self(rawValue: 3)
+}
