@@ -14,6 +14,10 @@ internal import Wire
 final class DaemonState: Sendable {
     /// The changes of the shared records.
     let recordFeed = RecordFeed()
+    /// Which node does the home's outside work. Services use it through `WorkerRole`.
+    let worker = LatestValue(WorkerStatus())
+    /// The linked homes, and the links to them.
+    let homeLinks = HomeLinks()
 
     /// All shared values at one moment.
     struct Snapshot: Sendable {

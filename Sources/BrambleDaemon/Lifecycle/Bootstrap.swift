@@ -75,6 +75,7 @@ struct Bootstrap {
         let daemonState = DaemonState()
         publishConfigurationState(daemonState)
         publishKeyState(daemonState)
+        daemonState.homeLinks.apply(settings.store)
         let site = ServedSite()
         let savedSiteState = files.loadSharedState()
         // Until the node has heard from its peers, it doesn't know whether its release is current.

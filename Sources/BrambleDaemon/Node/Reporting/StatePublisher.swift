@@ -48,6 +48,7 @@ final class StatePublisher {
             $0.lifelines = lifelines
             $0.nodeUpdatedAt = now
         }
+        daemonState.worker.publish(snapshot.workerStatus)
     }
 
     /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives

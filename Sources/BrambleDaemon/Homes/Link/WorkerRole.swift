@@ -1,0 +1,36 @@
+internal import ClusterState
+internal import NodeCore
+internal import Wire
+
+/// Runs work on one node of the home, the worker, and hands it on when that node fails.
+///
+/// During a split or a takeover, two nodes may run the same work for a while.
+struct WorkerRole: Sendable {
+    let daemonState: DaemonState
+    let mailbox: Mailbox
+
+    /// How long the worker may be unable to serve before another node replaces it. Longer than a restart.
+    private static let takeoverDelay = Duration.seconds(20)
+
+    /// Runs `body` whenever this node becomes the worker, and cancels it when the node loses that role. Returns when the
+    /// task is cancelled.
+    ///
+    /// Call this on every node, and only while there is work: it writes a shared record.
+    func whileWorker(_ body: @escaping @Sendable () async -> Void) async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await daemonState.worker.run(forEach: Self.claimDelay) { await claim(after: $0) } }
+            await daemonState.worker.run(forEach: { $0.isWorker ? true : nil }) { _ in await body() }
+        }
+    }
+
+    /// Returns when this node should claim the role; nil if it shouldn't.
+    private static func claimDelay(_ status: WorkerStatus) -> Duration? {
+        if status.isWorker { return status.isClaimed ? nil : .zero }
+        return status.mayTakeOver ? takeoverDelay : nil
+    }
+
+    private func claim(after delay: Duration) async {
+        guard await sleepUnlessCancelled(delay), let node = daemonState.snapshot.node?.session.node else { return }
+        mailbox.post(.updateRecords { $0.write(WorkerClaim(node), to: WorkerClaim.key) })
+    }
+}
