@@ -14,4 +14,13 @@ public enum URLEncoding {
     public static func query(_ parameters: [(String, String)]) -> String {
         parameters.isEmpty ? "" : "?" + parameters.map { encode($0) + "=" + encode($1) }.joined(separator: "&")
     }
+
+    /// A base URL without final slashes, so that a path can be appended.
+    static func base(_ url: String) -> String { url.hasSuffix("/") ? base(String(url.dropLast())) : url }
+
+    /// The host with its port, and the path, of a URL without a query.
+    static func authorityAndPath(of url: String) -> (authority: String, path: String) {
+        let rest = url.drop { $0 != "/" }.dropFirst(2)
+        return (String(rest.prefix { $0 != "/" }), String(rest.drop { $0 != "/" }))
+    }
 }

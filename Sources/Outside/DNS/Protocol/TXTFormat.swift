@@ -46,7 +46,9 @@ enum TXTFormat {
     }
 
     /// `byte` as `\DDD`.
-    static func escape(_ byte: UInt8, radix: Int = 10) -> String { "\\" + ("00" + String(byte, radix: radix)).suffix(3) }
+    static func escape(_ byte: UInt8, radix: Int = 10) -> String {
+        "\\" + ("00" + String(byte, radix: radix)).suffix(3)
+    }
 
     /// Reads what follows a backslash.
     private static func readEscape(from rest: inout ArraySlice<UInt8>, radix: Int) -> UInt8? {
