@@ -1,0 +1,73 @@
+public import Wire
+
+/// The addresses at which visitors from the Internet reach a home.
+public struct PublicAddresses: Hashable, Sendable {
+    /// The IPv4 address; nil if it isn't known.
+    public var ipv4: IPAddress?
+    /// The IPv6 address; nil if the home has none.
+    public var ipv6: IPAddress?
+
+    /// Creates a pair of addresses.
+    public init(ipv4: IPAddress? = nil, ipv6: IPAddress? = nil) { (self.ipv4, self.ipv6) = (ipv4, ipv6) }
+
+    /// The known addresses, IPv4 first.
+    public var all: [IPAddress] { [ipv4, ipv6].compactMap { $0 } }
+}
+
+/// Something that knows the home's public IPv4 address.
+public enum AddressSource: Hashable, Sendable, CustomStringConvertible {
+    /// A STUN server.
+    case stun(host: String, port: UInt16)
+    /// A web server that responds with the client's address.
+    case echo(WebOrigin)
+    /// The router, by UPnP or NAT-PMP.
+    case router
+    /// A network interface of this node, as on a VPS.
+    case interface
+    /// A linked home, which sees the address that the link comes from.
+    case linkedHome
+
+    /// The source's name in messages.
+    public var description: String {
+        switch self {
+        case .stun(let host, _): host
+        case .echo(let origin): origin.host
+        case .router: "the router"
+        case .interface: "this node's interface"
+        case .linkedHome: "a linked home"
+        }
+    }
+
+    var isEcho: Bool { if case .echo = self { true } else { false } }
+}
+
+/// The answer of one source.
+public struct AddressObservation: Hashable, Sendable {
+    /// Who answered.
+    public var source: AddressSource
+    /// The server's own address. Two names of one server count as one source.
+    public var server: IPAddress?
+    /// The address in the answer, which may be private; nil if the router says that it has none.
+    public var address: IPAddress?
+
+    /// Creates an observation.
+    public init(_ source: AddressSource, server: IPAddress? = nil, address: IPAddress?) {
+        (self.source, self.server, self.address) = (source, server, address)
+    }
+}
+
+extension [AddressObservation] {
+    /// The public IPv4 address that at least two independent sources report, and more than any other; nil if none.
+    public var agreedAddress: IPAddress? {
+        var voters: [IPAddress: Set<String>] = [:]
+        for vote in self {
+            guard let address = vote.address, address.isIPv4, address.isPublic else { continue }
+            voters[address, default: []].insert(vote.server?.description ?? vote.source.description)
+        }
+        let ranking = voters.map { (address: $0.key, votes: $0.value.count) }.sorted { $0.votes > $1.votes }
+        guard let first = ranking.first, first.votes >= 2, ranking.dropFirst().first?.votes != first.votes else {
+            return nil
+        }
+        return first.address
+    }
+}
