@@ -275,6 +275,8 @@ public struct Configuration: Hashable, Sendable {
     public var http = HTTP()
     /// `[https]`
     public var https = HTTPS()
+    /// `[internet]`
+    public var internet = Internet()
     /// `[lights]`
     public var lights = Lights()
     /// `[log]`

@@ -167,6 +167,12 @@ CLUSTER_CASES = {
     "https.email": Case("ann@example.org", None),
     "https.redirect": Case(True, lambda node: status_at(node, "/") in (301, 302, 307, 308), fails=("wrong answer",)),
     "https.strict": Case(True, lambda node: b"strict-transport-security" in effects.over_tls(node)),
+    # These need a router and servers outside: see test_homes_reach.py.
+    "internet.forward_ports": Case(True, lambda node: "No ports are forwarded" in str(report(node)["warnings"])),
+    "internet.address": Case("203.0.113.7", None),
+    "internet.stun_servers": Case([f"{CLIENT}:3478"], None),
+    "internet.echo_servers": Case([f"https://{CLIENT}"], None),
+    "internet.check_interval": Case("30s", None),
     "protect": Case(PLUM, responds("/private/", 401), path='protect."/private".users.ann'),
     "app": Case({"path": "/shop", "port": 8000}, responds("/shop/", 200), path="app.shop"),
     "service": Case({"to": 6000}, lambda node: who(node.lab.client).startswith("n"), path="service.5000", once=True),

@@ -93,6 +93,8 @@ final class DaemonState: Sendable {
         var services: [Configuration.Service] = []
         /// The cluster's mDNS name and its status; nil if none is published.
         var mdnsName: (name: String, status: MDNSStatus)?
+        /// The state of the public address and of the router's port mappings.
+        var internet = InternetState()
         /// The results of the user's hooks.
         var hooks = HookStats()
         /// The errors and warnings in the current configuration file.

@@ -168,6 +168,7 @@ struct Bootstrap {
             endpoints: endpoints,
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
+        let internet = InternetServices(daemonState: daemonState, logger: logger)
         let reloader = ConfigurationReloader()
         // The reload that needs a restart also publishes the site folder.
         let restart = RestartTrigger(shutdown) { [folderPublisher] in
@@ -176,7 +177,7 @@ struct Bootstrap {
         let settingsService = SettingsService(
             settings,
             subscribers: [
-                privatePages, daemonState, threshold, mailbox, mdns, site, apps, programs, services,
+                privatePages, daemonState, threshold, internet, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
                 certificates, accessLog, web,
             ],
@@ -214,6 +215,7 @@ struct Bootstrap {
             .init(service: KeptAliveService(programs)),
             .init(service: KeptAliveService(services)),
             .init(service: certificates),
+            .init(service: internet),
             .init(service: folderPublisher),
             .init(service: publishServer),
             .init(service: uploads),

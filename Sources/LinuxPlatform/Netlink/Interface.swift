@@ -17,13 +17,16 @@ public struct Interface: Hashable, Sendable {
         public let isTentative: Bool
         /// Whether the interface already has a primary address in the same subnet (IPv4).
         public let isSecondary: Bool
+        /// Whether this is a privacy address, which is replaced every day or so (IPv6, RFC 8981).
+        public let isTemporary: Bool
         /// The remaining valid lifetime in seconds; nil if the address is permanent.
         public let validSeconds: UInt32?
 
         /// Creates an address.
         public init(
             ip: IPAddress, prefix: Int, broadcast: IPAddress? = nil, isDeprecated: Bool = false,
-            isTentative: Bool = false, isSecondary: Bool = false, validSeconds: UInt32? = nil
+            isTentative: Bool = false, isSecondary: Bool = false, isTemporary: Bool = false,
+            validSeconds: UInt32? = nil
         ) {
             self.ip = ip
             self.prefix = prefix
@@ -31,6 +34,7 @@ public struct Interface: Hashable, Sendable {
             self.isDeprecated = isDeprecated
             self.isTentative = isTentative
             self.isSecondary = isSecondary
+            self.isTemporary = isTemporary
             self.validSeconds = validSeconds
         }
 

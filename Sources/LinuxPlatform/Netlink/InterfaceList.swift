@@ -87,6 +87,8 @@ extension Interface.Address {
             isTentative: flags & UInt32(IFA_F_TENTATIVE | IFA_F_DADFAILED) != 0
                 && flags & UInt32(IFA_F_OPTIMISTIC) == 0,
             isSecondary: local.isIPv4 && flags & UInt32(IFA_F_SECONDARY) != 0,
+            // IFA_F_TEMPORARY is the same bit.
+            isTemporary: !local.isIPv4 && flags & UInt32(IFA_F_SECONDARY) != 0,
             validSeconds: valid == .max ? nil : valid)
         return (index, address)
     }

@@ -37,7 +37,8 @@ public final class AddressLookup: Sendable {
         case .interface:
             let addresses = ((try? InterfaceList.current()) ?? []).flatMap(\.addresses).map(\.ip)
             return addresses.first { $0.isIPv4 && $0.isPublic }.map { AddressObservation(source, address: $0) }
-        case .linkedHome: return seenByHomes.withLock { $0.last }.map { AddressObservation(source, address: $0.address) }
+        case .linkedHome:
+            return seenByHomes.withLock { $0.last }.map { AddressObservation(source, address: $0.address) }
         }
     }
 

@@ -8,8 +8,8 @@ public struct PublicAddressFinder: Sendable {
     /// Asks one source; nil if it doesn't answer.
     public typealias Lookup = @Sendable (AddressSource) async -> AddressObservation?
 
-    /// The sources to ask.
-    public let sources: [AddressSource]
+    /// The sources to ask. After a change, the next check asks all of them.
+    public var sources: [AddressSource] { didSet { if sources != oldValue { rotation = [] } } }
     /// The last address on which the sources agreed. It stays while they don't answer or disagree.
     public private(set) var address: IPAddress?
     /// The answers from the last time that all sources were asked.

@@ -79,6 +79,15 @@ enum AddressParser {
         return ip
     }
 
+    /// Parses an address at which visitors reach the home. It may be private, for names that only a LAN or VPN uses.
+    static func publicAddress(_ node: TOMLNode) throws(SettingProblem) -> IPAddress {
+        let ip = try address(node, example: "\"203.0.113.7\"")
+        if let purpose = specialPurpose(of: ip) ?? (ip.isHostOrLinkLocal ? "a link-local address" : nil) {
+            throw SettingProblem("must be the address that visitors use; this is \(purpose)")
+        }
+        return ip
+    }
+
     private static func address(_ node: TOMLNode, example: String) throws(SettingProblem) -> IPAddress {
         let requirement = "must be an IPv4 or IPv6 address, such as \(example)"
         guard case .string(let text) = node else {

@@ -15,6 +15,7 @@ struct CanonicalValueTests {
         "lights.quiet": "21:00 - 06:00", "path": "/b//c/", "names": "www.example.org", "routes": "example.org/api",
         "check": "/other", "service.5432.check": "http://:8008", "check_host": "example.org", "fallback": "index.html",
         "backup": "https://Example.org/", "env": "{ B = \"2\", A = \"1\" }",
+        "internet.address": "203.0.113.7", "stun_servers": "STUN.example.org", "echo_servers": "https://example.org/",
     ]
 
     private static let base = """

@@ -44,6 +44,7 @@ enum StatusBuilder {
         warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
         warnings += snapshot.settingsWarnings + snapshot.sharedFileWarnings + SettingsWarnings.clusterWarnings(node)
         warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
+        warnings += snapshot.internet.warnings
         warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)
         let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
         warnings += AppStatusBuilder.warnings(apps ?? [])

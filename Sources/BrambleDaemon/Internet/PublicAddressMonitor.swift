@@ -1,0 +1,124 @@
+internal import Glibc
+internal import Homes
+internal import LinuxPlatform
+internal import Logging
+internal import Outside
+internal import Settings
+internal import Synchronization
+internal import Wire
+
+/// Keeps the home's public addresses current while some task watches them. Otherwise it sends nothing.
+final class PublicAddressMonitor: Sendable {
+    private struct State {
+        var watcherCount = 0
+        var finder = PublicAddressFinder(sources: [])
+        var lastCheck: Instant?
+        /// Whether one of the watchers is checking. The others use its result.
+        var isChecking = false
+        var addresses = PublicAddresses()
+    }
+
+    private let state = Mutex(State())
+    private let lookup = AddressLookup(trustRootsFile: PublicAddressMonitor.trustRootsFile)
+    private let daemonState: DaemonState
+    private let logger: Logger
+
+    /// How often a watcher reads the settings and the interfaces, and sees whether a check is due.
+    private static let pollInterval = Duration.seconds(1)
+
+    /// The root certificates that replace the system's, as for ACME.
+    static var trustRootsFile: String? { getenv("SSL_CERT_FILE").map { String(cString: $0) } }
+
+    init(daemonState: DaemonState, logger: Logger) { (self.daemonState, self.logger) = (daemonState, logger) }
+
+    /// The last known addresses; empty while nobody watches. They stay while the line is down.
+    var latest: PublicAddresses { state.withLock { $0.addresses } }
+
+    /// Records the address from which a linked home sees this one connect; nil when the link is down.
+    func record(seenAddress: IPAddress?, by home: HomeID) { lookup.record(seenAddress: seenAddress, by: home) }
+
+    /// Calls `onChange` after the first check and after each change, until the task is cancelled.
+    func watch(_ onChange: (PublicAddresses) async -> Void) async {
+        state.withLock { $0.watcherCount += 1 }
+        var reported: PublicAddresses?
+        repeat {
+            await refresh()
+            let addresses = latest
+            if addresses != reported, !Task.isCancelled { await onChange(addresses) }
+            reported = addresses
+        } while await sleepUnlessCancelled(Self.pollInterval)
+        state.withLock { state in
+            state.watcherCount -= 1
+            guard state.watcherCount == 0 else { return }
+            state = State()
+            daemonState.homeLinks.publicAddresses.publish([])
+            daemonState.update { $0.internet.addressWarning = nil }
+        }
+    }
+
+    /// Asks all sources now, for a command. The router is asked even if the address is fixed.
+    func lookUp() async -> (addresses: PublicAddresses, observations: [AddressObservation]) {
+        let configuration = daemonState.snapshot.configuration
+        let sources = Self.sources(configuration.internet)
+        var finder = PublicAddressFinder(sources: sources.isEmpty ? [.router, .interface] : sources)
+        await finder.check { [lookup] in await lookup.ask($0) }
+        return (Self.addresses(found: finder.address, configuration), finder.observations)
+    }
+
+    private func refresh() async {
+        let configuration = daemonState.snapshot.configuration
+        let (sources, now) = (Self.sources(configuration.internet), MonotonicClock.now())
+        let due = state.withLock { state -> PublicAddressFinder? in
+            let delay = configuration.internet.checkInterval * state.finder.intervalsUntilNextCheck
+            let isDue = state.finder.sources != sources || state.lastCheck.map { $0.advanced(by: delay) <= now } ?? true
+            guard isDue, !state.isChecking else { return nil }
+            state.isChecking = true
+            return state.finder
+        }
+        if var finder = due {
+            finder.sources = sources
+            await finder.check { [lookup] in await lookup.ask($0) }
+            state.withLock { [finder] state in
+                state.isChecking = false
+                if !Task.isCancelled { (state.finder, state.lastCheck) = (finder, now) }
+            }
+            guard !Task.isCancelled else { return }
+            publishWarning(of: finder)
+        }
+        let addresses = Self.addresses(found: state.withLock { $0.finder.address }, configuration)
+        let old = state.withLock { state in
+            defer { state.addresses = addresses }
+            return state.addresses
+        }
+        daemonState.homeLinks.publicAddresses.publish(addresses.all)
+        for address in addresses.all where !old.all.contains(address) {
+            logger.notice("this home's public address is \(address)")
+        }
+    }
+
+    private func publishWarning(of finder: PublicAddressFinder) {
+        var warning: String?
+        if !finder.sources.isEmpty, !finder.isConfirmed {
+            let state = finder.address.map { "can't be confirmed, so \($0) stays in use" } ?? "isn't known"
+            warning = "This home's public IPv4 address \(state). `bramble check --outside` says more."
+        }
+        daemonState.update { $0.internet.addressWarning = warning }
+    }
+
+    /// The sources of the IPv4 address; empty if it is fixed.
+    private static func sources(_ settings: Configuration.Internet) -> [AddressSource] {
+        guard !settings.fixedAddresses.contains(where: \.isIPv4) else { return [] }
+        let stun = settings.stunServers.map { AddressSource.stun(host: $0.host, port: $0.port) }
+        return stun + [.router, .interface, .linkedHome] + settings.echoServers.map(AddressSource.echo)
+    }
+
+    private static func addresses(found ipv4: IPAddress?, _ configuration: Configuration) -> PublicAddresses {
+        let fixed = configuration.internet.fixedAddresses
+        let ipv6 =
+            fixed.first { !$0.isIPv4 }
+            ?? IPv6Selection.address(
+                floating: configuration.floating.addresses, interfaces: (try? InterfaceList.current()) ?? [],
+                listening: configuration.http.addresses)
+        return PublicAddresses(ipv4: fixed.first(where: \.isIPv4) ?? ipv4, ipv6: ipv6)
+    }
+}
