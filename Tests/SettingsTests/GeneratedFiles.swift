@@ -93,7 +93,8 @@ enum GeneratedFiles {
                     "[\(setting.section)] \(setting.key)"
                 }
             let value = setting.defaultDescription ?? setting.defaultValue.map { "`\($0)`" } ?? "none"
-            let marks = (setting.scope == .node ? ["node"] : []) + (setting.needsRestart ? ["restarts"] : [])
+            var marks = (setting.scope == .node ? ["node"] : []) + (setting.needsRestart ? ["restarts"] : [])
+            if setting.crossing != .never { marks.append(setting.crossing == .always ? "all homes" : "credential") }
             let suffix = marks.isEmpty ? "" : " *(\(marks.joined(separator: ", ")))*"
             return "| `\(name)`\(suffix) | \(value) | \(setting.help) |"
         }

@@ -40,6 +40,15 @@ extension SettingKey {
         }
     }
 
+    /// Which linked homes have the same value. Files, and keys that this version doesn't know, never cross.
+    public var crossing: SettingDefinition.Crossing {
+        switch kind {
+        case .plain(let definition): definition.crossing
+        case .entry, .protection: SettingDefinition.all.first { $0.path == parts[0] }?.crossing ?? .never
+        case .foreign: .never
+        }
+    }
+
     /// The row of a setting with a single value, of either scope.
     var definition: SettingDefinition? { Self.definitions[self] }
 

@@ -103,34 +103,36 @@ extension SettingDefinition {
             "https.key", \.https.keyFile, .string(Configuration.HTTPS.parseOptionalPath), [.node, .reloadable],
             help: "the file with its key"),
         Self(
-            "https.names", \.https.names, .list(Configuration.HTTPS.parsePublicName), [.reloadable],
+            "https.names", \.https.names, .list(Configuration.HTTPS.parsePublicName), [.reloadable, .crosses],
             help: "[public names](https.md#a-certificate-that-every-browser-trusts) to get a certificate for: "
                 + "`[\"example.org\"]`",
             comment: "Public names, such as [\"example.org\"], for which Let's Encrypt gives the cluster a "
                 + "certificate. Or name another ACME issuer."),
         Self(
-            "https.issuer", \.https.acmeDirectoryURL, .string(Configuration.HTTPS.parseDirectoryURL), [.reloadable],
+            "https.issuer", \.https.acmeDirectoryURL, .string(Configuration.HTTPS.parseDirectoryURL),
+            [.reloadable, .crosses],
             defaultDescription: "Let's Encrypt",
             help: "the ACME directory that it comes from"),
         Self(
-            "https.email", \.https.email, .string(Configuration.HTTPS.parseEmail), [.reloadable],
+            "https.email", \.https.email, .string(Configuration.HTTPS.parseEmail), [.reloadable, .crosses],
             help: "your e-mail address, for issuers that want one",
             comment: "For issuers that need an account from their website: your e-mail address, and the key ID and "
                 + "the HMAC key from there."),
         Self(
-            "https.eab_key_id", \.https.eabKeyID, .string(SettingParser.string), [.reloadable],
+            "https.eab_key_id", \.https.eabKeyID, .string(SettingParser.string), [.reloadable, .credential],
             help: "the key ID of [an account from the issuer's website](https.md#another-issuer)"),
         Self(
             "https.eab_hmac_key", \.https.eabHMACKey,
-            .string(Configuration.HTTPS.parseHMACKey, text: Configuration.HTTPS.checksum), [.secret, .reloadable],
+            .string(Configuration.HTTPS.parseHMACKey, text: Configuration.HTTPS.checksum),
+            [.secret, .reloadable, .credential],
             validate: { $0.https.validateAccountBinding(&$1) },
             help: "its HMAC key. Set the two together, with `bramble config edit` or `apply`"),
         Self(
-            "https.redirect", \.https.redirectsHTTP, .boolean, [.reloadable],
+            "https.redirect", \.https.redirectsHTTP, .boolean, [.reloadable, .crosses],
             help: "whether visitors are sent from HTTP to HTTPS",
             comment: "Whether visitors are sent from HTTP to HTTPS."),
         Self(
-            "https.strict", \.https.usesHSTS, .boolean, [.reloadable],
+            "https.strict", \.https.usesHSTS, .boolean, [.reloadable, .crosses],
             help: "whether browsers are told to use only HTTPS for a year",
             comment: "Whether browsers are told to use only HTTPS for a year."),
     ]

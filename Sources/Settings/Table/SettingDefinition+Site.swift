@@ -9,12 +9,12 @@ extension SettingDefinition {
             help: "the folder with [your site](publish.md)",
             comment: "The folder with your website."),
         Self(
-            "site.fallback", \.site.fallback, .string(SettingParser.sitePath), [.reloadable],
+            "site.fallback", \.site.fallback, .string(SettingParser.sitePath), [.reloadable, .crosses],
             help: "the [page for addresses without a file](web-server.md#addresses), for apps: `\"index.html\"`",
             comment: "For apps that read the address themselves: the page for addresses without a file, such as "
                 + "\"index.html\"."),
         Self(
-            "site.listings", \.site.hasListings, .boolean, [.reloadable],
+            "site.listings", \.site.hasListings, .boolean, [.reloadable, .crosses],
             help: "whether folders without an `index.html` show what's in them",
             comment: "Whether folders without an index.html show what's in them."),
         Self(
@@ -22,7 +22,7 @@ extension SettingDefinition {
             .sections(
                 "[sites.\"blog.example.org\"]", SectionField.virtualHost,
                 defaults: HostName("blog.example.org").map(Configuration.VirtualHost.init)),
-            [.reloadable], read: { $0.readHosts(&$1) }, format: { TOMLNode.list($0.hosts.map(\.summary)) },
+            [.reloadable, .crosses], read: { $0.readHosts(&$1) }, format: { TOMLNode.list($0.hosts.map(\.summary)) },
             copy: { $0.hosts = $1.hosts },
             help: "[the site of one host](web-server.md#more-than-one-site)",
             comment: "For a host that has a site of its own: other names for it, and the same settings as above."),
@@ -58,14 +58,15 @@ extension SettingDefinition {
     static let routing: [Self] = [
         Self(
             "protect", .sections("[[protect]]", SectionField.protectedArea, defaults: Configuration.ProtectedArea()),
-            [.secret, .reloadable], read: { $0.readProtectedAreas(&$1) },
+            [.secret, .reloadable, .crosses], read: { $0.readProtectedAreas(&$1) },
             format: { TOMLNode.list($0.protect.map(\.summary)) }, copy: { $0.protect = $1.protect },
             help: "[pages that need a name and a password](web-server.md#private-pages)",
             comment: "Pages that need a name and a password: everything below the path, or the whole site with \"/\". "
                 + "Easier than these\nlines: `sudo bramble password ann --protect /private`. Without --protect, it prints them.\n"
         ),
         Self(
-            "app", .sections("[[app]]", SectionField.app(), defaults: Configuration.App()), [.secret, .reloadable],
+            "app", .sections("[[app]]", SectionField.app(), defaults: Configuration.App()),
+            [.secret, .reloadable, .crosses],
             read: { $0.readApps(&$1) }, format: { TOMLNode.list($0.apps) }, copy: { $0.apps = $1.apps },
             help: "[a program of yours](apps.md) behind the floating address",
             comment: "A program of yours that runs on every node and listens on this port. Visitors open it at the "

@@ -8,9 +8,21 @@ public struct SettingDefinition: Sendable {
         case cluster
     }
 
+    /// Which linked homes have the same value of a setting with cluster scope.
+    public enum Crossing: Hashable, Sendable {
+        /// Each home has its own value.
+        case never
+        /// All linked homes.
+        case always
+        /// All linked homes, except those that only follow and were invited without credentials.
+        case credential
+    }
+
     /// A flag of a setting. Without flags, a setting has cluster scope, isn't secret and needs a restart.
     /// `mustMatch` marks a setting with node scope that is nevertheless the same on all nodes.
-    enum Trait { case node, mustMatch, secret, reloadable }
+    /// `crosses` and `credential` select a ``Crossing``. A linked home can set such a setting, so it must not name a
+    /// file, or a command that runs outside the apps' sandbox.
+    enum Trait { case node, mustMatch, secret, reloadable, crosses, credential }
 
     /// The section and key, such as `floating.interval`; only the name for repeated sections, such as `app`.
     public let path: String
@@ -22,6 +34,8 @@ public struct SettingDefinition: Sendable {
     public let scope: Scope
     /// Whether the setting describes one machine, so that each node may have its own value.
     public let mayDiffer: Bool
+    /// Which linked homes have the same value.
+    public let crossing: Crossing
     /// Whether the value must never be displayed.
     public let isSecret: Bool
     /// Whether a change takes effect only after the daemon restarts.
@@ -84,6 +98,7 @@ public struct SettingDefinition: Sendable {
         (self.path, self.alternativeKey, self.listedPath, self.type) = (path, alternativeKey, listedPath ?? path, type)
         scope = traits.contains(.node) ? .node : .cluster
         mayDiffer = scope == .node && !traits.contains(.mustMatch)
+        crossing = traits.contains(.credential) ? .credential : traits.contains(.crosses) ? .always : .never
         (isSecret, needsRestart) = (traits.contains(.secret), !traits.contains(.reloadable))
         (self.read, self.format, self.copy) = (read, format, copy)
         (self.defaultDescription, self.example, self.help, self.comment) = (defaultDescription, example, help, comment)
