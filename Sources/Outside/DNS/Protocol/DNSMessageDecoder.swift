@@ -1,7 +1,7 @@
-package import Wire
+internal import Wire
 
 /// Reads a DNS message from untrusted bytes.
-package struct DNSMessageDecoder {
+struct DNSMessageDecoder {
     private static let maxPointersPerName = 32
 
     private let bytes: [UInt8]
@@ -10,7 +10,7 @@ package struct DNSMessageDecoder {
     private(set) var lastRecordOffset = 0
 
     /// Creates a decoder at the start of `bytes`.
-    package init(_ bytes: [UInt8]) {
+    init(_ bytes: [UInt8]) {
         self.bytes = bytes
         reader = ByteReader(bytes)
     }
@@ -18,7 +18,7 @@ package struct DNSMessageDecoder {
     private var offset: Int { bytes.count - reader.readableBytes }
 
     /// Reads the message. Of a truncated one, only the header and the question are read.
-    package mutating func readMessage() throws(DecodeError) -> DNSMessage {
+    mutating func readMessage() throws(DecodeError) -> DNSMessage {
         var message = DNSMessage(id: try reader.readInteger(), flags: try reader.readInteger())
         var counts: [UInt16] = []
         for _ in 0..<4 { counts.append(try reader.readInteger()) }

@@ -1,7 +1,7 @@
 internal import FoundationEssentials
 
 /// A DNS record in Cloudflare's API. In requests, the fields that are nil are left out.
-package struct CloudflareRecord: Codable, Hashable, Sendable {
+struct CloudflareRecord: Codable, Hashable, Sendable {
     var id: String?
     var name: String?
     var type: String?
@@ -12,7 +12,7 @@ package struct CloudflareRecord: Codable, Hashable, Sendable {
     var tags: [String]?
 
     /// The content as a value of a `DNSRecordSet`.
-    package var value: String {
+    var value: String {
         let content = content ?? ""
         guard type != DNSRecordType.txt.rawValue else { return TXTFormat.unquoted(content) }
         return DNSRecordSet.normalized([content], of: .a).first ?? content
@@ -27,7 +27,7 @@ struct CloudflareZone: Decodable, Sendable {
 }
 
 /// The envelope of Cloudflare's responses.
-package struct CloudflareResponse<Payload: Decodable & Sendable>: Sendable {
+struct CloudflareResponse<Payload: Decodable & Sendable>: Sendable {
     private struct Status: Decodable {
         struct Message: Decodable {
             var code: Int?
@@ -51,11 +51,11 @@ package struct CloudflareResponse<Payload: Decodable & Sendable>: Sendable {
     private static var conflictCodes: Set<Int> { [81044, 81057, 81058] }
 
     /// The `result` field.
-    package let result: Payload
+    let result: Payload
     let pageCount: Int
 
     /// Decodes a successful response, and throws the error that any other stands for.
-    package init(_ response: OutsideHTTPResponse, hiding token: String) throws(DNSProviderError) {
+    init(_ response: OutsideHTTPResponse, hiding token: String) throws(DNSProviderError) {
         let (decoder, data) = (JSONDecoder(), Data(response.body))
         decoder.keyDecodingStrategy = .convertFromSnakeCase
         let status = try? decoder.decode(Status.self, from: data)

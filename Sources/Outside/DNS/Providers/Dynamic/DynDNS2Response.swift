@@ -1,5 +1,5 @@
 /// What a response of a dyndns2 service means.
-package enum DynDNS2Response: Hashable, Sendable {
+enum DynDNS2Response: Hashable, Sendable {
     case success
     /// The protocol forbids further requests for the account until its owner has acted.
     case accountFailure(DNSProviderError)
@@ -10,7 +10,7 @@ package enum DynDNS2Response: Hashable, Sendable {
     case otherFailure(DNSProviderError)
 
     /// Classifies the response to an update of `host`. Only known return codes get into an error.
-    package init(_ response: OutsideHTTPResponse, host: String) {
+    init(_ response: OutsideHTTPResponse, host: String) {
         // With two addresses, some services answer one line for each.
         let codes = response.text.split(whereSeparator: \.isNewline).compactMap {
             $0.split(whereSeparator: \.isWhitespace).first?.lowercased()

@@ -3,7 +3,7 @@ internal import FoundationEssentials
 internal import Wire
 
 /// Signs DNS requests and verifies their responses (RFC 8945).
-package struct TSIGKey: Sendable {
+struct TSIGKey: Sendable {
     /// The RDATA of a TSIG record, after the algorithm's name (§4.2).
     private struct Signature {
         var time: UInt64
@@ -22,7 +22,7 @@ package struct TSIGKey: Sendable {
     private let algorithm: TSIGAlgorithm
 
     /// Creates a key; nil if the name or the secret isn't valid.
-    package init?(name: String, base64Secret: String, algorithm: TSIGAlgorithm) {
+    init?(name: String, base64Secret: String, algorithm: TSIGAlgorithm) {
         self.name = DNSName.normalized(name)
         guard let encodedName = try? DNSMessageEncoder.encode(name: self.name),
             let secret = Data(base64Encoded: base64Secret), !secret.isEmpty
@@ -48,7 +48,7 @@ package struct TSIGKey: Sendable {
     }
 
     /// Throws unless `bytes` is a response that this key signed at about `time`, for the request with `requestMAC`.
-    package func verify(_ bytes: [UInt8], requestMAC: [UInt8], at time: UInt64) throws(DNSProviderError) {
+    func verify(_ bytes: [UInt8], requestMAC: [UInt8], at time: UInt64) throws(DNSProviderError) {
         guard let response = try? DNSTransport.Response(bytes), let record = response.message.additionals.last,
             record.kind == .tsig, record.name == name, case .opaque(let data) = record.content,
             let signature = try? readSignature(data)

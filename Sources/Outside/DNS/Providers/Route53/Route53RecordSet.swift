@@ -1,5 +1,5 @@
 /// A `ResourceRecordSet` element. It is kept as it was listed, because a DELETE must repeat it exactly.
-package struct Route53RecordSet: Hashable, Sendable {
+struct Route53RecordSet: Hashable, Sendable {
     /// A change of a batch.
     enum Action: String {
         case create = "CREATE"
@@ -16,7 +16,7 @@ package struct Route53RecordSet: Hashable, Sendable {
     let element: XMLTree
 
     /// Wraps a listed element.
-    package init(element: XMLTree) { self.element = element }
+    init(element: XMLTree) { self.element = element }
 
     /// Builds the element, in the order that Route 53's schema requires.
     init(_ set: DNSRecordSet, ttl: Int, failover: Failover? = nil) {
@@ -34,7 +34,7 @@ package struct Route53RecordSet: Hashable, Sendable {
     }
 
     /// The normalized name. Route 53 lists a wildcard as `\052`.
-    package var name: String { Self.name(fromListed: element["Name"]?.text ?? "") }
+    var name: String { Self.name(fromListed: element["Name"]?.text ?? "") }
     var type: String { element["Type"]?.text ?? "" }
     var ttl: Int { element["TTL"].flatMap { Int($0.text) } ?? 0 }
     var identifier: String? { element["SetIdentifier"]?.text }
@@ -46,7 +46,7 @@ package struct Route53RecordSet: Hashable, Sendable {
     }
 
     /// The values as in a `DNSRecordSet`.
-    package var values: [String] {
+    var values: [String] {
         let texts = element.descendants(named: "Value").map(\.text)
         guard type == DNSRecordType.txt.rawValue else { return DNSRecordSet.normalized(texts, of: .a) }
         return DNSRecordSet.normalized(texts.map { TXTFormat.unquoted($0, radix: 8) }, of: .txt)

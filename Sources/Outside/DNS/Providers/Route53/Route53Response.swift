@@ -1,5 +1,5 @@
 /// What a response of Route 53 means.
-package enum Route53Response: Sendable {
+enum Route53Response: Sendable {
     /// The root element of a successful response.
     case success(XMLTree)
     /// The request wasn't executed, and can be sent again shortly.
@@ -15,7 +15,7 @@ package enum Route53Response: Sendable {
     private static let conflictPhrases = ["but it already exists", "but it was not found", "do not match the current"]
 
     /// Classifies `response`.
-    package init(_ response: OutsideHTTPResponse, hiding secrets: [String]) {
+    init(_ response: OutsideHTTPResponse, hiding secrets: [String]) {
         let root = XMLReader.parse(response.body)
         if (200..<300).contains(response.status) {
             self =
