@@ -100,6 +100,7 @@ test-slow: setup-lab ## the lab's slow tests: floods of junk, a link that loses 
 	@SWIFT="$(SWIFT)" Tests/run build lab-slow
 
 test-homes: setup-lab ## linked homes, DNS, tunnels and routers in a small Internet of network namespaces
+	@.ci/setup-providers
 	@SWIFT="$(SWIFT)" Tests/run build lab-homes
 
 # The oldest version that today's must work with. It is built once.
