@@ -144,6 +144,7 @@ let layers: [Target] = [
 
 let tests: [Target] = [
     .testTarget(name: "WireTests", dependencies: ["Wire"], swiftSettings: tested),
+    .testTarget(name: "OutsideTests", dependencies: ["Outside", "Wire", nioCore, nioPosix], swiftSettings: tested),
     .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
     .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: tested),
     .testTarget(
@@ -235,7 +236,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore",
+    "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1, hpack,
     .product(name: "NIOEmbedded", package: "swift-nio"),

@@ -32,6 +32,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         dhcpFrame, dhcpClient, messages, node, manifest, configuration, request, texts, control, rawPacket, pairing,
         body, frames, headerBlocks, certificateFile, listLine,
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers,
+        dnsMessage, xmlDocument, providerResponse,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
         settingsMessage, sharedSettings, storedSettings,
     ]
