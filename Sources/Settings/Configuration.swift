@@ -277,6 +277,8 @@ public struct Configuration: Hashable, Sendable {
     public var https = HTTPS()
     /// `[internet]`
     public var internet = Internet()
+    /// `[dns]`
+    public var dns = DNS()
     /// `[lights]`
     public var lights = Lights()
     /// `[log]`

@@ -23,6 +23,8 @@ extension Configuration {
             // The listing omits password hashes, the environment of apps and the options of virtual hosts.
             if old == new, setting.path == "protect", protect != newer.protect {
                 (old, new) = ("old passwords", "new passwords")
+            } else if old == new, setting.path == "dns.secret", dns.secret != newer.dns.secret {
+                (old, new) = ("old secret", "new secret")
             } else if old == new,
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
             {

@@ -67,6 +67,8 @@ class Case(NamedTuple):
     own_cluster: bool = False
     # The change waits until a node has logged this.
     after: str = ""
+    # What `config get` prints, if that isn't the value.
+    shown: object = None
 
 
 def one_answers(node) -> bool:
@@ -176,6 +178,18 @@ CLUSTER_CASES = {
     "protect": Case(PLUM, responds("/private/", 401), path='protect."/private".users.ann'),
     "app": Case({"path": "/shop", "port": 8000}, responds("/shop/", 200), path="app.shop"),
     "service": Case({"to": 6000}, lambda node: who(node.lab.client).startswith("n"), path="service.5000", once=True),
+    # Their effects need a DNS provider: see test_homes_dns.py.
+    "dns.provider": Case("cloudflare", None),
+    "dns.key_id": Case("key", None),
+    "dns.secret": Case("token", None, shown="<secret>"),
+    "dns.key_algorithm": Case("hmac-sha512", None),
+    "dns.server": Case("ns1.example.org", None),
+    "dns.names": Case(["example.org"], None),
+    "dns.records": Case("A", None),
+    "dns.ttl": Case("300s", None),
+    "dns.homes": Case(["parents"], None),
+    "dns.fail_back": Case("30s", None),
+    "dns.home_names": Case({"parents": "parents.example.org"}, None),
     "lights.quiet": Case(hours(-2, 4), lambda node: shown(node) == "○○○○", {"lights.output": "terminal"}),
     "lights.quiet_shows_trouble": Case(True, None, {"lights.quiet": hours(-2, 4)}),
 }
@@ -355,7 +369,7 @@ def check_cluster_setting(lab: Stage, name: str, case: Case) -> None:
     with no_request_fails(lab, RATE, case.fails):
         config(author, "set", path, as_toml(case.value))
         if not case.effect:
-            assert [get(node, path) for node in others] == [case.value] * 2
+            assert [get(node, path) for node in others] == [case.shown or case.value] * 2
         elif not case.disturbs:
             wait_effect(case, [*others, author], True)
         time.sleep(0.3)

@@ -26,6 +26,8 @@ extension SettingKey {
     /// `[floating] addresses`
     public static let floatingAddresses = SettingKey(["floating", "addresses"])
     static let own = SettingKey(["node", "own"])
+    static let dnsProvider = SettingKey(["dns", "provider"])
+    static let dnsSecret = SettingKey(["dns", "secret"])
     static let eabKeyID = SettingKey(["https", "eab_key_id"])
     static let eabHMACKey = SettingKey(["https", "eab_hmac_key"])
 

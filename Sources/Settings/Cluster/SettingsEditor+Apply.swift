@@ -148,6 +148,13 @@ extension SettingsEditor {
             https["eab_hmac_key"] = SecretMask.restoring(https["eab_hmac_key"], from: current)
             root["https"] = .table(https)
         }
+        // The secret of one provider is never sent to another, unless the text has its placeholder.
+        if var dns = root["dns"]?.fields,
+            dns["secret"] != nil || dns["provider"] != nil && dns["provider"]?.line == values[.dnsProvider]
+        {
+            dns["secret"] = SecretMask.restoring(dns["secret"], from: SettingKey.dnsSecret.known(values[.dnsSecret]))
+            root["dns"] = .table(dns)
+        }
         return root
     }
 

@@ -12,6 +12,8 @@ struct CanonicalValueTests {
         "http.trusted_proxies": "10.0.0.0/8", "http.sign_in_proxies": "10.0.0.1", "http.show_status_to": "nobody",
         "http.status_names": "Pi.example.org", "https.names": "example.org", "https.issuer": "https://ca.example.org/d",
         "https.email": "a@example.org", "https.eab_key_id": "other", "https.eab_hmac_key": "+/+/YQ==",
+        "dns.key_id": "key", "dns.secret": "s3cret", "dns.server": "https://dns.example.org/update",
+        "dns.names": "*.Example.org.", "dns.homes": "Parents", "dns.home_names": "{ Parents = \"P.example.org\" }",
         "lights.quiet": "21:00 - 06:00", "path": "/b//c/", "names": "www.example.org", "routes": "example.org/api",
         "check": "/other", "service.5432.check": "http://:8008", "check_host": "example.org", "fallback": "index.html",
         "backup": "https://Example.org/", "env": "{ B = \"2\", A = \"1\" }",
@@ -55,7 +57,9 @@ struct CanonicalValueTests {
             #expect(try after.set(path, to: after.get(path)) == [], "\(path)")
             let shown = after.render(includingDefaults: true, includingNodeSettings: true) { _ in nil }
             #expect(try after.apply(shown, name: "f").edits == [], "\(path)")
-            guard !edits.contains(where: { $0.key == .eabHMACKey }), !path.hasSuffix(".env") else { continue }
+            guard !edits.contains(where: { [.eabHMACKey, .dnsSecret].contains($0.key) }), !path.hasSuffix(".env") else {
+                continue
+            }
             let lines = after.render(includingDefaults: false, includingNodeSettings: false) { _ in nil }
             let file = try Sample.file(lines.replacing(SettingsEditor.mask, with: Sample.hmacKey))
             #expect(file.clusterValues == after.values && file.configuration == after.resolved.configuration, "\(path)")
