@@ -56,6 +56,14 @@ extension AppRegistry {
         }
     }
 
+    /// Whether a node of the cluster can answer for this app now, or will after the update that requests wait for.
+    ///
+    /// Backups don't count, because no health check watches them.
+    public func canServe(_ name: String) -> Bool {
+        guard let app = table.app(named: name) else { return false }
+        return app.isUpdating || app.balancer.upstreams.contains { $0.problem == nil }
+    }
+
     /// Reads all meters and resets their peaks.
     public func takeReadings() -> [AppStatistics.Reading] {
         table.apps.flatMap { app in

@@ -94,7 +94,9 @@ struct Responder: Sendable {
         if mayBeReserved, let path, StatusEndpoints.contains(path) {
             guard isRead else { return endpoints.methodNotAllowedResponse(at: path) }
             return draftCookieResponse(at: path)
-                ?? endpoints.respond(to: path, for: client.withUnverifiedHost(head, in: bytes))
+                ?? endpoints.respond(
+                    to: path, query: bytes.text(head.query), apps: apps, for: client.withUnverifiedHost(head, in: bytes)
+                )
         }
         var response = serveSite(head, in: bytes, at: path, for: client)
         addSiteHeaders(to: &response, for: head, in: bytes, at: path)

@@ -1,5 +1,6 @@
 internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 
 /// Serves the endpoints under `/.bramble/` for load balancers, monitoring and operators.
 struct StatusEndpoints: Sendable {
@@ -15,11 +16,11 @@ struct StatusEndpoints: Sendable {
 
     /// Responds to a GET of `path`. Untrusted clients get only the health, leader and backup states, which load
     /// balancers need.
-    func respond(to path: String, for client: ClientInfo) -> Response {
+    func respond(to path: String, query: String, apps: AppRegistry, for client: ClientInfo) -> Response {
         let isTrusted = node.isTrustedClient(client)
         switch path {
         case "/.bramble/health":
-            let (serving, reason) = node.health()
+            let (serving, reason) = health(query: query, apps: apps)
             return probeResponse(serving, isTrusted ? reason : serving ? "serving" : "not serving")
         case "/.bramble/leader":
             let isLeader = node.isLeader() || isAddressedToOtherHolder(client)
@@ -42,6 +43,20 @@ struct StatusEndpoints: Sendable {
         default:
             return makeResponse(.notFound, "text/plain; charset=utf-8", "This page doesn't exist. See \(Self.prefix)\n")
         }
+    }
+
+    /// The node's health, and that of each app that the query names, as in `?app=shop&app=book`.
+    ///
+    /// An unknown app is like one that is down, so a typo shows at once, and visitors can't tell the two apart.
+    private func health(query: String, apps: AppRegistry) -> (serving: Bool, reason: String) {
+        let health = node.health()
+        guard health.serving else { return health }
+        for parameter in query.dropFirst().split(separator: "&") where parameter.hasPrefix("app=") {
+            let name = String(parameter.dropFirst(4))
+            if apps.canServe(name) { continue }
+            return (false, apps.port(of: name) == nil ? "there is no such app" : "no node can serve the app \(name)")
+        }
+        return health
     }
 
     /// Whether the client connected to a floating address that another node holds, so that the query refers to that
