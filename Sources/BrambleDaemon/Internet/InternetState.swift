@@ -1,5 +1,5 @@
+internal import ControlAPI
 internal import Outside
-internal import Settings
 internal import Wire
 
 /// What status shows about the public address and the router.
@@ -23,11 +23,10 @@ struct PortForwardingState: Hashable, Sendable {
     /// Warnings, in full sentences.
     var problems: [String] = []
 
-    /// Such as `ports 80 and 443 to 192.168.1.250 (UPnP)`; nil if no port is forwarded.
-    var summary: String? {
+    /// The forwarded ports; nil if there are none.
+    var status: ForwardingStatus? {
         guard let protocolName, let client, !ports.isEmpty else { return nil }
-        let list = HumanFormat.list(ports.map { "\($0)" })
-        return "\(ports.count == 1 ? "port" : "ports") \(list) to \(client) (\(protocolName))"
+        return ForwardingStatus(ports: ports, address: "\(client)", protocolName: protocolName)
     }
 }
 

@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -186,7 +187,7 @@ actor PortForwarder {
         daemonState.update { $0.internet.forwarding = state }
         guard let state else { return }
         for problem in state.problems where old?.problems.contains(problem) != true { logger.warning("\(problem)") }
-        if let summary = state.summary, summary != old?.summary { logger.notice("the router forwards \(summary)") }
+        if let status = state.status, status != old?.status { logger.notice("the router \(status.text)") }
     }
 }
 

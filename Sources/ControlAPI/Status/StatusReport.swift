@@ -19,6 +19,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var lease: LeaseReport?
     /// The state of the cluster's mDNS name; nil if none is published.
     public var mdns: MDNSReport?
+    /// The ports that the router forwards at this node's request; nil unless this node holds the floating address.
+    public var forwarding: ForwardingStatus?
     /// The problems between this node and others, most severe first; nil from an older version.
     public var problems: [ClusterProblemStatus]?
     /// The pairing state; nil if pairing is disabled.
@@ -73,6 +75,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings
+        case forwarding
         case problems = "troubles"
         case realTime = "real_time"
     }

@@ -164,6 +164,7 @@ public struct StatusRenderer: Sendable {
             ("node thread", report.realTime ? "real-time priority" : "normal priority"),
         ]
         if let pairing = report.pairing?.text { rows.insert(("pairing", pairing), at: 1) }
+        if let forwarding = report.forwarding { rows.insert(("router", forwarding.text), at: 1) }
         if let mdns = report.mdns { rows.insert(("name", mdns.text), at: 1) }
         if let sharing = report.sharing { rows.insert(("answering", sharing.text), at: 1) }
         if let lease = report.lease { rows.insert(("address", lease.text), at: 1) }

@@ -81,6 +81,7 @@ enum StatusBuilder {
         (report.lease, report.apps, report.services) = (lease, apps, services)
         report.sharing = SharingReporting.status(node, names, sharingProblem: snapshot.sharingProblem)
         report.mdns = mdns
+        report.forwarding = snapshot.internet.forwarding?.status
         report.pairing = pairing
         report.cluster.keys = keys
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
