@@ -58,14 +58,16 @@ let layers: [Target] = [
         name: "OperatorTools",
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
-            "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", crypto,
+            "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes", "Wire",
+            crypto,
             system, .product(name: "Subprocess", package: "swift-subprocess"),
         ],
         swiftSettings: strict),
     .target(
         name: "ControlAPI",
         dependencies: [
-            "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Wire",
+            "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Homes",
+            "Wire",
             crypto, system,
         ],
         swiftSettings: strict),
@@ -144,7 +146,10 @@ let layers: [Target] = [
 
 let tests: [Target] = [
     .testTarget(name: "WireTests", dependencies: ["Wire"], swiftSettings: tested),
-    .testTarget(name: "OutsideTests", dependencies: ["Outside", "Wire", nioCore, nioPosix], swiftSettings: tested),
+    .testTarget(
+        name: "OutsideTests", dependencies: ["Outside", "LinuxPlatform", "Wire", nioCore, nioPosix],
+        swiftSettings: tested),
+    .testTarget(name: "HomesTests", dependencies: ["Homes", "Wire"], swiftSettings: tested),
     .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
     .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: tested),
     .testTarget(
@@ -192,7 +197,7 @@ let tests: [Target] = [
         name: "OperatorToolsTests",
         dependencies: [
             "TestSupport", "OperatorTools", "ControlAPI", "Settings", "Certificates", "Exchange", "LinuxPlatform",
-            "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Wire",
+            "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Homes", "Wire",
         ],
         exclude: ["Status/Snapshots"], swiftSettings: tested),
     .testTarget(
@@ -236,7 +241,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside",
+    "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1, hpack,
     .product(name: "NIOEmbedded", package: "swift-nio"),

@@ -22,6 +22,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var tokens: [TokenStatus]?
     /// The certificate report, if requested.
     public var certificate: CertificateReport?
+    /// The facts for `bramble check --outside`, if requested.
+    public var outside: OutsideFacts?
     /// The number of an `identify` request that another node hasn't confirmed yet. Poll `identifyResult` with it.
     public var pending: UInt32?
     /// The settings in force, if requested.

@@ -50,6 +50,8 @@ public enum ControlRequest: Hashable, Sendable {
     case certificate
     /// Requests a new certificate from the ACME server now.
     case renewCertificate
+    /// Finds out whether visitors from the Internet reach the site with this name; nil for the first in the settings.
+    case checkOutside(name: HostName?)
     /// Reloads the configuration.
     case reload
     /// Reads or changes the cluster's settings.

@@ -47,6 +47,7 @@ struct RequestPayload: Codable {
                 throw ParseError(description: "the \"address\" is too long")
             }
             return .resign(address: address)
+        case "check_outside": return .checkOutside(name: try site.map(Self.validateHost))
         case "reload": return .reload
         case "config": return .settings(try (config ?? SettingsRequestPayload(action: "")).request())
         case "forget": return .forget(node: try Self.validateNode(node))
@@ -88,7 +89,7 @@ struct RequestPayload: Codable {
                 description:
                     "unknown command \(quoted). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
                     + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
-                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, config and reload"
+                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, check_outside, config and reload"
             )
         }
     }
@@ -169,6 +170,7 @@ extension RequestPayload {
         case .revokeToken(let name): self.init(command: "revoke_token", name: name)
         case .certificate: self.init(command: "certificate")
         case .renewCertificate: self.init(command: "renew_certificate")
+        case .checkOutside(let name): self.init(command: "check_outside", site: name?.description)
         case .reload: self.init(command: "reload")
         case .settings(let request): self.init(command: "config", config: SettingsRequestPayload(request))
         }

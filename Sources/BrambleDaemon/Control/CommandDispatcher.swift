@@ -85,6 +85,7 @@ final class CommandDispatcher {
             return makeCertificateHandler(at: now).statusReply
         // `ControlSocketHandler` passes these to `SettingsCommandService`.
         case .settings: return .failure("the node thread doesn't handle settings")
+        case .checkOutside: return .failure("the node thread doesn't run checks")
         case .reload:
             reloader.requestReload()
             return .success("reloading the settings; the log shows the result")

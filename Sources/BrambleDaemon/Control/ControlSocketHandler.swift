@@ -127,6 +127,7 @@ private final class ControlSocketWorker {
                     next = send(.failure(refusal), to: connection)
                     continue
                 }
+                if case .checkOutside(let name) = request { return setup.internet.check(name, respond: respond) }
                 guard case .settings(let settingsRequest) = request else {
                     return setup.mailbox.post(.controlRequest(request, respond: respond))
                 }

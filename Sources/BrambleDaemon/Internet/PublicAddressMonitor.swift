@@ -37,6 +37,9 @@ final class PublicAddressMonitor: Sendable {
     /// Records the address from which a linked home sees this one connect; nil when the link is down.
     func record(seenAddress: IPAddress?, by home: HomeID) { lookup.record(seenAddress: seenAddress, by: home) }
 
+    /// Makes the next check due now, because the address may have changed. Does nothing while nobody watches.
+    func checkSoon() { state.withLock { $0.lastCheck = nil } }
+
     /// Calls `onChange` after the first check and after each change, until the task is cancelled.
     func watch(_ onChange: (PublicAddresses) async -> Void) async {
         state.withLock { $0.watcherCount += 1 }

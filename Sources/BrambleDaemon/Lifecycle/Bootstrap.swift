@@ -198,7 +198,7 @@ struct Bootstrap {
                 fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox,
                 pairingSecret: keys.pairing?.identity.bytes ?? [],
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
-                mdns: mdns, drain: drain, site: site,
+                mdns: mdns, internet: internet, drain: drain, site: site,
                 activator: activator,
                 fetcher: fetcher, apps: apps, programs: programs, shutdown: shutdown, logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [

@@ -68,16 +68,17 @@ public struct CheckReport: Hashable, Sendable, Codable {
     /// Whether there are only good findings and warnings, so that `bramble check` exits with 0.
     public var hasPassed: Bool { findings.allSatisfy { $0.severity != .problem } }
 
-    /// Renders the findings and a summary line.
-    public func text(terminal: TerminalInfo) -> String {
+    /// Renders the findings and a summary line, which by default counts the problems and warnings.
+    public func text(terminal: TerminalInfo, summary: String? = nil) -> String {
         var lines = findings.flatMap { Self.lines($0, terminal: terminal) }
         let problems = findings.count { $0.severity == .problem }
         let warnings = findings.count { $0.severity == .warning }
-        let summary =
+        let counts =
             problems == 0 && warnings == 0
             ? "everything is fine"
             : "\(HumanFormat.count(problems, "problem")), \(HumanFormat.count(warnings, "warning"))"
-        lines += ["", StyledText(summary, problems > 0 ? .error : .bold).rendered(useColour: terminal.hasColour)]
+        let lastLine = StyledText(summary ?? counts, problems > 0 ? .error : .bold)
+        lines += ["", lastLine.rendered(useColour: terminal.hasColour)]
         return lines.map { $0 + "\n" }.joined()
     }
 

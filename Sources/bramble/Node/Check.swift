@@ -2,6 +2,7 @@ import ArgumentParser
 import ControlAPI
 import Glibc
 import OperatorTools
+import Wire
 
 struct Check: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -12,19 +13,55 @@ struct Check: ParsableCommand {
 
             Exit status: 0 if all is well or there are only warnings, 1 if something won't work.
 
+            With --outside, it says step by step whether visitors from the Internet reach a site, and why not. For \
+            that, the running node asks your router, public STUN servers and your linked homes. The exit status is 0 \
+            if visitors get through, 1 if they don't, 2 if the node isn't running, and 3 if it can't tell.
+
             EXAMPLES
               sudo bramble check
               bramble check --config ./bramble.toml --json
+              bramble check --outside
+              bramble check --outside www.example.org
             """)
 
-    @OptionGroup var options: ConfigurationOption
+    @OptionGroup var options: DaemonOptions
+
+    @Flag(name: .long, help: "Check whether the site can be reached from the Internet.")
+    var outside = false
+
+    @Argument(
+        help: "With --outside: the site's name. Default: the first public name in the settings.",
+        transform: HostName.parse)
+    var name: HostName?
 
     @Flag(name: .long, help: "Print the result as JSON.")
     var json = false
 
-    func run() throws {
+    func validate() throws {
+        if !outside, name != nil || options.socket != nil {
+            throw ValidationError("A name and --socket only work with --outside.")
+        }
+    }
+
+    func run() throws { outside ? try checkOutside() : try checkNode() }
+
+    private func checkOutside() throws {
+        if isatty(STDERR_FILENO) == 1 { Output.writeDiagnostic("Checking. This can take half a minute.") }
+        guard let facts = try options.send(.checkOutside(name: name), timeout: .seconds(150)).outside else {
+            throw Output.report(ValidationError("The daemon hasn't said what it found."))
+        }
+        let report = OutsideReport(facts)
+        if json {
+            Output.writeLine(try JSONCoding.string(report, isPretty: true))
+        } else {
+            Output.write(report.text(terminal: .detect(descriptor: STDOUT_FILENO)))
+        }
+        if report.exitStatus != 0 { throw ExitCode(report.exitStatus) }
+    }
+
+    private func checkNode() throws {
         let isTerminal = isatty(STDERR_FILENO) == 1
-        let report = PreflightCheck.run(options.file) { if isTerminal { Output.writeDiagnostic($0) } }
+        let report = PreflightCheck.run(options.configuration.file) { if isTerminal { Output.writeDiagnostic($0) } }
         if json {
             Output.writeLine(try JSONCoding.string(report, isPretty: true))
         } else {

@@ -31,6 +31,8 @@ final class HomeLinks: Sendable {
     let publicAddresses = LatestValue([IPAddress]())
     /// The public addresses that each home last reported. Only set on the worker, and kept while the link is down.
     let reportedAddresses = LatestValue([HomeID: [IPAddress]]())
+    /// The address from which each connected home has dialled this one directly. Only set on the worker.
+    let peerAddresses = LatestValue([HomeID: IPAddress]())
     let handlers = Mutex(Handlers())
 
     /// This home and the others; nil until a command has named this home.

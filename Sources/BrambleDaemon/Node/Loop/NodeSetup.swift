@@ -24,6 +24,7 @@ struct NodeSetup: Sendable {
     var settingsCommands: SettingsCommandService
     var hooks: HookRunner
     var mdns: MDNSService
+    var internet: InternetServices
     var drain: DrainSwitch
     var site: ServedSite
     var activator: ReleaseActivator

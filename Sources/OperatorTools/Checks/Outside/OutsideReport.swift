@@ -1,0 +1,126 @@
+public import ControlAPI
+internal import Homes
+internal import Settings
+
+/// The conclusions of `bramble check --outside`, in the order in which a visitor's request meets each part.
+public struct OutsideReport: Hashable, Sendable, Encodable {
+    /// The overall result.
+    public enum Verdict: String, Sendable, Encodable {
+        /// A request to the public address or the name has arrived, and nothing is broken.
+        case reachable
+        /// Something keeps visitors out.
+        case unreachable
+        /// Nothing is known to be broken, but no request has arrived either.
+        case unknown
+    }
+
+    /// The name that was checked; nil if only addresses were.
+    public let name: String?
+    /// The home's public IPv4 address, if it is known.
+    public let ipv4: String?
+    /// The home's public IPv6 address, if it has one.
+    public let ipv6: String?
+    /// The result of each step.
+    public let findings: [Finding]
+    /// The overall result.
+    public let verdict: Verdict
+
+    /// Draws the conclusions from the daemon's facts.
+    public init(_ facts: OutsideFacts) {
+        (name, ipv4, ipv6) = (facts.name, facts.ipv4, facts.ipv6)
+        let names = NameDiagnosis(facts)
+        let ports = PortDiagnosis(facts, route: names.route)
+        var findings = [Self.site(facts)]
+        if names.route == .proxy {
+            findings += names.findings
+        } else {
+            findings += [Self.address(facts, isNeeded: names.route == .unknown), ports.nat].compactMap { $0 }
+            findings += names.findings + ports.ipv4
+            findings += [Self.certificate(facts, route: names.route), ports.ipv6].compactMap { $0 }
+        }
+        self.findings = findings
+        let hasArrived = names.isServedElsewhere || ports.hasArrived
+        verdict = findings.contains { $0.severity == .problem } ? .unreachable : hasArrived ? .reachable : .unknown
+    }
+
+    /// The command's exit status.
+    public var exitStatus: Int32 {
+        switch verdict {
+        case .reachable: 0
+        case .unreachable: 1
+        case .unknown: 3
+        }
+    }
+
+    /// Renders the findings and the verdict.
+    public func text(terminal: TerminalInfo) -> String {
+        let site = name ?? "the site"
+        let summary =
+            switch verdict {
+            case .reachable: "visitors can reach \(site)"
+            case .unreachable: "some or all visitors can't reach \(site)"
+            case .unknown: "it isn't known whether visitors can reach \(site)"
+            }
+        return CheckReport(findings: findings).text(terminal: terminal, summary: TerminalText.escape(summary))
+    }
+
+    private static func site(_ facts: OutsideFacts) -> Finding {
+        let probe = facts.localHTTP
+        guard probe.result != .serving else { return .good("site", "it is served at \(probe.address)") }
+        return .problem(
+            "site", "even inside your network, \(probe.result.clause) at port \(probe.port) of \(probe.address)",
+            advice: "Fix this first. `bramble status` says why.")
+    }
+
+    private static func address(_ facts: OutsideFacts, isNeeded: Bool) -> Finding {
+        let subject = "public address"
+        if let ipv4 = facts.ipv4 {
+            let sources =
+                facts.isFixed ? ["the settings"] : facts.observations.filter { $0.address == ipv4 }.map(\.source)
+            return .good(subject, "\(ipv4), according to \(HumanFormat.list(sources))")
+        }
+        let answers = facts.observations.compactMap { entry in entry.address.map { "\(entry.source) says \($0)" } }
+        let reason = answers.isEmpty ? "no server answers" : "no two sources agree on one: \(HumanFormat.list(answers))"
+        return Finding(
+            severity: isNeeded ? .problem : .warning, subject: subject,
+            message: "the IPv4 address isn't known, because \(reason)",
+            advice: "Check that this node can reach the Internet. Then check internet.stun_servers and "
+                + "internet.echo_servers, or set internet.address.")
+    }
+
+    private static func certificate(_ facts: OutsideFacts, route: NameDiagnosis.Route) -> Finding? {
+        guard let name = facts.name, let result = facts.localHTTPS?.result, facts.localHTTP.result.hasArrived else {
+            return nil
+        }
+        if result.hasArrived { return .good("certificate", "it is valid for \(name)") }
+        let isUntrusted = result == .untrustedCertificate
+        return Finding(
+            severity: facts.expectsHTTPS && route != .linkedHome ? .problem : .warning, subject: "certificate",
+            message: isUntrusted
+                ? "browsers don't trust it for \(name), and show a warning"
+                : "HTTPS doesn't work inside your network: \(result.clause)",
+            unaffected: "plain HTTP",
+            advice: !isUntrusted
+                ? "`bramble status` says why."
+                : facts.expectsHTTPS
+                    ? "`bramble certificate` shows its names, when it expires, and the last error."
+                    : "Get one from Let's Encrypt with `bramble config set https.names \(name)`.")
+    }
+}
+
+extension ProbeResult {
+    /// What happened, as a clause.
+    var clause: String {
+        switch self {
+        case .serving: "the site answers"
+        case .notServing: "a node answers that it can't serve"
+        case .otherCluster: "another Bramble cluster answers"
+        case .otherServer: "something else answers"
+        case .refused: "the connection is refused"
+        case .timedOut: "nothing answers"
+        case .tlsFailed: "the TLS handshake fails"
+        case .untrustedCertificate: "a server with an untrusted certificate answers"
+        case .notProbed: "no request could be sent"
+        }
+    }
+}
