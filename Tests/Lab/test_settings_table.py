@@ -169,7 +169,7 @@ CLUSTER_CASES = {
     "https.email": Case("ann@example.org", None),
     "https.redirect": Case(True, lambda node: status_at(node, "/") in (301, 302, 307, 308), fails=("wrong answer",)),
     "https.strict": Case(True, lambda node: b"strict-transport-security" in effects.over_tls(node)),
-    # These need a router and servers outside: see test_homes_reach.py.
+    # These need a router and servers outside: see test_homes_forwarding.py and test_homes_outside.py.
     "internet.forward_ports": Case(True, lambda node: "No ports are forwarded" in str(report(node)["warnings"])),
     "internet.address": Case("203.0.113.7", None),
     "internet.stun_servers": Case([f"{CLIENT}:3478"], None),

@@ -30,6 +30,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
     static let all = [
         datagram, conversation, gossip, membership, advertisement, sealedAdvertisement, arp, neighbour, dhcpMessage,
         dhcpFrame, dhcpClient, messages, node, manifest, configuration, request, texts, control, rawPacket, pairing,
+        stun, natpmp, ssdp, upnp, probeRequest,
         body, frames, headerBlocks, certificateFile, listLine,
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers,
         dnsMessage, xmlDocument, providerResponse,
