@@ -19,6 +19,20 @@ public struct LinkedHomes: Hashable, Sendable {
     /// Whether this home follows others, and so must not change what the homes share.
     public var isFollowing: Bool { own.followsOnly && !others.isEmpty }
 
+    /// The homes to keep a link to: the linked ones, and those that may not know of a removal yet.
+    public var peers: [Home] {
+        switch own.membership {
+        case .active: others + list.all.filter { $0.membership == .removed }
+        case .removed: list.active
+        case .removalConfirmed: []
+        }
+    }
+
+    /// Returns the part of the list that a home may read. Once either home is removed, that is only the removal.
+    public func list(for peer: HomeID) -> HomeList {
+        other(peer) != nil ? list : HomeList([own, list[peer]].compactMap { $0 }.filter(\.isRemoved))
+    }
+
     /// Returns another linked home.
     public func other(_ id: HomeID) -> Home? { others.first { $0.id == id } }
 

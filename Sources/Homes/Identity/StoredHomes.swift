@@ -53,6 +53,15 @@ public struct StoredHomes: Hashable, Sendable {
         }
     }
 
+    /// The invitations that no home has used yet.
+    public var openInvitations: [Invitation] { invitations.filter { $0.usedBy == nil } }
+
+    /// The ID under which this home takes part in links; nil if no other home has a reason to connect.
+    public var linkID: HomeID? {
+        if let linked, !linked.peers.isEmpty || !openInvitations.isEmpty { return linked.own.id }
+        return pendingJoin?.identity.id
+    }
+
     /// Returns the edits that turn `old` into this state.
     public func edits(from old: StoredHomes) -> [SettingEdit] {
         let (before, after) = (old.values, values)

@@ -17,6 +17,8 @@ public struct HomeLinkRecord: RecordValue {
     public var problem = ""
     /// The public addresses that the home last reported, with their ports. A new worker dials them too.
     public var reportedAddresses: [HomeAddress] = []
+    /// The public address from which the home last connected, if it accepts links itself. It is dialed last.
+    public var seenAddresses: [HomeAddress] = []
 
     /// Creates a record.
     public init(isReachable: Bool, since: UInt64) { (self.isReachable, self.since) = (isReachable, since) }
@@ -25,6 +27,7 @@ public struct HomeLinkRecord: RecordValue {
     public init(from reader: inout ByteReader) throws(DecodeError) {
         (isReachable, since) = (try reader.readInteger(UInt8.self) != 0, try reader.readCounter())
         (problem, reportedAddresses) = (try reader.readString(), try reader.readAddresses())
+        seenAddresses = try reader.readAddresses()
     }
 
     /// Encodes the record.
@@ -33,6 +36,7 @@ public struct HomeLinkRecord: RecordValue {
         writer.writeInteger(since)
         writer.writeString(problem)
         writer.writeAddresses(reportedAddresses)
+        writer.writeAddresses(seenAddresses)
     }
 }
 
