@@ -1,36 +1,53 @@
 internal import NIOCore
-internal import NIOSSL
+package import NIOSSL
 internal import Synchronization
 internal import Wire
 
-/// TLS with a cluster key as the pre-shared key, which authenticates both sides without certificates.
-enum PeerTLS {
+/// TLS with a pre-shared key, which authenticates both sides without certificates. Between nodes, it is a cluster key.
+package enum PeerTLS {
     /// Makes the handler for an inbound connection. It accepts any of the keys and stores the one used in
     /// `authenticatedKey`.
-    ///
-    /// Each connection gets a new context. A shared one would issue session tickets, which let a client resume for two
-    /// hours even after its key was dropped.
     static func makeServerHandler(_ sealingKeys: SealingKeys, authenticatedKey: AuthenticatedKey) throws
         -> NIOSSLServerHandler
     {
-        var configuration = configuration
-        configuration.applicationProtocols = [tunnelProtocol]
-        configuration.pskServerProvider = { context in
-            guard let key = sealingKeys.keys.first(where: { $0.fingerprint == context.clientIdentity }) else {
-                throw StreamError.keyRefused
-            }
+        try makeServerHandler(protocols: [tunnelProtocol]) { identity in
+            guard let key = sealingKeys.keys.first(where: { $0.fingerprint == identity }) else { return nil }
             authenticatedKey.set(key)
-            return PSKServerIdentityResponse(key: NIOSSLSecureBytes(key.tlsPreSharedKey))
+            return key.tlsPreSharedKey
+        }
+    }
+
+    /// Makes the handler for an inbound connection. `key` returns the key for the client's identity; nil to refuse it.
+    ///
+    /// Each connection gets a new context. A shared one would issue session tickets, which let a client resume for two
+    /// hours even after its key was dropped.
+    package static func makeServerHandler(protocols: [String] = [], key: @escaping @Sendable (String) -> [UInt8]?)
+        throws
+        -> NIOSSLServerHandler
+    {
+        var configuration = configuration
+        configuration.applicationProtocols = protocols
+        configuration.pskServerProvider = { context in
+            guard let key = key(context.clientIdentity) else { throw StreamError.keyRefused }
+            return PSKServerIdentityResponse(key: NIOSSLSecureBytes(key))
         }
         return NIOSSLServerHandler(context: try NIOSSLContext(configuration: configuration))
     }
 
     /// Makes the handler for an outbound connection. `isTunnel` requests a tunnel to an app through ALPN.
     static func makeClientHandler(_ key: ClusterKey, isTunnel: Bool = false) throws -> NIOSSLClientHandler {
+        try makeClientHandler(
+            identity: key.fingerprint, key: key.tlsPreSharedKey, protocols: isTunnel ? [tunnelProtocol] : [])
+    }
+
+    /// Makes the handler for an outbound connection. The identity is sent unencrypted.
+    package static func makeClientHandler(identity: String, key: [UInt8], protocols: [String] = []) throws
+        -> NIOSSLClientHandler
+    {
         var configuration = configuration
-        if isTunnel { configuration.applicationProtocols = [tunnelProtocol] }
+        configuration.applicationProtocols = protocols
         configuration.pskClientProvider = { _ in
-            PSKClientIdentityResponse(key: NIOSSLSecureBytes(key.tlsPreSharedKey), identity: key.fingerprint)
+            PSKClientIdentityResponse(key: NIOSSLSecureBytes(key), identity: identity)
         }
         return try NIOSSLClientHandler(context: NIOSSLContext(configuration: configuration), serverHostname: nil)
     }
