@@ -7,8 +7,9 @@ final class TunnelCounter: Sendable {
     /// The total is atomic because the node thread reads it and must not wait for a lock.
     private let total = Atomic(0)
 
-    /// Counts a tunnel until its channel closes.
+    /// Counts a tunnel until its channel closes. A name with a leading dot is no app, and a drain doesn't wait for it.
     func add(_ channel: any Channel, to app: String) {
+        guard !app.hasPrefix(".") else { return }
         adjustCount(app, by: 1)
         channel.closeFuture.whenComplete { _ in self.adjustCount(app, by: -1) }
     }

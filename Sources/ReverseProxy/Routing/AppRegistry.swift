@@ -27,6 +27,7 @@ public final class AppRegistry: Sendable {
     private let lockedExchange = Mutex<Exchange?>(nil)
     /// The external servers that site rules proxy to.
     private let externalApps = Mutex<[WebOrigin: ProxiedApp]>([:])
+    private let homeLink = Mutex<(route: HomeLinkRoute, app: ProxiedApp)?>(nil)
     /// Called with the app's name when its local upstream has failed, to trigger an early health check.
     private let onLocalUpstreamFailure: @Sendable (String) -> Void
     /// Called on an event loop for each request whose response is missing or truncated.
@@ -57,7 +58,14 @@ public final class AppRegistry: Sendable {
     }
 
     /// The port of an app on this node; nil if no app has that name.
-    public func port(of app: String) -> UInt16? { table.app(named: app)?.route.port }
+    public func port(of app: String) -> UInt16? {
+        app == HomeLinkRoute.name ? homeLink.withLock { $0?.route.localPort } : table.app(named: app)?.route.port
+    }
+
+    /// Sets where links from other homes go; nil if none are expected.
+    public func setHomeLink(_ route: HomeLinkRoute?) {
+        homeLink.withLock { $0 = route.map { ($0, $0.makeApp(localNode: localNode)) } }
+    }
 
     /// Replaces the set of apps. Apps that remain keep the health of their upstreams.
     public func setRoutes(_ routes: [AppRoute]) {
@@ -125,6 +133,9 @@ public final class AppRegistry: Sendable {
 
     /// The current routing table.
     @inlinable package var table: AppRoutingTable { currentTable.withLock { $0 } }
+
+    /// The target of links from other homes; nil if none are expected.
+    package var homeLinkApp: ProxiedApp? { homeLink.withLock { $0?.app } }
 
     /// Represents an external server as an app with no upstreams in the cluster and that server as its only backup.
     package func externalApp(_ origin: WebOrigin) -> ProxiedApp {

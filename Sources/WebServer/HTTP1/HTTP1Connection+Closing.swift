@@ -1,5 +1,6 @@
 internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 
 /// Timeouts and closing.
 extension HTTP1Connection {
@@ -69,9 +70,12 @@ extension HTTP1Connection {
 
     var lastReadProgress: NIODeadline { writeProgress.stalledSince ?? .now() }
 
+    /// Whether the connection is a link from another home. It never ends by itself, and that home dials again.
+    private var isHomeLink: Bool { proxiedRequest?.exchange.route.name == HomeLinkRoute.name }
+
     /// Whether a request or response is in flight. The node's own requests don't count.
     var isBusy: Bool {
-        guard !client.isThisNode, let context else { return false }
+        guard !client.isThisNode, !isHomeLink, let context else { return false }
         switch phase {
         case .closed: return false
         case .closing: return true
@@ -86,6 +90,7 @@ extension HTTP1Connection {
 
     /// Closes the connection if it is idle. A busy one closes after its next response.
     func closeGracefully() {
+        if isHomeLink { return abort() }
         guard let context, isOpen, responseCount > 0, isBetweenRequests else { return }
         if !SocketQueues.hasUnreadInput(context.channel) { closeAfterWriting(context, lingers: false) }
     }

@@ -93,7 +93,7 @@ struct Responder: Sendable {
         if mayBeReserved, isRead, let path, let challenge = acmeChallengeResponse(at: path) { return challenge }
         if mayBeReserved, let path, StatusEndpoints.contains(path) {
             guard isRead else { return endpoints.methodNotAllowedResponse(at: path) }
-            return draftCookieResponse(at: path)
+            return draftCookieResponse(at: path) ?? homeLinkResponse(at: path)
                 ?? endpoints.respond(
                     to: path, query: bytes.text(head.query), apps: apps, for: client.withUnverifiedHost(head, in: bytes)
                 )
