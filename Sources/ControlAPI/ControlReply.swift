@@ -38,6 +38,10 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var preview: SettingsPreview?
     /// The cards' SSH keys, if requested.
     public var sshKeys: [SSHKeyStatus]?
+    /// The linked homes, for a `home` request.
+    public var homes: HomesReport?
+    /// The code of a new invitation, which is a secret.
+    public var invitationCode: String?
     /// The private pages that a join may make public.
     public var exposure: PrivatePageExposure?
     /// What the user should know although the request succeeded, in full sentences.

@@ -56,6 +56,8 @@ public enum ControlRequest: Hashable, Sendable {
     case reload
     /// Reads or changes the cluster's settings.
     case settings(SettingsRequest)
+    /// Lists, links or removes homes.
+    case home(HomeRequest)
 
     /// The action of a `pair` request.
     public enum PairingAction: Hashable, Sendable {

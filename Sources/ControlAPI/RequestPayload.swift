@@ -21,9 +21,11 @@ struct RequestPayload: Codable {
     var name: String?
     var digest: String?
     var config: SettingsRequestPayload?
+    var home: HomeRequest?
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
+        case home
         case pairingAction = "wish"
     }
 
@@ -50,6 +52,9 @@ struct RequestPayload: Codable {
         case "check_outside": return .checkOutside(name: try site.map(Self.validateHost))
         case "reload": return .reload
         case "config": return .settings(try (config ?? SettingsRequestPayload(action: "")).request())
+        case "home":
+            guard let home else { throw ParseError(description: "the \"home\" with its \"action\" is missing") }
+            return .home(home)
         case "forget": return .forget(node: try Self.validateNode(node))
         case "roll_back": return .rollBack(release: try release.map(Self.validateRelease))
         case "remove_release": return .removeRelease(release: try Self.validateRelease(release))
@@ -89,7 +94,7 @@ struct RequestPayload: Codable {
                 description:
                     "unknown command \(quoted). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
                     + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
-                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, check_outside, config and reload"
+                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, home, check_outside, config and reload"
             )
         }
     }
@@ -171,6 +176,7 @@ extension RequestPayload {
         case .certificate: self.init(command: "certificate")
         case .renewCertificate: self.init(command: "renew_certificate")
         case .checkOutside(let name): self.init(command: "check_outside", site: name?.description)
+        case .home(let request): self.init(command: "home", home: request)
         case .reload: self.init(command: "reload")
         case .settings(let request): self.init(command: "config", config: SettingsRequestPayload(request))
         }

@@ -8,6 +8,8 @@ public import Wire
 public struct WorkerStatus: Hashable, Sendable {
     /// The worker; nil if no node is ready.
     public var worker: NodeID?
+    /// The worker's gossip address; nil if this node is the worker.
+    public var peerAddress: SocketAddress?
     /// Whether this node is the worker, and is ready.
     public var isWorker = false
     /// Whether the worker has recorded its claim.
@@ -25,6 +27,7 @@ public struct WorkerStatus: Hashable, Sendable {
         let incumbent = members.first { $0.id == claim && $0.state.isPresent && $0.info.canBeWorker }
         worker = (incumbent ?? first)?.id
         isWorker = node != nil && worker == node
+        peerAddress = isWorker ? nil : (incumbent ?? first)?.address
         isClaimed = incumbent != nil
         mayTakeOver = incumbent?.info.isServing == false && first?.id == node && first?.info.isServing == true
     }

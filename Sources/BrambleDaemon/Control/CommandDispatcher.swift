@@ -86,6 +86,7 @@ final class CommandDispatcher {
         // `ControlSocketHandler` passes these to `SettingsCommandService`.
         case .settings: return .failure("the node thread doesn't handle settings")
         case .checkOutside: return .failure("the node thread doesn't run checks")
+        case .home: return .failure("the node thread doesn't handle homes")
         case .reload:
             reloader.requestReload()
             return .success("reloading the settings; the log shows the result")

@@ -128,6 +128,11 @@ private final class ControlSocketWorker {
                     continue
                 }
                 if case .checkOutside(let name) = request { return setup.internet.check(name, respond: respond) }
+                if case .home(let homeRequest) = request {
+                    setup.daemonState.homeLinks.commands.continuation.yield(
+                        .init(request: homeRequest, respond: respond))
+                    return
+                }
                 guard case .settings(let settingsRequest) = request else {
                     return setup.mailbox.post(.controlRequest(request, respond: respond))
                 }

@@ -1,8 +1,10 @@
 internal import ClusterState
 internal import ControlAPI
+internal import Glibc
 internal import Settings
 
-/// Keeps the group `bramble` from getting an SSH key onto the cards, where it would log in as root.
+/// Keeps the group `bramble` from getting an SSH key onto the cards, where it would log in as root, and from
+/// sending the secrets that it can't read to another home.
 enum RootOnlyRule {
     /// Returns why this user may not make these edits; nil if they may.
     static func refusal(of edits: [SettingEdit], by userID: UInt32?) -> String? {
@@ -18,6 +20,9 @@ enum RootOnlyRule {
     {
         switch request {
         case .admit, .pair(.open), .pair(.join): break
+        // The daemon's own user can read the secrets anyway.
+        case .home(let home) where [.invite, .join].contains(home.action) && userID != 0 && userID != geteuid():
+            return "Nothing was changed. Linked homes share their secrets, so only root may link them. Use sudo."
         default: return nil
         }
         guard userID != 0 else { return nil }

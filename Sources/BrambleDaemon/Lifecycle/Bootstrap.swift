@@ -189,6 +189,9 @@ struct Bootstrap {
             subscribers: [folderPublisher, fileWatcher], daemonState: daemonState, logger: logger)
         let settingsCommands = SettingsCommandService(
             settings: settingsService, daemonState: daemonState, shutdown: shutdown, logger: logger)
+        let homeLinks = HomeLinkService(
+            settings: settingsService, daemonState: daemonState, mailbox: mailbox, apps: apps.registry,
+            addressMonitor: internet.addresses, logger: logger)
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
             apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
@@ -229,6 +232,7 @@ struct Bootstrap {
             .init(service: reload),
             // Stops after `settingsService`, which ends the change that it may be waiting for.
             .init(service: settingsCommands),
+            .init(service: homeLinks),
             .init(service: settingsService),
             .init(service: nodeThread),
             .init(service: restart, successTerminationBehavior: .gracefullyShutdownGroup),

@@ -147,7 +147,7 @@ actor SettingsService: Service {
             for subscription in subscriptions where !subscription.isUrgent { await subscription.apply(next) }
         }
         await sharedFiles.apply(running, store: store)
-        daemonState.homeLinks.apply(store)
+        daemonState.homeLinks.apply(store, isRecent: daemonState.snapshot.node?.hasCurrentSettings == true)
         let restartChanges = changes.filter(\.needsRestart)
         if restartChanges != warnings.restartChanges {
             for change in restartChanges { logger.notice("\(change)") }

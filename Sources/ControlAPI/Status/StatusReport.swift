@@ -31,6 +31,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var apps: [AppStatus]?
     /// The TCP services at the floating addresses; nil if there are none.
     public var services: [ServiceStatus]?
+    /// This home and the linked ones; nil until a command has named this home.
+    public var homes: [HomeStatus]?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -74,7 +76,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
-        case drops, http, lights, hooks, lifelines, warnings
+        case drops, http, lights, hooks, lifelines, warnings, homes
         case forwarding
         case problems = "troubles"
         case realTime = "real_time"

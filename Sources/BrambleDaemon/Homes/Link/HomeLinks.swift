@@ -1,6 +1,8 @@
 internal import ClusterState
+internal import ControlAPI
 internal import HomeLink
 internal import Homes
+internal import LinuxPlatform
 internal import Synchronization
 internal import Wire
 
@@ -19,8 +21,16 @@ final class HomeLinks: Sendable {
     struct Handlers: Sendable {
         var sessions: [SessionHandler] = []
         var requests: [LinkRequestKind: RequestHandler] = [:]
-        /// Set by the link service while there are homes.
+        /// The requests of this node's links.
+        var open: [HomeID: LinkRequests] = [:]
+        /// Passes a request to the worker. Set while there are homes.
         var sender: RequestSender?
+    }
+
+    /// A request of `bramble home`, with the callback for its reply.
+    struct Command: Sendable {
+        let request: HomeRequest
+        let respond: @Sendable (ControlReply) -> Void
     }
 
     /// The identity, the list of homes and the invitations. It is the same on all nodes.
@@ -33,13 +43,29 @@ final class HomeLinks: Sendable {
     let reportedAddresses = LatestValue([HomeID: [IPAddress]]())
     /// The address from which each connected home has dialled this one directly. Only set on the worker.
     let peerAddresses = LatestValue([HomeID: IPAddress]())
+    /// How this node's last exchange with an inviter has failed.
+    let joinProblem = LatestValue<HomeProblem?>(nil)
+    /// The commands from the control socket, for `HomeLinkService`.
+    let commands = AsyncStream.makeStream(of: Command.self)
     let handlers = Mutex(Handlers())
+    private let invitationAges = Mutex(InvitationAges())
 
     /// This home and the others; nil until a command has named this home.
     var homes: LinkedHomes? { stored.value.linked }
 
     /// Reads the homes from the settings that are now in force.
-    func apply(_ store: SettingsStore) { stored.publish(StoredHomes(store.values)) }
+    /// - Parameter isRecent: Whether the change was just made, as opposed to loaded or caught up with.
+    func apply(_ store: SettingsStore, isRecent: Bool = false) {
+        let homes = StoredHomes(store.values)
+        invitationAges.withLock { $0.update(homes.invitations, areNew: isRecent, at: MonotonicClock.now()) }
+        stored.publish(homes)
+    }
+
+    /// Returns why an invitation is too old to be used; nil if it isn't.
+    func refusal(of invitation: Invitation) -> JoinRefusal? {
+        let (now, time) = (MonotonicClock.now(), SettingsProposal.now)
+        return invitationAges.withLock { $0.refusal(of: invitation, at: now, time: time) }
+    }
 
     /// Calls `handler` for each link that comes up. The handlers of a home's previous link have returned by then.
     func onSession(_ handler: @escaping SessionHandler) { handlers.withLock { $0.sessions.append(handler) } }
@@ -53,7 +79,16 @@ final class HomeLinks: Sendable {
     func request(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID, timeout: Duration = .seconds(15))
         async throws(LinkError) -> [UInt8]
     {
-        guard let sender = handlers.withLock({ $0.sender }) else { throw .closed }
-        return try await LinkError.withTimeout(timeout) { try await sender(kind, body, home) }
+        let sender = handlers.withLock { $0.open[home] == nil ? $0.sender : nil }
+        return try await LinkError.withTimeout(timeout) {
+            if let sender { return try await sender(kind, body, home) }
+            return try await self.forward(kind, body, to: home)
+        }
+    }
+
+    /// Sends a request over a link of this node.
+    func forward(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID) async throws(LinkError) -> [UInt8] {
+        guard let requests = handlers.withLock({ $0.open[home] }) else { throw .closed }
+        return try await requests.request(kind, body, to: home)
     }
 }

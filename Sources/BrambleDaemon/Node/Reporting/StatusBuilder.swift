@@ -84,6 +84,7 @@ enum StatusBuilder {
         report.forwarding = snapshot.internet.forwarding?.status
         report.pairing = pairing
         report.cluster.keys = keys
+        HomeStatusBuilder.addHomes(of: node, to: &report)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report
     }

@@ -1,0 +1,114 @@
+internal import ClusterState
+internal import ControlAPI
+internal import HomeLink
+internal import Homes
+internal import Logging
+internal import NodeCore
+internal import Settings
+
+/// Executes the requests of `bramble home`.
+struct HomeCommands {
+    private let context: LinkContext
+
+    /// How long a command waits for the link to come up, or for a removal to be confirmed.
+    private static let confirmationTimeout = Duration.seconds(10)
+
+    init(_ context: LinkContext) { self.context = context }
+
+    func reply(to request: HomeRequest) async -> ControlReply {
+        do {
+            var reply = try await execute(request)
+            if let node = context.daemonState.snapshot.node {
+                reply.homes = HomeStatusBuilder(context.links.stored.value, node, time: SettingsProposal.now).report
+            }
+            return reply
+        } catch {
+            return .failure("\(error)")
+        }
+    }
+
+    private func execute(_ request: HomeRequest) async throws(HomeProblem) -> ControlReply {
+        let (name, addresses) = (request.name, try Self.parse(request.addresses))
+        switch request.action {
+        case .list: return .success()
+        case .invite: return try await invite(request, addresses: addresses)
+        case .join: return try await join(InvitationCode(request.code ?? ""), addresses: addresses)
+        case .remove: return try await remove(name ?? "")
+        case .rename:
+            let newName = request.newName ?? ""
+            try await context.store.change { try $0.rename(name, to: newName) }
+            return .success("\(name ?? "This home") is now called \(newName).")
+        case .setAddresses:
+            try await context.store.change { try $0.setAddresses(of: name, to: addresses) }
+            let list = HumanFormat.list(addresses.map(\.description))
+            return .success(
+                "\(name ?? "This home") " + (list.isEmpty ? "now has no address." : "is now dialed at \(list)."))
+        }
+    }
+
+    private func invite(_ request: HomeRequest, addresses: [HomeAddress]) async throws(HomeProblem) -> ControlReply {
+        let lifetime = request.seconds ?? HomeRequest.defaultLifetime
+        guard (1...HomeRequest.maxLifetime).contains(lifetime) else {
+            throw .other("A code can be valid for 1 s to 7 days.")
+        }
+        let role: Home.Role =
+            request.followsOnly != true
+            ? .full : request.sharesCredentials == true ? .followerWithCredentials : .follower
+        let invitation = Invitation(
+            secret: InvitationSecret(HomeStore.randomBytes(InvitationSecret.size)), name: request.name ?? "",
+            role: role,
+            guestAddresses: try Self.parse(request.theirAddresses), createdAt: SettingsProposal.now, lifetime: lifetime)
+        let code = try await context.store.change { try $0.invite(invitation, addresses: addresses) }
+        context.logger.notice("the home \(invitation.name) was invited")
+        var reply = ControlReply.success()
+        reply.invitationCode = code.text
+        return reply
+    }
+
+    private func join(_ code: InvitationCode, addresses: [HomeAddress]) async throws(HomeProblem) -> ControlReply {
+        try await HomeJoiner(context, code: code).join(addresses: addresses)
+        context.logger.notice("this home has joined \(code.inviterName) as \(code.name)")
+        let key = RecordKey.link(to: HomeID(publicKey: code.inviterKey))
+        let isUp = await waitUntil { context.daemonState.snapshot.node?.records[key]?.isReachable == true }
+        let state = isUp ? "The sites and settings are on their way." : "The link isn't up yet."
+        return .success(
+            "This home has joined \(code.inviterName), and is called \(code.name). \(state) `bramble home list` shows more."
+        )
+    }
+
+    private func remove(_ name: String) async throws(HomeProblem) -> ControlReply {
+        guard let home = try await context.store.change({ try $0.remove(name) }) else {
+            return .success("The invitation for \(name) is withdrawn.")
+        }
+        context.logger.notice("the home \(name) was removed")
+        let isOwn = context.links.homes?.own.id == home.id
+        let isTold = await waitUntil { context.links.homes?.list[home.id]?.membership == .removalConfirmed }
+        let text =
+            switch (isOwn, isTold) {
+            case (true, true): "This home has left, and serves on alone."
+            case (true, false):
+                "This home has left, and serves on alone. The other homes may not know yet: run "
+                    + "`bramble home remove \(name)` there too."
+            case (false, true): "\(name) is removed. It knows that, and serves on alone."
+            case (false, false): "\(name) is removed. It can't be reached now, and is told when it connects."
+            }
+        let advice = " It keeps what it has, so change the passwords and credentials that it shouldn't use any more."
+        return .success(text + (isOwn ? "" : advice))
+    }
+
+    private func waitUntil(_ condition: () -> Bool) async -> Bool {
+        let deadline = ContinuousClock.now + Self.confirmationTimeout
+        while !condition() {
+            guard ContinuousClock.now < deadline, await sleepUnlessCancelled(.milliseconds(50)) else { return false }
+        }
+        return true
+    }
+
+    private static func parse(_ texts: [String]?) throws(HomeProblem) -> [HomeAddress] {
+        let addresses = (texts ?? []).compactMap { HomeAddress($0) }
+        guard addresses.count == texts?.count ?? 0, addresses.count <= Home.maxAddressCount else {
+            throw .invalidAddress
+        }
+        return addresses
+    }
+}

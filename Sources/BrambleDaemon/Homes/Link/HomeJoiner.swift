@@ -1,0 +1,73 @@
+internal import HomeLink
+internal import Homes
+internal import LinuxPlatform
+internal import Wire
+
+/// Executes `bramble home join` on the node where it was typed.
+struct HomeJoiner {
+    private let context: LinkContext
+    private let code: InvitationCode
+
+    /// No further round of attempts starts after this time. It covers a takeover in the other home.
+    private static let retryPeriod = Duration.seconds(25)
+    /// How long to wait for an inviter that dials.
+    private static let acceptTimeout = Duration.seconds(60)
+    /// A single refusal may come from a node that doesn't have the invitation yet.
+    private static let maxRefusals = 4
+
+    init(_ context: LinkContext, code: InvitationCode) { (self.context, self.code) = (context, code) }
+
+    /// Returns when this home has stored its new identity.
+    func join(addresses: [HomeAddress]) async throws(HomeProblem) {
+        context.links.joinProblem.publish(nil)
+        let isRetry = context.links.stored.value.pendingJoin?.secret == code.secret
+        let join = try await context.store.change { [code] in try $0.beginJoin(code, addresses: addresses) }
+        guard let problem = code.addresses.isEmpty ? await accept(join) : await dial(join) else { return }
+        // If the inviter may have stored this home's key, another attempt needs the same one.
+        var needsKey = isRetry || context.links.joinProblem.value != nil
+        if case .refused = problem { needsKey = false }
+        if !needsKey { try? await context.store.change { $0.cancelJoin(join) } }
+        throw problem
+    }
+
+    private func dial(_ join: PendingJoin) async -> HomeProblem? {
+        let inviter = HomeID(publicKey: code.inviterKey)
+        let dialer = LinkDialer(.invitation(id: code.secret.id), key: code.secret.linkKey) { $0 == inviter }
+        let deadline = MonotonicClock.now().advanced(by: Self.retryPeriod)
+        var (round, refusals, problem) = (0, 0, JoinExchange.interrupted)
+        repeat {
+            switch await DialRound(code.addresses, round: round, context: context).run(dialer) {
+            case .success(let connection):
+                defer { connection.close() }
+                let result = await JoinExchange(context, connection).join(join)
+                context.links.joinProblem.publish(result)
+                guard result == JoinExchange.interrupted else { return result }
+            case .failure(let failure) where failure.cause?.isRefusal == true:
+                refusals += 1
+                problem = .other(
+                    "The server at \(code.addresses[0]) doesn't know this code. It has expired or was withdrawn, or "
+                        + "the address is wrong. Make a new one with `bramble home invite`.")
+            case .failure(let failure):
+                problem = .other(
+                    "Nothing was changed, because \(code.inviterName) can't be reached. \(failure.description) "
+                        + "The code still works.")
+            }
+            round += 1
+            guard refusals < Self.maxRefusals, MonotonicClock.now() < deadline else { break }
+        } while await sleepUnlessCancelled(.seconds(1))
+        return context.links.joinProblem.value ?? problem
+    }
+
+    /// Waits until the worker has joined on a connection from the inviter.
+    private func accept(_ join: PendingJoin) async -> HomeProblem? {
+        let deadline = MonotonicClock.now().advanced(by: Self.acceptTimeout)
+        while await sleepUnlessCancelled(.milliseconds(100)), MonotonicClock.now() < deadline {
+            if context.links.homes?.own.id == join.identity.id { return nil }
+            if let problem = context.links.joinProblem.value, problem != JoinExchange.interrupted { return problem }
+        }
+        return context.links.joinProblem.value
+            ?? .other(
+                "Nothing was changed, because \(code.inviterName) didn't connect within a minute. Either it can't reach "
+                    + "this home, or the code was used or has expired.")
+    }
+}

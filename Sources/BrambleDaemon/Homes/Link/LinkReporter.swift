@@ -1,0 +1,97 @@
+internal import ClusterState
+internal import Homes
+internal import Logging
+internal import NodeCore
+internal import Synchronization
+internal import Wire
+
+/// Reports the state of the link to one home in the log and in its shared record. It writes only when something changes.
+final class LinkReporter: Sendable {
+    private let context: LinkContext
+    private let home: HomeID
+    private let isReachable = LatestValue(false)
+    private let problem = LatestValue("")
+
+    /// A link that is back within this time, as after a takeover, doesn't count as interrupted.
+    private static let gracePeriod = Duration.seconds(3)
+    /// The minimum time between two writes of the reason during one outage. Failures often alternate.
+    private static let problemInterval = Duration.seconds(600)
+
+    init(_ context: LinkContext, home: HomeID) { (self.context, self.home) = (context, home) }
+
+    /// The addresses that the home has reported or has come from.
+    var knownAddresses: [HomeAddress] { record.map { $0.reportedAddresses + $0.seenAddresses } ?? [] }
+
+    private var record: HomeLinkRecord? { context.daemonState.snapshot.node?.records[.link(to: home)] }
+
+    func setReachable(_ isReachable: Bool) {
+        problem.publish("")
+        self.isReachable.publish(isReachable)
+    }
+
+    /// Sets why the link doesn't come up.
+    func setProblem(_ text: String) { if !isReachable.value { problem.publish(text) } }
+
+    /// Records where the home can be dialed. Earlier addresses stay until there are new ones.
+    func setAddresses(reported: [HomeAddress], seen: HomeAddress?) {
+        if !reported.isEmpty { publish(reported) }
+        update { record in
+            // Only IP addresses are kept, which also keeps the record small.
+            if !reported.isEmpty { record.reportedAddresses = reported.filter { $0.ip != nil } }
+            if let seen { record.seenAddresses = [seen] }
+        }
+    }
+
+    /// Runs until the task is cancelled.
+    func run() async {
+        if let record { publish(record.reportedAddresses) }
+        await isReachable.run(forEach: { $0 }) { [self] isReachable in
+            if !isReachable { guard await sleepUnlessCancelled(Self.gracePeriod) else { return } }
+            guard let name = context.links.homes?.other(home)?.name else { return }
+            let time = SettingsProposal.now
+            if isReachable || record?.isReachable != false {
+                context.logger.notice("the link to the home \(name) is \(isReachable ? "up" : "down")")
+            }
+            update { record in
+                guard record.isReachable != isReachable || record.since == 0 else { return }
+                (record.isReachable, record.since, record.problem) = (isReachable, time, "")
+            }
+            guard !isReachable else { return }
+            for await text in problem.values() where !text.isEmpty {
+                context.logger.notice("the home \(name) can't be reached. \(text)")
+                update { if !$0.isReachable { $0.problem = text } }
+                guard await sleepUnlessCancelled(Self.problemInterval) else { return }
+            }
+        }
+        context.links.reportedAddresses.update { $0[home] = nil }
+    }
+
+    /// Deletes the records of homes that are no longer linked.
+    static func removeRecords(exceptOf linked: LinkedHomes, _ context: LinkContext) {
+        let ids = Set(linked.list.active.map { "\($0.id)" })
+        context.mailbox.post(
+            .updateRecords { replica in
+                for key in replica.records.values(of: HomeLinkRecord.self).keys where !ids.contains(key.id) {
+                    replica.write(nil, to: key)
+                }
+                for key in replica.records.values(of: HomeRelease.self).keys where !ids.contains(key.id) {
+                    replica.write(nil, to: key)
+                }
+            })
+    }
+
+    private func publish(_ addresses: [HomeAddress]) {
+        context.links.reportedAddresses.update { $0[home] = addresses.compactMap(\.ip) }
+    }
+
+    private func update(_ change: @escaping @Sendable (inout HomeLinkRecord) -> Void) {
+        let key = RecordKey.link(to: home)
+        context.mailbox.post(
+            .updateRecords { replica in
+                let old = replica.records[key] ?? HomeLinkRecord(isReachable: false, since: 0)
+                var new = old
+                change(&new)
+                if new != old { replica.write(new, to: key) }
+            })
+    }
+}

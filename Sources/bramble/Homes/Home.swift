@@ -1,0 +1,142 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+
+struct Home: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Link this cluster with one in another place.",
+        discussion: """
+            A home is a cluster in one place. Linked homes have the same sites, apps and site settings, so the site \
+            stays when a whole house is offline. Only one of two homes has to be reachable from the Internet.
+
+            Exit status: 0 when it's done, 1 if it can't be, 2 if the daemon on this machine can't be reached.
+
+            EXAMPLES
+              sudo bramble home invite parents --address home.example.org
+              sudo bramble home join CODE
+              bramble home list
+              bramble home remove parents
+            """,
+        subcommands: [Invite.self, Join.self, List.self, Remove.self, Rename.self, Address.self])
+
+    /// The options that all subcommands have.
+    struct Options: ParsableArguments {
+        @Flag(name: .long, help: "Print the result as JSON, on one line.")
+        var json = false
+
+        @OptionGroup var daemon: DaemonOptions
+
+        private struct Result: Encodable {
+            let ok = true
+            let message: String?
+            let homes: [HomeStatus]
+        }
+
+        func send(_ request: HomeRequest) throws -> ControlReply {
+            try daemon.send(.home(request), timeout: request.timeout)
+        }
+
+        /// Sends a request and prints its result.
+        func execute(_ request: HomeRequest) throws {
+            let reply = try send(request)
+            guard json else { return Output.writeMessage(reply.message ?? "done") }
+            Output.writeLine(try JSONCoding.string(Result(message: reply.message, homes: reply.homes?.homes ?? [])))
+        }
+    }
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List the homes: reachable or not, since when, and their releases.",
+            discussion: """
+                EXAMPLES
+                  bramble home list
+                  bramble home list --json
+                """)
+
+        @OptionGroup var options: Options
+
+        func run() throws {
+            let report = try options.send(HomeRequest(.list)).homes ?? HomesReport(homes: [])
+            if options.json { return Output.writeLine(try JSONCoding.string(report)) }
+            Output.write(HomeTable(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
+        }
+    }
+
+    struct Remove: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Remove a home, or withdraw its invitation.",
+            discussion: """
+                A removed home gets nothing new and can't change anything. It keeps what it has, and serves on alone. \
+                To come back, it needs a new invitation. With this home's own name, this home leaves.
+
+                EXAMPLES
+                  bramble home remove parents
+                """)
+
+        @Argument(help: "The home's name. `bramble home list` shows it.")
+        var name: String
+
+        @OptionGroup var options: Options
+
+        func run() throws { try options.execute(HomeRequest(.remove, name: name)) }
+    }
+
+    struct Rename: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Name this home, or rename another one.",
+            usage: "bramble home rename [<old>] <new> [--json] [--config <file>] [--socket <path>]",
+            discussion: """
+                Visitors see the name in the header X-Served-From. The first home is called "home" until you name it.
+
+                EXAMPLES
+                  bramble home rename flat
+                  bramble home rename parents cottage
+                """)
+
+        @Argument(help: "The new name, after the old one if it isn't this home's.")
+        var names: [String]
+
+        @OptionGroup var options: Options
+
+        func validate() throws {
+            guard names.count <= 2 else { throw ValidationError("Write the new name, or the old and the new one.") }
+        }
+
+        func run() throws {
+            var request = HomeRequest(.rename, name: names.dropLast().first)
+            request.newName = names.last
+            try options.execute(request)
+        }
+    }
+
+    struct Address: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Change where other homes reach a home.",
+            discussion: """
+                If the link is down because an address has changed, run this in the home that dials.
+
+                EXAMPLES
+                  bramble home address --address new.example.org
+                  bramble home address parents --address 203.0.113.7:8443
+                  bramble home address parents --none
+                """)
+
+        @Argument(help: "The home's name. Default: this home.")
+        var name: String?
+
+        @Option(name: .long, help: "A name or an IP address, with :PORT unless that is 443. Up to four times.")
+        var address: [String] = []
+
+        @Flag(name: .customLong("none"), help: "The home has no address, and only dials out.")
+        var hasNone = false
+
+        @OptionGroup var options: Options
+
+        func validate() throws {
+            guard address.isEmpty == hasNone else { throw ValidationError("Use either --address or --none.") }
+        }
+
+        func run() throws { try options.execute(HomeRequest(.setAddresses, name: name, addresses: address)) }
+    }
+}
