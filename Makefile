@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate fuzz \
-        lab conformance test-slow test-homes test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-homes bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -182,6 +182,9 @@ bench-publish: setup-bench $(MEASURED) ## a new site on all nodes, beside rsync,
 
 bench-settings: setup-bench $(MEASURED) ## a changed setting on ten nodes, beside nginx, a minute (NODES=3 RUNS=10)
 	@exec $(BENCH) Tests/Lab/bench_settings.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
+
+bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies beside rsync, an idle link, half an hour (SHORT=1: two minutes)
+	@exec $(BENCH) Tests/Lab/bench_homes.py $(if $(SHORT),--short)
 
 bench-boot: setup-qemu ## the image's start, memory and writes beside a stock Debian 13 with nginx, an hour (RUNS=3 MINUTES=20)
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image

@@ -1,4 +1,4 @@
-"""Finds the calls of `block` in the tests that `make test` runs. It reads their source: most of them need root."""
+"""Finds the calls of `block` in the tests that `make test` or `make test-homes` runs, by reading their source."""
 
 import ast
 from collections.abc import Iterator
