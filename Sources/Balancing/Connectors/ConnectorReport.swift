@@ -1,0 +1,90 @@
+public import Wire
+
+/// The state of a tunnel's connector on one node, broadcast for the status and to coordinate restarts.
+public struct ConnectorReport: Hashable, Sendable {
+    /// What the connector does.
+    public enum State: UInt8, CaseIterable, Hashable, Sendable {
+        /// It doesn't run, because the node can't serve or is out of service.
+        case stopped
+        /// It runs, but isn't ready.
+        case connecting
+        /// It is ready.
+        case connected
+        /// It finishes its requests.
+        case stopping
+        /// It has exited, and starts again after a backoff.
+        case failed
+        /// The node lacks its program.
+        case noProgram
+        /// The service manager hasn't started its supervisor.
+        case noSupervisor
+        /// The web server can't listen on the tunnel's port.
+        case portInUse
+    }
+
+    /// Where the node is in changing to new settings or a new program.
+    public enum Update: UInt8, CaseIterable, Hashable, Sendable {
+        /// No change is due.
+        case idle
+        /// The node waits for its turn.
+        case waiting
+        /// The node has taken its turn, and the new connector isn't ready yet.
+        case inProgress
+        /// The new program can't be installed on the node.
+        case failed
+    }
+
+    /// The maximum number of reports in a message, and so of tunnels.
+    public static let maxPerMessage = 4
+    /// The maximum length of a tunnel's name in bytes. Its program's pseudo app name must fit a ``ProgramReport``.
+    public static let maxNameLength = 24
+
+    /// The name of the tunnel.
+    public var tunnel: String
+    /// What the connector does.
+    public var state: State
+    /// The progress of a change.
+    public var update: Update
+    /// Whether the connector should be ready, and hasn't been for some time.
+    public var needsAttention: Bool
+
+    /// Creates a report.
+    public init(tunnel: String, state: State, update: Update = .idle, needsAttention: Bool = false) {
+        (self.tunnel, self.state, self.update, self.needsAttention) = (tunnel, state, update, needsAttention)
+    }
+
+    /// Whether the node that has sent this report goes before the receiver, so that the receiver must not restart yet.
+    public func blocksRestart(of receiver: NodeID, from sender: NodeID) -> Bool {
+        update == .inProgress || update == .waiting && sender < receiver
+    }
+
+    /// Encodes up to ``maxPerMessage`` reports. The message is the node's complete list.
+    public static func encodeMessage(of reports: [ConnectorReport]) -> [UInt8] {
+        let reports = reports.prefix(maxPerMessage)
+        var writer = ByteWriter(capacity: 128)
+        writer.writeInteger(UInt8(reports.count))
+        for report in reports {
+            writer.writeString(report.tunnel)
+            writer.writeInteger(report.state.rawValue)
+            writer.writeInteger(report.update.rawValue)
+            writer.writeInteger(UInt8(report.needsAttention ? 1 : 0))
+        }
+        return writer.bytes
+    }
+
+    /// Decodes a message. It ignores what a newer version may add: more reports, other states and trailing bytes.
+    public static func decode(_ bytes: ArraySlice<UInt8>) throws(DecodeError) -> [ConnectorReport] {
+        var reader = ByteReader(bytes)
+        var reports: [ConnectorReport] = []
+        for _ in 0..<min(Int(try reader.readInteger(UInt8.self)), maxPerMessage) {
+            let tunnel = try reader.readString()
+            guard tunnel.utf8.count <= maxNameLength else { throw .badValue }
+            reports.append(
+                ConnectorReport(
+                    tunnel: tunnel, state: State(rawValue: try reader.readInteger()) ?? .connecting,
+                    update: Update(rawValue: try reader.readInteger()) ?? .idle,
+                    needsAttention: try reader.readInteger(UInt8.self) & 1 != 0))
+        }
+        return reports
+    }
+}
