@@ -23,6 +23,8 @@ public struct ClientInfo: Hashable, Sendable {
     package var forwardedPort: String?
     /// How far the connection's remote end is trusted as a proxy.
     package var proxyTrust = ProxyTrust.none
+    /// What is believed from the tunnel's connector that has opened the connection; nil for any other client.
+    package var connector: ConnectorTrust?
     /// Whether any authenticating proxy is configured, whether or not this request came through one.
     package var hasSignInProxies = false
     /// The `Host` of a plain HTTP request for a status page, without its port. It must be checked against the node's

@@ -15,7 +15,7 @@ package struct ForwardedHeaderCache {
     package mutating func headerLines(
         for head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, at port: @autoclosure () -> Int?
     ) -> ByteBuffer {
-        let isTrusted = client.cameThroughProxy && client.proxyTrust >= .trusted
+        let isTrusted = client.cameThroughProxy && client.proxyTrust >= .trusted || client.connector != nil
         let range = head.host ?? 0..<0
         if !isTrusted, cachedLines.readableBytes > 0, Self.matches(range, of: bytes, cachedHost) { return cachedLines }
         let text = Self.makeLines(
@@ -37,7 +37,8 @@ package struct ForwardedHeaderCache {
         _ head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, host: String, port: Int?, isTrusted: Bool
     ) -> ByteBuffer {
         func trustedValue(_ name: StaticString) -> String? {
-            isTrusted ? RequestHeaderFilter.joinedValues(name, head, in: bytes) : nil
+            // A connector passes these lists on from the visitor.
+            isTrusted && client.connector == nil ? RequestHeaderFilter.joinedValues(name, head, in: bytes) : nil
         }
         let address = client.address?.description ?? "unknown"
         let scheme = (isTrusted ? client.forwardedScheme : nil) ?? (client.isSecure ? "https" : "http")

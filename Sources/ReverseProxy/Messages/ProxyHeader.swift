@@ -12,6 +12,8 @@ enum ProxyHeader {
     case genericIdentity(isUnderscoreVariant: Bool)
     /// Repeats the client's address. Tunnel services pass it on unchecked, so it is forwarded only if it is correct.
     case clientAddress
+    /// `CF-Connecting-IP`. Forwarded from a trusted proxy, and from a connector whose far end overwrites it.
+    case cloudflareAddress
     /// A proxy header spelled with `_` for `-`. Dropped: CGI-style servers treat both alike, and proxies don't filter
     /// this form.
     case underscoreVariant
@@ -54,6 +56,8 @@ enum ProxyHeader {
             self = .allowed(from: isIdentity ? .signIn : .trusted)
         } else if name == "x-client-ip" || name == "true-client-ip" {
             self = .clientAddress
+        } else if name == "cf-connecting-ip" {
+            self = .cloudflareAddress
         } else if name.hasPrefix("cf-connecting-ip") {
             self = .allowed(from: .trusted)
         } else if Self.identityPrefixes.contains(where: name.hasPrefix) {
@@ -85,6 +89,7 @@ enum ProxyHeader {
         case .genericIdentity(let isUnderscoreVariant):
             !client.hasSignInProxies || (trust == .signIn && !isUnderscoreVariant)
         case .clientAddress: client.forwardedAddress != nil && IPAddress(value) == client.forwardedAddress
+        case .cloudflareAddress: trust >= .trusted || client.connector?.addressHeader == .cfConnectingIP
         case .rewritten, .underscoreVariant: false
         }
     }

@@ -8,13 +8,14 @@ extension ClientInfo {
     /// because a wrong redirect would loop.
     var usesHTTPS: Bool { forwardedScheme.map { $0 == "https" } ?? (isSecure || cameThroughProxy) }
 
-    /// Describes the remote end of `channel`.
-    init(_ channel: any Channel) {
+    /// Describes the remote end of `channel`. A tunnel's connector is a proxy, whatever headers it sends.
+    init(_ channel: any Channel, connector: ConnectorTrust? = nil) {
         let address = Self.unmappedAddress(channel.remoteAddress)
         let localAddress = Self.unmappedAddress(channel.localAddress)
         let ownAddresses = [.v4(0x7F00_0001), .v6(0, 1), localAddress]
         self.init(
             address: address, connectedTo: localAddress, isThisNode: address != nil && ownAddresses.contains(address))
+        if connector != nil { (self.connector, cameThroughProxy, isThisNode) = (connector, true, false) }
     }
 
     /// A copy with `unverifiedHost` set, for the check against DNS rebinding. It stays nil over TLS, where the browser

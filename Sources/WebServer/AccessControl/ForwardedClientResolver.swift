@@ -17,11 +17,31 @@ struct ForwardedClientResolver {
         var client = connection
         client.hasSignInProxies = !signIn.isEmpty
         if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
-        if let proxy = connection.address, isTrusted(proxy) {
+        if let connector = connection.connector {
+            // `trusted_proxies` may have the loopback address, but that is meant for another program.
+            applyHeaders(of: head, in: bytes, from: connector, to: &client)
+        } else if let proxy = connection.address, isTrusted(proxy) {
             client.proxyTrust = signIn.contains { $0.contains(proxy) } ? .signIn : .trusted
             if head.cameThroughProxy { applyForwardingHeaders(of: head, in: bytes, to: &client) }
         }
         return client
+    }
+
+    /// Sets the client's address and scheme from the headers that a connector's far end overwrites or appends to.
+    private func applyHeaders(
+        of head: RequestHead, in bytes: Span<UInt8>, from connector: ConnectorTrust, to client: inout ClientInfo
+    ) {
+        let headers = HeaderLookup(head)
+        let addresses: String? =
+            switch connector.addressHeader {
+            case .cfConnectingIP: headers.joined("cf-connecting-ip", in: bytes)
+            case .realIP: headers.joined("x-real-ip", in: bytes)
+            case .forwardedFor: headers.joined("x-forwarded-for", in: bytes)
+            case nil: nil
+            }
+        client.forwardedAddress = Self.parseAddress(Self.clientEntry(of: addresses, hops: 0))
+        let schemes = connector.includesScheme ? headers.joined("x-forwarded-proto", in: bytes) : nil
+        client.forwardedScheme = Self.clientEntry(of: schemes, hops: 0).map(Self.normalizedScheme)
     }
 
     /// Sets the client's address, scheme, host and port from the headers of a trusted proxy.

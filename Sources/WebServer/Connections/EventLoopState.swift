@@ -97,7 +97,9 @@ final class EventLoopState {
     /// Registers a new connection; returns false if a connection limit is reached.
     func register(_ connection: any ServedConnection, of client: ClientInfo) -> Bool {
         // All clients of a proxy share its address, so it is exempt from the per-client limit.
-        let isExempt = client.isThisNode || client.address.map(settings.clientResolver.isTrusted) ?? true
+        let isExempt =
+            client.isThisNode || client.connector != nil
+            || client.address.map(settings.clientResolver.isTrusted) ?? true
         let network = isExempt ? nil : client.address?.clientNetwork
         guard connectionLimiter.acquire(isThisNode: client.isThisNode, for: network) else {
             counters.recordRefusedConnection()

@@ -54,12 +54,13 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     /// The remote end of the connection.
     var client = ClientInfo(address: nil)
 
-    /// `isSecure` means that a TLS handler precedes this one in the pipeline.
-    init(_ loop: EventLoopState, isSecure: Bool = false) {
+    /// `isSecure` means that a TLS handler precedes this one in the pipeline. `connector` is set on a tunnel's port.
+    init(_ loop: EventLoopState, isSecure: Bool = false, connector: ConnectorTrust? = nil) {
         self.loop = loop
         self.isSecure = isSecure
         output = ResponseWriter(isEncrypted: isSecure, reusableBuffer: loop.reusableBuffer)
         parser = RequestParser(loop.settings.requestLimits)
+        client.connector = connector
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -72,7 +73,7 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        client = ClientInfo(context.channel)
+        client = ClientInfo(context.channel, connector: client.connector)
         guard loop.register(self, of: client) else {
             phase = .closed
             context.close(promise: nil)

@@ -31,7 +31,7 @@ extension Responder {
         }
         guard let mount else { return nil }
         let app = mount.app
-        if !client.usesHTTPS, let location = httpsRedirector.location(for: head, in: bytes) {
+        if !client.usesHTTPS, let location = httpsRedirector.location(for: head, in: bytes, of: client) {
             let isGetOrHead = head.method == .get || head.method == .head
             return .response(redirect(to: location, isGetOrHead ? .movedPermanently : .permanentRedirect, "no-cache"))
         }

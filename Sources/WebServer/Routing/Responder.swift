@@ -144,7 +144,7 @@ struct Responder: Sendable {
     ) -> Response {
         let isRead = head.method == .get || head.method == .head
         guard isRead || site.hasProxyRules else { return optionsOrMethodNotAllowed(head) }
-        if !client.usesHTTPS, let location = httpsRedirector.location(for: head, in: bytes) {
+        if !client.usesHTTPS, let location = httpsRedirector.location(for: head, in: bytes, of: client) {
             return redirect(to: location, isRead ? .movedPermanently : .permanentRedirect, "no-cache")
         }
         if let hostSite = virtualHostSite(for: head, in: bytes) {

@@ -1,3 +1,4 @@
+public import HTTPCore
 public import Logging
 public import ReverseProxy
 public import ServiceLifecycle
@@ -49,6 +50,9 @@ public struct HTTPServer: Service {
         public var trustedProxies: [IPNetwork] = []
         /// The authenticating proxies, which may also tell apps which user has signed in.
         public var signInProxies: [IPNetwork] = []
+        /// The loopback ports for tunnels' connectors, each with the headers that are believed there. No request at such
+        /// a port counts as local.
+        public var connectorPorts: [UInt16: ConnectorTrust] = [:]
         /// Whether files without precompressed variants are compressed on demand. Suitable only for low traffic.
         public var compressesOnDemand = false
         /// The password-protected parts of the site.
@@ -108,6 +112,9 @@ public struct HTTPServer: Service {
 
     /// The addresses being listened on, with the actual port if 0 was configured; empty while the server isn't running.
     public var boundAddresses: [Wire.SocketAddress] { shared.server.withLock { $0 }?.addresses ?? [] }
+
+    /// The ports for tunnels' connectors that the server listens on.
+    public var boundConnectorPorts: Set<UInt16> { shared.server.withLock { $0 }?.connectorListeners.boundPorts ?? [] }
 
     /// A snapshot of the server's request and connection counters.
     public struct TrafficStatistics: Hashable, Sendable {
@@ -207,6 +214,7 @@ public struct HTTPServer: Service {
         defer { retryTimer?.cancel() }
         configurations.wakeUp()
         for await _ in wakeUps {
+            var hasConnectorPorts = true
             await configurations.take { configuration, isChanged in
                 if isChanged { await server.applySettings(of: configuration) }
                 await server.listeners.bind(configuration) { status in
@@ -214,10 +222,11 @@ public struct HTTPServer: Service {
                     if status.http.addresses != last.http.addresses { announce(status.http.addresses) }
                     last = status
                 }
+                hasConnectorPorts = await server.connectorListeners.bind(configuration.connectorPorts)
             }
             if requiresHTTP, last.http.addresses.isEmpty, let error = last.http.error { throw error }
             retryTimer?.cancel()
-            guard last.http.error != nil || last.https.error != nil else { continue }
+            guard last.http.error != nil || last.https.error != nil || !hasConnectorPorts else { continue }
             retryTimer = Task { [configurations] in
                 try await Task.sleep(for: Self.bindRetryDelay)
                 configurations.wakeUp()

@@ -9,6 +9,7 @@ internal import Wire
 struct RunningServer: Sendable {
     private let group: MultiThreadedEventLoopGroup
     let listeners: ListenerSet
+    let connectorListeners: ConnectorListeners
     private let limiter: ConnectionLimiter
     private let loops: [NIOLoopBound<EventLoopState>]
     private let logger: Logger
@@ -77,6 +78,14 @@ struct RunningServer: Sendable {
             try pipeline.addHandlers([NIOSSLServerHandler(context: tls), ALPNHandler(state.value)])
         }
         listeners = ListenerSet(context, redirector: redirector)
+        connectorListeners = ConnectorListeners { [backlog = configuration.backlog] addresses, trust in
+            Listener.Context(addresses: addresses, backlog: backlog, group: group, exhaustionMonitor: exhaustionMonitor)
+            {
+                channel, _ in
+                guard let state = statesByLoop[ObjectIdentifier(channel.eventLoop)] else { throw ChannelError.eof }
+                try channel.pipeline.syncOperations.addHandler(HTTP1Connection(state.value, connector: trust))
+            }
+        }
     }
 
     /// Passes everything but the ports to the event loops, and returns when all of them use it.
@@ -112,6 +121,7 @@ struct RunningServer: Sendable {
     /// Stops listening, gives in-flight responses `gracePeriod` to finish, then closes everything.
     func stop(within gracePeriod: Duration) async {
         await listeners.close()
+        await connectorListeners.bind([:])
         let finished = loops.map { loop in loop.eventLoop.flatSubmit { loop.value.stop() } }
         let abortTasks = loops.map { loop in
             loop.eventLoop.scheduleTask(in: .nanoseconds(gracePeriod.wholeNanoseconds)) { loop.value.abortAll() }

@@ -13,14 +13,16 @@ final class HTTPSRedirector: Sendable {
     func setPort(to port: UInt16?) { self.port.store(port ?? 0, ordering: .relaxed) }
 
     /// The HTTPS URL for this request; nil if it shouldn't be redirected.
-    func location(for head: RequestHead, in bytes: Span<UInt8>) -> String? {
+    func location(for head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo) -> String? {
         let port = port.load(ordering: .relaxed)
         guard port != 0, certificates.hasSource, let host = head.host, !host.isEmpty else { return nil }
         let text = bytes.text(host)
         // A colon inside IPv6 brackets doesn't start a port.
         let end = text.lastIndex(of: ":").flatMap { text[$0...].contains("]") ? nil : $0 } ?? text.endIndex
         let path = bytes.percentEncodedText(head.path)
-        return "https://" + text[..<end] + (port == 443 ? "" : ":\(port)") + (path.isEmpty ? "/" : path)
+        // A tunnel's visitors reach its far end, not this server's port.
+        let hasDefaultPort = port == 443 || client.connector != nil
+        return "https://" + text[..<end] + (hasDefaultPort ? "" : ":\(port)") + (path.isEmpty ? "/" : path)
             + bytes.percentEncodedText(head.query)
     }
 }
