@@ -269,6 +269,8 @@ public struct Configuration: Hashable, Sendable {
     public var apps: [App] = []
     /// Each `[[service]]`
     public var services: [Service] = []
+    /// Each `[[tunnel]]`
+    public var tunnels: [Tunnel] = []
     /// `[git]`
     public var git = Git()
     /// `[http]`

@@ -27,6 +27,7 @@ extension Configuration {
                 (old, new) = ("old secret", "new secret")
             } else if old == new,
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
+                    || setting.path == "tunnel" && tunnels != newer.tunnels
             {
                 (old, new) = ("old settings", "new settings")
             }

@@ -13,7 +13,8 @@ struct SettingFieldTests {
     private static let samples = [
         "names": "[\"www.example.org\"]", "fallback": "\"index.html\"", "routes": "[\"example.org/api\"]",
         "check": "\"/up\"", "check_host": "\"example.org\"", "backup": "[\"https://example.org\"]",
-        "env": "{ TOKEN = \"x\" }",
+        "env": "{ TOKEN = \"x\" }", "token": "\"x\"", "files": "{ key = \"x\" }",
+        "trusted_headers": "[\"X-Real-IP\"]",
     ]
 
     private func parse(_ text: String) -> Configuration.LoadResult {

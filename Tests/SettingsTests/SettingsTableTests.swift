@@ -77,7 +77,9 @@ struct SettingsTableTests {
     @Test("secrets are marked, and neither listings nor problems show them")
     func secrets() throws {
         #expect(
-            all.filter(\.isSecret).map(\.path) == ["cluster.key", "https.eab_hmac_key", "protect", "app", "dns.secret"])
+            all.filter(\.isSecret).map(\.path) == [
+                "cluster.key", "https.eab_hmac_key", "protect", "app", "tunnel", "dns.secret",
+            ])
         let secrets = [
             KeyCommandSupport.NewKey().text, "c2VjcmV0LWhtYWM",
             "$2b$10$IVCgVO76RF1H0Bcg8uHT9us41ybJkSEVEtsj1OVbYddcYSkpCCf/a",

@@ -3,9 +3,10 @@
 enum DocumentMerge {
     typealias Table = [String: TOMLNode]
 
-    /// For each repeated section: the field that identifies an entry, and the one with its secrets.
-    private static let repeated: [String: (identity: String, secret: String?)] = [
-        "app": ("name", "env"), "service": ("port", nil), "protect": ("path", "users"),
+    /// For each repeated section: the field that identifies an entry, and the empty value of each secret one.
+    private static let repeated: [String: (identity: String, secrets: Table)] = [
+        "app": ("name", ["env": .table([:])]), "service": ("port", [:]), "protect": ("path", ["users": .table([:])]),
+        "tunnel": ("name", ["token": .string(""), "files": .table([:])]),
     ]
 
     /// Applies the difference between `original` and `edited` to `current`.
@@ -28,7 +29,7 @@ enum DocumentMerge {
     /// The edited entries stay first and in order, because the line numbers in errors depend on their indices.
     private static func merge(
         from original: [TOMLNode], to edited: [TOMLNode], into current: [TOMLNode],
-        _ kind: (identity: String, secret: String?)
+        _ kind: (identity: String, secrets: Table)
     ) -> [TOMLNode] {
         func match(_ entry: TOMLNode, in entries: [TOMLNode]) -> TOMLNode? {
             entries.first { $0.fields?[kind.identity] == entry.fields?[kind.identity] }
@@ -36,8 +37,8 @@ enum DocumentMerge {
         let kept = edited.compactMap { entry -> TOMLNode? in
             guard var table = entry.fields, let old = match(entry, in: original) else { return entry }
             // In `apply`, missing secrets are kept. Here they were shown, and the person has removed them.
-            if let secret = kind.secret, table[secret] == nil, old.fields?[secret] != nil {
-                table[secret] = .table([:])
+            for (secret, empty) in kind.secrets where table[secret] == nil && old.fields?[secret] != nil {
+                table[secret] = empty
             }
             return merge(old, .table(table), match(entry, in: current))
         }

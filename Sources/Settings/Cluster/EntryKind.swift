@@ -3,7 +3,7 @@ internal import Wire
 
 /// A repeated section whose entries are one cluster setting each, with an inline table as the value.
 enum EntryKind: String, CaseIterable {
-    case sites, app, service
+    case sites, app, service, tunnel
 
     /// What messages call one entry.
     var noun: String { self == .sites ? "site" : rawValue }
@@ -12,7 +12,7 @@ enum EntryKind: String, CaseIterable {
     var identityField: String? {
         switch self {
         case .sites: nil
-        case .app: "name"
+        case .app, .tunnel: "name"
         case .service: "port"
         }
     }
@@ -24,13 +24,13 @@ enum EntryKind: String, CaseIterable {
         return fields.filter { $0.key != identityField }
     }
 
-    /// Returns the canonical key of an entry; nil if `name` isn't a host or a port. The reader checks an app's name.
+    /// Returns the canonical key of an entry; nil if `name` isn't a host or a port. The reader checks other names.
     func key(named name: String) -> SettingKey? {
         let canonical: String? =
             switch self {
             // The reader requires a dot, so a host with one label keeps its trailing dot.
             case .sites: name.contains(".") ? HostName(name).map { "\($0)".contains(".") ? "\($0)" : "\($0)." } : nil
-            case .app: name
+            case .app, .tunnel: name
             case .service: UInt16(name).map { String($0) }
             }
         return canonical.map { SettingKey([rawValue, $0]) }
@@ -57,6 +57,7 @@ enum EntryKind: String, CaseIterable {
             var defaults = Configuration.Service()
             defaults.targetPort = UInt16(key.parts[1]) ?? 0
             return Self.canonical(table, SectionField.service, defaults: defaults)
+        case .tunnel: return Self.canonical(table, SectionField.tunnel, defaults: Configuration.Tunnel())
         case .app:
             var result = Self.canonical(table, SectionField.app(), defaults: Configuration.App())
             // An app must have one of these fields. An empty list is how a file says that visitors can't open the app.

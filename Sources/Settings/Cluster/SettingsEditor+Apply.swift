@@ -138,6 +138,11 @@ extension SettingsEditor {
         restore("env", in: "app", identifiedBy: "name") { name in
             EntryKind.app.key(named: name).flatMap { $0.known(values[$0]) }?.fields?["env"]
         }
+        for field in ["token", "files"] {
+            restore(field, in: "tunnel", identifiedBy: "name") { name in
+                EntryKind.tunnel.key(named: name).flatMap { $0.known(values[$0]) }?.fields?[field]
+            }
+        }
         restore("users", in: "protect", identifiedBy: "path") { path in
             protectedPaths[path].flatMap { $0.users.isEmpty ? nil : .table($0.users) }
         }

@@ -29,6 +29,7 @@ struct StatedSetting {
             node.text.map { SettingKey(["protect", ProtectedPaths.normalized($0)]) }
         }
         settings += sections("app", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.app.key) }
+        settings += sections("tunnel", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.tunnel.key) }
         return settings + sections("service", in: root, identifiedBy: "port") { EntryKind.service.key(named: $0.line) }
     }
 
