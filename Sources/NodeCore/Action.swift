@@ -103,6 +103,8 @@ public enum Action: Sendable {
     case recordTraffic([UpstreamTraffic], of: NodeID)
     /// Replace the list of app programs that a node runs.
     case recordPrograms([ProgramReport], of: NodeID)
+    /// Record the state of a peer's tunnel connectors.
+    case recordConnectors([ConnectorReport], of: NodeID)
     /// Replace the list of floating addresses.
     case setFloatingAddresses([FloatingAddress])
     /// Show this signal on the status lights.

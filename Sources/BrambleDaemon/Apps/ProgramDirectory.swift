@@ -10,8 +10,12 @@ internal import Releases
 ///     apps/guestbook/proven        symlink to the last known good release
 ///     apps/guestbook.env           the environment, owner-only; the app runs as long as this file exists
 ///
-/// That service records what it has started in `/run/bramble-apps`.
+/// That service records what it has started in `/run/bramble-apps`. Tunnels have the same layout below `tunnels`,
+/// without the symlinks.
 struct ProgramDirectory: Sendable {
+    /// What the program is for, and the folder that such programs are in.
+    enum Kind: String { case apps, tunnels }
+
     /// The reason why a program could not be installed or started.
     struct Failure: Error, CustomStringConvertible {
         let description: String
@@ -24,19 +28,23 @@ struct ProgramDirectory: Sendable {
     private let startedDirectory: String
     private let store: ObjectStore
 
-    private var appDirectory: String { "\(root)/\(app)" }
+    /// The folder that the program's sandbox can read.
+    var appDirectory: String { "\(root)/\(app)" }
     private var environmentFile: String { "\(root)/\(app).env" }
 
     /// - Parameter dataDirectory: The node's data directory.
-    init(_ app: String, in dataDirectory: String, store: ObjectStore) {
-        (self.app, root, self.store) = (app, dataDirectory + "/apps", store)
+    init(_ app: String, of kind: Kind = .apps, in dataDirectory: String, store: ObjectStore) {
+        (self.app, root, self.store) = (app, "\(dataDirectory)/\(kind.rawValue)", store)
         // On machines without systemd, another supervisor can take its role.
-        startedDirectory = getenv("BRAMBLE_STARTED_APPS").map { String(cString: $0) } ?? "/run/bramble-apps"
+        let started = getenv("BRAMBLE_STARTED_APPS").map { String(cString: $0) } ?? "/run/bramble-apps"
+        startedDirectory = kind == .apps ? started : started + "/_tunnels"
     }
 
     /// The names of the apps that have an environment file.
-    static func installedApps(in dataDirectory: String) -> [String] {
-        Directory.names(in: dataDirectory + "/apps").filter { $0.hasSuffix(".env") }.map { String($0.dropLast(4)) }
+    static func installedApps(of kind: Kind = .apps, in dataDirectory: String) -> [String] {
+        Directory.names(in: "\(dataDirectory)/\(kind.rawValue)").filter { $0.hasSuffix(".env") }.map {
+            String($0.dropLast(4))
+        }
     }
 
     /// The last release that passed its health checks; nil if there is none.
@@ -62,25 +70,20 @@ struct ProgramDirectory: Sendable {
         Self.readFile(environmentFile) == environment.fileText(for: release)
     }
 
-    /// Extracts a release's program archive, unless that is already done. Blocks for a while.
-    func unpack(_ release: ReleaseID) throws(Failure) {
+    /// Extracts the first of these archives that a release has, unless that is already done. Blocks for a while.
+    func unpack(_ release: ReleaseID, archives: [String] = [AppSite.archiveName]) throws(Failure) {
         let (destination, staging) = ("\(appDirectory)/\(release)", "\(appDirectory)/new")
         guard access(destination, F_OK) != 0 else { return }
-        // Programs may contain secrets. systemd exposes only its own directory to each app.
-        try makeDirectory(root, mode: 0o700)
-        try makeDirectory(appDirectory)
+        try create()
         try remove(staging)
         try makeDirectory(staging)
         let manifest: Manifest
         do throws(StoreError) { manifest = try store.manifest(release) } catch {
             throw Failure(description: "\(error)")
         }
-        guard
-            let archive = manifest.files.first(where: { $0.path == AppSite.archiveName }).map({
-                store.filePath(of: $0.object)
-            })
-        else {
-            throw Failure(description: "release \(release.short) has no program", isReleaseAtFault: true)
+        let files = archives.compactMap { name in manifest.files.first { $0.path == name } }
+        guard let archive = files.first.map({ store.filePath(of: $0.object) }) else {
+            throw Failure(description: "release \(release.short) has no program for this node", isReleaseAtFault: true)
         }
         do throws(Failure) {
             // The app runs as its own user, who must be able to read the files. Fresh modification times invalidate
@@ -106,11 +109,23 @@ struct ProgramDirectory: Sendable {
         try writeEnvironmentFile(environment.fileText(for: release))
     }
 
+    /// Asks systemd to run the unit, which needs neither a release nor variables. Writes nothing if it has been asked.
+    func enable() throws(Failure) {
+        guard access(environmentFile, F_OK) != 0 || access(appDirectory, F_OK) != 0 else { return }
+        try create()
+        try writeEnvironmentFile("TUNNEL=\(app)\n")
+    }
+
     /// Marks a release as the last known good one, and deletes all others.
     func markKnownGood(_ release: ReleaseID) throws(Failure) {
         try updateSymlink("proven", to: release)
+        removeReleases(except: [release])
+    }
+
+    /// Deletes all unpacked releases but these.
+    func removeReleases(except kept: [ReleaseID]) {
         for name in Directory.names(in: appDirectory) {
-            if let other = ReleaseID(name), other != release { try? remove("\(appDirectory)/\(name)") }
+            if let other = ReleaseID(name), !kept.contains(other) { try? remove("\(appDirectory)/\(name)") }
         }
     }
 
@@ -131,6 +146,12 @@ struct ProgramDirectory: Sendable {
     }
 
     // MARK: File operations
+
+    private func create() throws(Failure) {
+        // Programs may contain secrets. systemd exposes only its own directory to each app.
+        try makeDirectory(root, mode: 0o700)
+        try makeDirectory(appDirectory)
+    }
 
     private func writeEnvironmentFile(_ text: String) throws(Failure) {
         let temporaryPath = "\(appDirectory)/env.new"

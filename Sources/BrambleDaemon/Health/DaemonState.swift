@@ -78,6 +78,8 @@ final class DaemonState: Sendable {
         var readTraffic: (@Sendable () -> HTTPServer.TrafficStatistics)?
         /// The state of the apps.
         var apps = AppsSnapshot()
+        /// The state of the tunnels' connectors.
+        var connectors = ConnectorsSnapshot()
         /// Whether an app has stopped running on this node, or runs on no node at all.
         var hasAppOutage = false
         /// The clients that may see the status over HTTP.

@@ -83,6 +83,7 @@ struct OutsideFactFinder: Sendable {
             facts.expectsHTTPS =
                 !https.names.isEmpty || snapshot.ownCertificates != nil || https.redirectsHTTP || https.usesHSTS
         }
+        facts.hasTunnel = !configuration.tunnels.isEmpty
         facts.forwardsPorts = configuration.internet.forwardsPorts
         facts.forwardingProblems = snapshot.internet.forwarding?.problems ?? []
         facts.isFixed = configuration.internet.fixedAddresses.contains(where: \.isIPv4)

@@ -169,6 +169,8 @@ struct Bootstrap {
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
         let internet = InternetServices(daemonState: daemonState, logger: logger)
+        let tunnels = TunnelService(
+            store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let reloader = ConfigurationReloader()
         // The reload that needs a restart also publishes the site folder.
         let restart = RestartTrigger(shutdown) { [folderPublisher] in
@@ -179,7 +181,7 @@ struct Bootstrap {
             subscribers: [
                 privatePages, daemonState, threshold, internet, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
-                certificates, accessLog, web,
+                certificates, accessLog, web, tunnels,
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
@@ -203,7 +205,7 @@ struct Bootstrap {
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
                 mdns: mdns, internet: internet, drain: drain, site: site,
                 activator: activator,
-                fetcher: fetcher, apps: apps, programs: programs, shutdown: shutdown, logger: logger))
+                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, shutdown: shutdown, logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
             .init(service: KeptAliveService(StopSignalMonitor(shutdown: shutdown))),
             // Stops after the web server, so that it logs the last requests.
@@ -235,6 +237,8 @@ struct Bootstrap {
             .init(service: homeLinks),
             .init(service: settingsService),
             .init(service: nodeThread),
+            // Stops first, while the node still answers the connectors' last requests.
+            .init(service: KeptAliveService(tunnels)),
             .init(service: restart, successTerminationBehavior: .gracefullyShutdownGroup),
         ]
         let group = ServiceGroup(

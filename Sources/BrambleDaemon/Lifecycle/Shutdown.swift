@@ -1,3 +1,4 @@
+internal import Balancing
 internal import LinuxPlatform
 internal import Settings
 internal import Synchronization
@@ -55,9 +56,11 @@ final class Shutdown: Sendable {
 }
 
 extension Configuration {
-    /// The maximum duration of a graceful shutdown. First the connections of handed-over addresses drain. Then the web
+    /// The maximum duration of a graceful shutdown. First tunnels' connectors stop, and handed-over addresses drain. Then the web
     /// server's last responses finish in parallel with two hooks: one that may be running, and the final one.
     var maxShutdownDuration: Duration {
-        http.drainTimeout + max(http.drainTimeout, (hooks.timeout + RunningHook.gracePeriod) * 2) + .seconds(5)
+        let connectors = tunnels.isEmpty ? .zero : ConnectorLifecycle.maxStopDuration(drainTimeout: http.drainTimeout)
+        let responses = max(http.drainTimeout, (hooks.timeout + RunningHook.gracePeriod) * 2)
+        return connectors + http.drainTimeout + responses + .seconds(5)
     }
 }

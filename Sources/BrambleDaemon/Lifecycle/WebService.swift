@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -25,11 +26,19 @@ final class WebService: Service {
     private struct Sections: Equatable {
         let http: Configuration.HTTP
         let https: Configuration.HTTPS
+        let connectorPorts: [UInt16: ConnectorTrust]
+
+        init(_ configuration: Configuration) {
+            (http, https) = (configuration.http, configuration.https)
+            connectorPorts = Dictionary(configuration.tunnels.map { ($0.port, ConnectorTrust($0)) }) { first, _ in first
+            }
+        }
 
         func serverConfiguration(from base: HTTPServer.Configuration, _ log: AccessLog?) -> HTTPServer.Configuration {
             var configuration = base
             (configuration.port, configuration.shutdownTimeout) = (http.port, http.drainTimeout)
             configuration.apply(http.limits)
+            configuration.connectorPorts = connectorPorts
             (configuration.trustedProxies, configuration.signInProxies) = (http.trustedProxies, http.signInProxies)
             if let log, http.hasAccessLog { configuration.accessLog = { log.add($0) } }
             if https.isEnabled {
@@ -50,7 +59,7 @@ final class WebService: Service {
         var base = HTTPServer.Configuration()
         (base.addresses, base.certificates) = (configuration.http.addresses, certificates)
         (base.privatePages, base.apps, base.visits) = (privatePages, apps, daemonState.visits)
-        let sections = Sections(http: configuration.http, https: configuration.https)
+        let sections = Sections(configuration)
         server = HTTPServer(
             configuration: sections.serverConfiguration(from: base, accessLog), site: site, endpoints: endpoints,
             logger: logger)
@@ -76,6 +85,8 @@ final class WebService: Service {
         if let time = drain.timeOutOfService, time < applied.withLock({ $0.http.drainTimeout }) {
             statistics.requestsInFlight += base.apps.inboundTunnelCount()
         }
+        // A drain isn't finished while a tunnel's connector may still bring requests.
+        if drain.timeOutOfService != nil { statistics.requestsInFlight += daemonState.snapshot.connectors.runningCount }
         return statistics
     }
 
@@ -119,7 +130,7 @@ final class WebService: Service {
 
 extension WebService: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
-        [SettingsSubscription(to: \.self) { await self.apply(Sections(http: $0.http, https: $0.https)) }]
+        [SettingsSubscription(to: \.self) { await self.apply(Sections($0)) }]
     }
 
     /// Returns when the server uses the settings, and `DaemonState` has the result of binding their ports.

@@ -33,6 +33,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var services: [ServiceStatus]?
     /// This home and the linked ones; nil until a command has named this home.
     public var homes: [HomeStatus]?
+    /// The tunnels and their connectors; nil if there are none.
+    public var tunnels: [TunnelStatus]?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -78,6 +80,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
         case forwarding
+        case tunnels
         case problems = "troubles"
         case realTime = "real_time"
     }

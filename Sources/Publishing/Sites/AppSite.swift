@@ -5,6 +5,7 @@ public import Wire
 /// These host names exist nowhere, and nothing is served for them.
 public enum AppSite {
     private static let hostSuffix = ".bramble-app"
+    private static let tunnelSuffix = ".tunnel"
 
     /// Returns the pseudo host that stores an app's program; nil if the app's name gives no valid host name.
     public static func host(of app: String) -> HostName? { HostName(app + hostSuffix) }
@@ -18,6 +19,17 @@ public enum AppSite {
     /// The name of the only file in an app's release: an archive of the program's folder.
     public static let archiveName = "app.tar.gz"
 
-    /// Returns a site's name for messages: the host name, or "the app …" for a pseudo host.
-    public static func displayName(_ host: HostName) -> String { app(of: host).map { "the app \($0)" } ?? "\(host)" }
+    /// Returns the pseudo host that stores a tunnel's program. No app has a dot in its name, so older versions
+    /// replicate the program, but neither run nor serve it.
+    public static func host(ofTunnel tunnel: String) -> HostName? { host(of: tunnel + tunnelSuffix) }
+
+    /// Returns the tunnel that a pseudo host belongs to; nil for any other host.
+    public static func tunnel(of host: HostName) -> String? {
+        app(of: host).flatMap { $0.hasSuffix(tunnelSuffix) ? String($0.dropLast(tunnelSuffix.count)) : nil }
+    }
+
+    /// Returns a site's name for messages: the host name, or what a pseudo host stands for.
+    public static func displayName(_ host: HostName) -> String {
+        tunnel(of: host).map { "the program of the tunnel \($0)" } ?? app(of: host).map { "the app \($0)" } ?? "\(host)"
+    }
 }

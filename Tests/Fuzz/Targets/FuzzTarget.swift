@@ -35,6 +35,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers,
         dnsMessage, xmlDocument, providerResponse,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
+        connectorReports, tunnelInputs,
         settingsMessage, sharedSettings, storedSettings,
     ]
 }

@@ -48,6 +48,7 @@ extension NodeLoop: ActionExecutor {
             setup.apps.receive(reports, of: node, at: ReleasePort.address(forGossip: address))
         case .removeUpstreams(let node): setup.apps.removeNode(node)
         case .recordPrograms(let programs, let node): setup.apps.receive(programs, of: node)
+        case .recordConnectors(let reports, let node): setup.tunnels.receive(reports, of: node, at: now)
         case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)
         case .setFloatingAddresses: handleFloatingAddressChange(at: now)
         case .showSignal(let signal): lights.show(signal, at: now)
@@ -66,6 +67,7 @@ extension NodeLoop: ActionExecutor {
         setup.site.setVirtualHosts(sites.map(\.host))
         setup.activator.serveHosts(sites)
         setup.programs.setPrograms(hosts.filter { AppSite.app(of: $0.host) != nil })
+        setup.tunnels.setPrograms(hosts)
     }
 
     /// Writes the site replication state to disk in the background, and posts the result to the mailbox.

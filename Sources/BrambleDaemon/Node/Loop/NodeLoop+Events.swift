@@ -46,6 +46,7 @@ extension NodeLoop {
             driver.perform(driver.node.setPrivatePagesFingerprint(fingerprint, at: now))
         case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))
         case .programReports(let programs): driver.perform(driver.node.reportPrograms(programs, at: now))
+        case .connectorReports(let reports): driver.perform(driver.node.reportConnectors(reports))
         case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
         case .setReleasesUnreachable(let areUnreachable):
             driver.perform(driver.node.setReleaseSourcesUnreachable(areUnreachable, at: now))

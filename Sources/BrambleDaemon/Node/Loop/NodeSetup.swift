@@ -31,6 +31,7 @@ struct NodeSetup: Sendable {
     var fetcher: ReleaseFetcher
     var apps: AppHealthMonitor
     var programs: ProgramDeployer
+    var tunnels: TunnelService
     var shutdown: Shutdown
     var logger: Logger
 

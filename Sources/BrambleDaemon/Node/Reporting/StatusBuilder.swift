@@ -48,6 +48,8 @@ enum StatusBuilder {
         warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)
         let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
         warnings += AppStatusBuilder.warnings(apps ?? [])
+        let tunnels = TunnelStatusBuilder.status(snapshot, of: node)
+        warnings += TunnelStatusBuilder.warnings(tunnels ?? [])
         let services = SharingReporting.services(snapshot, node)
         warnings += SharingReporting.warnings(services, node, node.sharing == nil ? snapshot.sharingProblem : nil)
         var site = siteStatus(snapshot, at: now)
@@ -82,6 +84,7 @@ enum StatusBuilder {
         report.sharing = SharingReporting.status(node, names, sharingProblem: snapshot.sharingProblem)
         report.mdns = mdns
         report.forwarding = snapshot.internet.forwarding?.status
+        report.tunnels = tunnels
         report.pairing = pairing
         report.cluster.keys = keys
         HomeStatusBuilder.addHomes(of: node, to: &report)

@@ -11,12 +11,19 @@ struct TrustedClients: Sendable {
     var ownHostNames: Set<String> = []
     /// The networks that the node's interfaces are in now.
     var networks: [IPNetwork] = []
+    /// The addresses of the cluster's nodes while there is a tunnel; otherwise nil.
+    ///
+    /// A connector that is pointed at the ordinary ports looks like any other program on a node, so none of them counts
+    /// as local then.
+    var connectorHosts: Set<IPAddress>?
+
+    private static let loopback = IPNetwork(.v4(0x7F00_0000), prefix: 8)
 
     /// The loopback, private and link-local networks (RFC 1918, RFC 4193, RFC 3927, RFC 4291 §2.5.6).
     ///
     /// 100.64.0.0/10 (RFC 6598) is excluded: behind carrier-grade NAT, it contains the provider's other customers.
     private static let privateNetworks = [
-        IPNetwork(.v4(0x7F00_0000), prefix: 8), IPNetwork(.v6(0, 1), prefix: 128),
+        loopback, IPNetwork(.v6(0, 1), prefix: 128),
         IPNetwork(.v4(0x0A00_0000), prefix: 8), IPNetwork(.v4(0xAC10_0000), prefix: 12),
         IPNetwork(.v4(0xC0A8_0000), prefix: 16), IPNetwork(.v6(0xFC << 56, 0), prefix: 7),
         IPNetwork(.v4(0xA9FE_0000), prefix: 16), IPNetwork(.v6(0xFE8 << 52, 0), prefix: 10),
@@ -63,6 +70,10 @@ struct TrustedClients: Sendable {
 
     private func isLocal(_ client: ClientInfo, or extraNetworks: [IPNetwork] = []) -> Bool {
         guard !client.cameThroughProxy, let address = client.address else { return false }
+        if let connectorHosts, client.isThisNode || connectorHosts.contains(address) || Self.loopback.contains(address)
+        {
+            return extraNetworks.contains { $0.contains(address) }
+        }
         return client.isThisNode
             || [Self.privateNetworks, networks, extraNetworks].joined().contains { $0.contains(address) }
     }

@@ -74,7 +74,8 @@ enum UploadErrorResponses {
         let advice =
             request.client.cameThroughProxy
             ? "This came through a proxy, and the server doesn't know whether it was encrypted on the way there. Use an address that "
-                + "begins with https://. If it's your server, also name the proxy with `bramble config set http.trusted_proxies`."
+                + "begins with https://. If it's your server, also name the proxy with `bramble config set http.trusted_proxies`. "
+                + "A [[tunnel]] must lead to its own port, which `bramble tunnel list` shows, and one with a command needs trusted_headers."
             : "From here, you can only publish over HTTPS. Use an address that begins with https://."
         let warning =
             request.token == nil || request.client.isSecure

@@ -279,7 +279,7 @@ struct NodeHost: SimulatedHost {
         // Garbage collection, drafts and virtual hosts aren't simulated.
         case .removeReleases, .serveDrafts, .serveHosts: return []
         // Apps aren't simulated.
-        case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms: return []
+        case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms, .recordConnectors: return []
         case .setSiteAccess(let access):
             store.isWithheld = access != .open
             return []

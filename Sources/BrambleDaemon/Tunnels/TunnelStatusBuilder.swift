@@ -1,0 +1,106 @@
+internal import Balancing
+internal import ControlAPI
+internal import Membership
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// The connectors of all nodes at one moment.
+struct ConnectorsSnapshot: Equatable, Sendable {
+    /// The number of connectors that run on this node.
+    var runningCount = 0
+    var reports: [NodeID: [ConnectorReport]] = [:]
+}
+
+/// Builds the tunnel section of the status report, and its warnings.
+enum TunnelStatusBuilder {
+    /// The status of each tunnel; nil if there are no tunnels.
+    static func status(_ snapshot: DaemonState.Snapshot, of node: NodeSnapshot) -> [TunnelStatus]? {
+        guard !snapshot.configuration.tunnels.isEmpty else { return nil }
+        let names = node.memberNames
+        return snapshot.configuration.tunnels.map { tunnel in
+            let connectors = node.members.filter { $0.state == .alive }.map { member in
+                var connector = TunnelStatus.Connector(
+                    node: "\(member.id)", name: names[member.id] ?? member.id.short, state: .absent)
+                if let report = snapshot.connectors.reports[member.id]?.first(where: { $0.tunnel == tunnel.name }) {
+                    (connector.state, connector.update) = (state(report.state), update(report.update))
+                    connector.needsAttention = report.needsAttention
+                }
+                return connector
+            }
+            let host = AppSite.host(ofTunnel: tunnel.name)
+            let release = node.site.hosts.first { $0.site == host }?.current?.edition.release
+            return TunnelStatus(
+                name: tunnel.name, kind: tunnel.kind.rawValue, port: tunnel.port,
+                program: release.map { String("\($0)".prefix(8)) },
+                connectors: connectors.sorted { NameOrder.isBefore($0.name, $1.name) })
+        }
+    }
+
+    /// One warning for each lasting problem of a tunnel, with the nodes that have it.
+    static func warnings(_ tunnels: [TunnelStatus]) -> [String] {
+        tunnels.flatMap { tunnel in
+            var groups: [(advice: String, nodes: [String])] = []
+            for connector in tunnel.connectors where connector.needsAttention {
+                let (advice, name) = (advice(for: connector, of: tunnel), TerminalText.escape(connector.name))
+                if let index = groups.firstIndex(where: { $0.advice == advice }) {
+                    groups[index].nodes.append(name)
+                } else {
+                    groups.append((advice, [name]))
+                }
+            }
+            let others =
+                tunnel.connectors.contains { $0.state == .connected }
+                ? "Visitors reach the other nodes." : "No visitor reaches this cluster through it."
+            let warnings = groups.map {
+                "The tunnel \(tunnel.name) isn't connected on \(HumanFormat.list($0.nodes)). \(others) \($0.advice)"
+            }
+            let outdated = tunnel.connectors.filter { $0.update == .failed && !$0.needsAttention }
+            return warnings
+                + outdated.map {
+                    "The new program of the tunnel \(tunnel.name) can't be installed on \(TerminalText.escape($0.name)), "
+                        + "which keeps the old one. `journalctl -u bramble` there shows why."
+                }
+        }
+    }
+
+    private static func advice(for connector: TunnelStatus.Connector, of tunnel: TunnelStatus) -> String {
+        let (unit, update) = ("bramble-tunnel@\(tunnel.name)", "`bramble tunnel update \(tunnel.name)`")
+        let rollout =
+            connector.update == .inProgress
+            ? " It has just got a new token, command or program, and the other nodes keep the old one." : ""
+        return switch connector.state {
+        case .noProgram where connector.update == .failed:
+            "Its program can't be installed there, and may be for another processor. `journalctl -u bramble` there "
+                + "shows why, and \(update) replaces it."
+        case .noProgram: "Its program is missing. \(update) gives it to all nodes."
+        case .noUnit: "systemd hasn't started its connector. `systemctl status bramble-apps \(unit)` there shows why."
+        case .portInUse: "Another program has port \(tunnel.port). Stop it, or give the tunnel another port."
+        default: "`journalctl -u \(unit)` there shows why." + rollout
+        }
+    }
+
+    private static func state(_ state: ConnectorReport.State) -> TunnelStatus.Connector.State {
+        switch state {
+        case .stopped: .stopped
+        case .connecting: .connecting
+        case .connected: .connected
+        case .stopping: .stopping
+        case .failed: .failed
+        case .noProgram: .noProgram
+        case .noSupervisor: .noUnit
+        case .portInUse: .portInUse
+        }
+    }
+
+    private static func update(_ update: ConnectorReport.Update) -> TunnelStatus.Connector.Update? {
+        switch update {
+        case .idle: nil
+        case .waiting: .waiting
+        case .inProgress: .inProgress
+        case .failed: .failed
+        }
+    }
+}

@@ -1,0 +1,74 @@
+/// A tunnel, and its connector on each node.
+public struct TunnelStatus: Codable, Hashable, Sendable {
+    /// The connector on one node.
+    public struct Connector: Codable, Hashable, Sendable {
+        /// What a connector does.
+        public enum State: String, Codable, Sendable {
+            /// It is ready for visitors. For a `command`, that means that it has run for three seconds.
+            case connected
+            /// It runs, but isn't ready.
+            case connecting
+            /// It finishes its requests.
+            case stopping
+            /// It doesn't run, because the node can't serve or is out of service.
+            case stopped
+            /// It has exited, and starts again after a backoff.
+            case failed
+            /// The node lacks its program.
+            case noProgram = "no_program"
+            /// systemd hasn't started its unit.
+            case noUnit = "no_unit"
+            /// The node can't listen on the tunnel's port.
+            case portInUse = "port_in_use"
+            /// The node reports nothing about this tunnel: it has an older version, or its own settings.
+            case absent
+        }
+
+        /// Where a node is in changing to new settings or a new program.
+        public enum Update: String, Codable, Sendable {
+            /// The node waits for its turn.
+            case waiting
+            /// The new connector isn't ready yet.
+            case inProgress = "in_progress"
+            /// The new program can't be installed.
+            case failed
+        }
+
+        /// The node's ID.
+        public var node: String
+        /// The node's name.
+        public var name: String
+        /// What the connector does.
+        public var state: State
+        /// The progress of a change; nil if none is due.
+        public var update: Update?
+        /// Whether the connector should be ready, and hasn't been for ten seconds.
+        public var needsAttention = false
+
+        /// Creates a connector's status.
+        public init(node: String, name: String, state: State) {
+            (self.node, self.name, self.state) = (node, name, state)
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case node, name, state, update
+            case needsAttention = "needs_attention"
+        }
+    }
+
+    /// The tunnel's name.
+    public var name: String
+    /// `cloudflare` or `command`.
+    public var kind: String
+    /// The port on `localhost` to which the connector sends visitors.
+    public var port: UInt16
+    /// The first digits of the ID of its program's release; nil if it has no program.
+    public var program: String?
+    /// The connectors of the nodes that are alive, sorted by name.
+    public var connectors: [Connector]
+
+    /// Creates a tunnel's status.
+    public init(name: String, kind: String, port: UInt16, program: String?, connectors: [Connector]) {
+        (self.name, self.kind, self.port, self.program, self.connectors) = (name, kind, port, program, connectors)
+    }
+}
