@@ -57,7 +57,7 @@ let layers: [Target] = [
     .target(
         name: "OperatorTools",
         dependencies: [
-            "ControlAPI", "Settings", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
+            "ControlAPI", "Settings", "Outside", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
             "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes", "Wire",
             crypto,
             system, .product(name: "Subprocess", package: "swift-subprocess"),

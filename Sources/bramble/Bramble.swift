@@ -20,7 +20,7 @@ struct Bramble: AsyncParsableCommand {
         subcommands: [
             Run.self, Status.self, Check.self, Config.self, Publish.self, Releases.self, Rollback.self, Diff.self,
             Checkout.self,
-            Sites.self, App.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
+            Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
             Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Key.self, Pair.self, Admit.self,
             Home.self, Image.self, Tidy.self, PrintGitSettings.self,
         ])

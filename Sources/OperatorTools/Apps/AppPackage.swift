@@ -28,8 +28,9 @@ public struct AppPackage: Sendable {
 
     /// Packs a directory, an archive, or (for `-`) an archive on standard input.
     ///
-    /// The output is reproducible: the same files give the same package.
-    public func pack(_ source: String) async throws(Failure) {
+    /// The output is reproducible: the same files give the same package. `archiveName` is for a package that has
+    /// an archive for each processor.
+    public func pack(_ source: String, as archiveName: String? = nil) async throws(Failure) {
         let name = source == "-" ? "the archive" : TerminalText.escape(source)
         // Child processes start in /, so the path must be absolute.
         let programFolder =
@@ -43,7 +44,7 @@ public struct AppPackage: Sendable {
                     "/usr/bin/setpriv", "--pdeathsig", "KILL", "--",
                     "/usr/bin/tar", "--create", "--gzip", "--sort=name", "--mtime=@0", "--owner=0", "--group=0",
                     "--numeric-owner", "--mode=u+rwX,go+rX,a-s", "--format=gnu", "--exclude-vcs", "--no-unquote",
-                    "--file", "\(folder)/\(AppSite.archiveName)", "--directory", programFolder, ".",
+                    "--file", "\(folder)/\(archiveName ?? AppSite.archiveName)", "--directory", programFolder, ".",
                 ], environment: ["LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"])
             try status.requireSuccess(of: "/usr/bin/tar", output: output)
         } catch {

@@ -25,6 +25,14 @@ enum PassphrasePrompt {
         return first
     }
 
+    /// Prompts once, for a secret that is pasted rather than typed. Standard input must be a terminal.
+    static func readPasted(_ prompt: String) throws(FileEditError) -> String {
+        let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
+        guard terminal >= 0 else { throw FileEditError("there is no terminal to ask on. Use a pipe instead.") }
+        defer { close(terminal) }
+        return readWithoutEcho(prompt, on: terminal)
+    }
+
     private static let signals = [SIGINT, SIGTERM, SIGHUP, SIGQUIT]
 
     /// Reads one line. Unlike getpass(3), this disables only the echo, so Ctrl-C still works, and it restores the

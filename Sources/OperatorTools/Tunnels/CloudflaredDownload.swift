@@ -1,0 +1,62 @@
+internal import ControlAPI
+public import LinuxPlatform
+internal import Outside
+public import Settings
+
+/// Downloads cloudflared from a release at GitHub, or from a mirror with the same file names.
+public struct CloudflaredDownload {
+    /// The folder of Cloudflare's latest release.
+    public static let latestRelease = "https://github.com/cloudflare/cloudflared/releases/latest/download"
+
+    private let folder: String
+    private let client = OutsideHTTPClient(userAgent: "bramble/\(Version.current)")
+
+    private static let maxRedirects = 5
+    private static let timeout = Duration.seconds(900)
+
+    /// Creates a download from the folder at this `http` or `https` URL.
+    public init(from folder: String) { self.folder = folder.hasSuffix("/") ? String(folder.dropLast()) : folder }
+
+    /// Returns the program for `processor`, after checking that it is one.
+    public func program(for processor: Processor) async throws(FileEditError) -> [UInt8] {
+        let source = "\(folder)/cloudflared-linux-\(processor.rawValue)"
+        func failure(_ reason: String) -> FileEditError {
+            FileEditError("\(TerminalText.escape(source)) can't be downloaded: \(reason).")
+        }
+        var url = source
+        for _ in 0...Self.maxRedirects {
+            let response: OutsideHTTPResponse
+            do throws(OutsideHTTPError) {
+                response = try await client.send(
+                    OutsideHTTPRequest(
+                        url: url, timeout: Self.timeout, maxResponseSize: ConnectorPackage.maxProgramSize))
+            } catch {
+                throw failure("\(error)")
+            }
+            if response.status == 200 {
+                guard Processor(elfHeader: response.body) == processor else {
+                    throw failure("it isn't a Linux program for \(processor.rawValue)")
+                }
+                return response.body
+            }
+            guard [301, 302, 303, 307, 308].contains(response.status), let location = response.headers["location"]
+            else {
+                throw failure("the server answered with status \(response.status)")
+            }
+            guard let next = Self.resolve(location, against: url) else {
+                throw failure("it redirects to an unsafe place")
+            }
+            url = next
+        }
+        throw failure("it redirects more than \(Self.maxRedirects) times")
+    }
+
+    /// Returns the target of a redirect; nil if it is malformed, or leads from HTTPS to plain HTTP.
+    static func resolve(_ location: String, against url: String) -> String? {
+        if location.hasPrefix("https://") || location.hasPrefix("http://") && url.hasPrefix("http://") {
+            return location
+        }
+        guard location.hasPrefix("/"), !location.hasPrefix("//") else { return nil }
+        return url.split(separator: "/", omittingEmptySubsequences: false).prefix(3).joined(separator: "/") + location
+    }
+}

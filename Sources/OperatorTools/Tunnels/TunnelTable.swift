@@ -1,0 +1,56 @@
+public import ControlAPI
+internal import Settings
+
+/// Renders the tunnels and their connectors, for `bramble status` and `bramble tunnel list`.
+public struct TunnelTable {
+    private let tunnels: [TunnelStatus]
+    private let terminal: TerminalInfo
+
+    /// Creates a table that fits `terminal`.
+    public init(_ tunnels: [TunnelStatus], terminal: TerminalInfo) {
+        (self.tunnels, self.terminal) = (tunnels, terminal)
+    }
+
+    /// The rendered lines.
+    public var lines: [String] {
+        var table = TextTable(header: ["  tunnel", "node", "connector", "service"])
+        for tunnel in tunnels {
+            for (index, connector) in tunnel.connectors.enumerated() {
+                let style: StyledText.Style =
+                    connector.state == .connected ? .success : connector.needsAttention ? .error : .warning
+                table.add([
+                    StyledText(index == 0 ? "  " + TerminalText.escape(tunnel.name) : ""),
+                    StyledText(TerminalText.escape(connector.name)),
+                    StyledText(Self.text(connector, of: tunnel), style),
+                    StyledText(index == 0 ? tunnel.service : ""),
+                ])
+            }
+        }
+        return table.lines(width: terminal.width, useColour: terminal.hasColour)
+    }
+
+    private static func text(_ connector: TunnelStatus.Connector, of tunnel: TunnelStatus) -> String {
+        let state =
+            switch connector.state {
+            // Only cloudflared tells whether it has a connection.
+            case .connected: tunnel.isCloudflare ? "connected" : "running"
+            case .connecting: tunnel.isCloudflare ? "connecting" : "starting"
+            case .stopping: "stopping"
+            case .stopped: "stopped"
+            case .failed: "ended, starts again"
+            case .noProgram: "no program"
+            case .noUnit: "not started by systemd"
+            case .portInUse: "port in use"
+            case .absent: "none"
+            }
+        return state + (connector.update == .waiting ? ", waits to restart" : "")
+    }
+}
+
+extension TunnelStatus {
+    /// The URL to which the connector must send visitors.
+    public var service: String { "http://localhost:\(port)" }
+
+    /// Whether the connector is cloudflared.
+    public var isCloudflare: Bool { kind == Configuration.Tunnel.Kind.cloudflare.rawValue }
+}

@@ -1,0 +1,83 @@
+import ArgumentParser
+import ControlAPI
+import LinuxPlatform
+import OperatorTools
+import Settings
+
+/// The options that say where a tunnel's program comes from, with the code that gives it to all nodes.
+struct TunnelProgramOptions: ParsableArguments {
+    @Option(
+        name: .customLong("program"),
+        help: .init(
+            "A file with the connector's program, at most 128 MB. Repeat it for nodes with another processor.",
+            valueName: "file"))
+    var files: [String] = []
+
+    @Option(
+        name: .long,
+        help: .init(
+            "The folder to download cloudflared from. Default: \(CloudflaredDownload.latestRelease).", valueName: "url")
+    )
+    var from: String?
+
+    func validate() throws {
+        guard let from else { return }
+        guard files.isEmpty else { throw ValidationError("Use --program or --from, not both.") }
+        guard from.utf8.count <= 2048, from.hasPrefix("https://") || from.hasPrefix("http://") else {
+            throw ValidationError("--from must be an address that starts with https://.")
+        }
+    }
+
+    /// Reads or downloads the program, and publishes it. If that fails, prints why and throws an exit code.
+    func publish(for name: String, isCloudflare: Bool, _ daemon: DaemonOptions) async throws {
+        let program: ConnectorPackage
+        do throws(FileEditError) { program = try ConnectorPackage() } catch { throw Output.report(error) }
+        defer { program.cleanUp() }
+        SignalPipe.onTermination(program.cleanUp)
+        do throws(FileEditError) {
+            if files.isEmpty { try await download(into: program) }
+            for file in files { try await program.add(file: file, allowsScript: !isCloudflare) }
+            guard program.hasProgram(for: .current) else {
+                throw FileEditError(
+                    "the program is for another processor. This node needs one for \(Processor.current).")
+            }
+        } catch {
+            throw Output.report(FileEditError("\(error) Nothing was changed."))
+        }
+        let options = PublishOptions(isForced: true, origin: "tunnel \(name)", site: try Tunnel.pseudoHost(for: name))
+        let progressLine = ProgressLine()
+        defer { progressLine.clear() }
+        let report: PublishReport
+        do throws(PublishClient.Failure) {
+            report = try PublishClient(controlPath: daemon.controlPath).publish(program.package.folder, options) {
+                progressLine.show($0.text)
+            }
+        } catch {
+            progressLine.clear()
+            throw error.report()
+        }
+        guard let reason = report.outcome.rejectionReason else { return }
+        progressLine.clear()
+        throw Output.report(FileEditError(reason))
+    }
+
+    /// Downloads cloudflared for all processors, because a node or a linked home with another one may come later.
+    private func download(into program: ConnectorPackage) async throws(FileEditError) {
+        let download = CloudflaredDownload(from: from ?? CloudflaredDownload.latestRelease)
+        let progressLine = ProgressLine()
+        for processor in [Processor.current] + Processor.allCases.filter({ $0 != .current }) {
+            progressLine.show("downloading cloudflared for \(processor)")
+            do throws(FileEditError) {
+                try await program.add(try await download.program(for: processor), for: processor)
+                progressLine.clear()
+            } catch {
+                progressLine.clear()
+                if processor == .current {
+                    throw FileEditError("\(error) You can download it elsewhere, and name the file with --program.")
+                }
+                Output.writeDiagnostic(
+                    "bramble: \(error) Only nodes with the processor \(Processor.current) can run it.")
+            }
+        }
+    }
+}

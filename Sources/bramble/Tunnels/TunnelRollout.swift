@@ -1,0 +1,61 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+import Settings
+
+/// The options for waiting until a tunnel's connectors are ready, with the code that waits.
+struct TunnelRollout: ParsableArguments {
+    static let exitStatusHelp = """
+        Exit status: 0 when it's ready on all nodes that serve, 1 if it can't be, 2 if the daemon on this machine can't \
+        be reached, 3 if it takes longer than --timeout (the nodes carry on).
+        """
+
+    @Flag(name: .long, help: "Don't wait until the connectors are ready.")
+    var noWait = false
+
+    @Option(name: .long, help: .init("How long to wait, in seconds.", valueName: "seconds"))
+    var timeout = 600
+
+    /// How long the reports must stay good, because the first ones may be from before the change.
+    private static let settlingTime = Duration.seconds(2)
+    /// How long a problem must last, because it may be from before the change.
+    private static let problemTime = Duration.seconds(10)
+
+    func validate() throws {
+        guard (1...86400).contains(timeout) else { throw ValidationError("--timeout must be from 1 to 86400 seconds.") }
+    }
+
+    /// Waits until the tunnel's connectors are ready and current, and prints the result.
+    func wait(for name: String, _ options: SettingsOptions) throws {
+        let (client, progressLine) = (options.daemon.client, ProgressLine())
+        let deadline = ContinuousClock.now + .seconds(timeout)
+        var (lastUnready, lastUntroubled) = (ContinuousClock.now, ContinuousClock.now)
+        while true {
+            let (tunnel, now) = (try Tunnel.require(name, from: client), ContinuousClock.now)
+            let expected = tunnel.connectors.filter { $0.state != .stopped && $0.state != .absent }
+            let ready = expected.count { $0.state == .connected && $0.update == nil }
+            if ready < expected.count { lastUnready = now }
+            let hasProblem = expected.contains { $0.needsAttention || $0.update == .failed }
+            if !hasProblem { lastUntroubled = now }
+            let summary = "The tunnel \(name) is ready on \(HumanFormat.count(ready, "node"))"
+            if noWait || now - lastUnready >= Self.settlingTime {
+                progressLine.clear()
+                let advice = ready == 0 ? ", because none is in service. It starts when one is." : "."
+                let text =
+                    noWait ? "The nodes change to it. `bramble tunnel list` shows the progress." : summary + advice
+                return try options.print(tunnel) { _ in text + "\n" }
+            }
+            if now - lastUntroubled >= Self.problemTime || now >= deadline {
+                progressLine.clear()
+                let warnings = try client.requireStatus().warnings.filter { $0.contains("he tunnel \(name) ") }
+                let reason = (warnings.isEmpty ? ["\(summary) so far."] : warnings).joined(separator: " ")
+                if options.json { try Output.writeJSON(tunnel, failure: reason) }
+                Output.writeDiagnostic("bramble: \(reason) The settings are in force, and the nodes keep trying.")
+                throw ExitCode(hasProblem ? 1 : 3)
+            }
+            progressLine.show("ready on \(ready) of \(HumanFormat.count(expected.count, "node"))")
+            usleep(250_000)
+        }
+    }
+}
