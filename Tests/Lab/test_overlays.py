@@ -22,3 +22,14 @@ def test_the_unit_limits_memory_without_slowing_the_daemon_down():
     with open(unit, encoding="utf-8") as file:
         settings = [line.split("=")[0] for line in file if "=" in line and not line.startswith("#")]
     assert "MemoryMax" in settings and "MemoryHigh" not in settings
+
+
+def test_a_connector_has_the_sandbox_of_an_app():
+    def settings(kind: str) -> set[str]:
+        path = f"{PROJECT}/overlays/rootfs/usr/lib/systemd/system/bramble-{kind}@.service"
+        with open(path, encoding="utf-8") as file:
+            sandbox = file.read().partition("DynamicUser=")[2].splitlines()
+        lines = {line.replace(f"bramble-{kind}/", "").replace(f"/{kind}s/", "/") for line in sandbox}
+        return {line for line in lines if not line.startswith(("#", "Environment=", "ExecPaths="))}
+
+    assert "CapabilityBoundingSet=" in settings("app") and settings("app") <= settings("tunnel")

@@ -190,6 +190,8 @@ CLUSTER_CASES = {
     "dns.homes": Case(["parents"], None),
     "dns.fail_back": Case("30s", None),
     "dns.home_names": Case({"parents": "parents.example.org"}, None),
+    # The lab has no systemd to start it: see test_homes_tunnels.py.
+    "tunnel": Case({"command": "sleep 600"}, lambda node: report(node).get("tunnels"), path="tunnel.vps"),
     "lights.quiet": Case(hours(-2, 4), lambda node: shown(node) == "○○○○", {"lights.output": "terminal"}),
     "lights.quiet_shows_trouble": Case(True, None, {"lights.quiet": hours(-2, 4)}),
 }
