@@ -4,7 +4,7 @@ internal import FoundationEssentials
 internal import SwiftASN1
 internal import X509
 
-/// An ACME client (RFC 8555) that obtains certificates for public names with HTTP-01 challenges.
+/// An ACME client (RFC 8555) that obtains certificates for public names with HTTP-01 or DNS-01 challenges.
 public struct ACMEClient: Sendable {
     /// Suspends the task for a duration.
     public typealias SleepFunction = @Sendable (Duration) async -> Void
@@ -14,8 +14,9 @@ public struct ACMEClient: Sendable {
     private var session: ACMESession
     private let accountOptions: ACMEAccountOptions
     private let sleep: SleepFunction
-    /// The URLs of the challenges that this client has responded to. Each is posted only once.
-    private var answeredChallenges: Set<String> = []
+    private let solver: any ACMEChallengeSolver
+    /// The authorizations that this client has responded to. Each gets only one response.
+    private var answered: Set<PendingAuthorization> = []
 
     /// How long the server may take to validate the names and issue the certificate.
     private static let orderTimeoutSeconds: Int64 = 300
@@ -34,11 +35,11 @@ public struct ACMEClient: Sendable {
     /// Creates a client, and fetches the directory of the account's ACME server.
     public init(
         _ account: Issuance.Account, accountOptions: ACMEAccountOptions = ACMEAccountOptions(),
-        transport send: @escaping ACMETransport,
+        solver: any ACMEChallengeSolver = HTTPChallengeSolver(), transport send: @escaping ACMETransport,
         sleep: @escaping SleepFunction = { try? await Task.sleep(for: $0) }
     ) async throws(ACMEError) {
         guard let key = ACMEAccountKey(account.key) else { throw ACMEError(.other, "the account's key is damaged") }
-        (self.account, self.accountOptions, self.sleep) = (account, accountOptions, sleep)
+        (self.account, self.accountOptions, self.solver, self.sleep) = (account, accountOptions, solver, sleep)
         session = try await ACMESession(account.directoryURL, key, send, sleep)
     }
 
@@ -80,7 +81,9 @@ public struct ACMEClient: Sendable {
         var tokens: [String] = []
         for url in try ACMESession.decode(ACMEMessage.Order.self, response).authorizations {
             let authorization = try await postAsGet(ACMEMessage.Authorization.self, at: url).value
-            if authorization.status == "pending" { tokens.append(try Self.challengeToken(of: authorization)) }
+            if authorization.status == "pending", let token = try Self.httpToken(of: authorization) {
+                tokens.append(token)
+            }
         }
         do {
             return Issuance.Order(
@@ -112,11 +115,10 @@ public struct ACMEClient: Sendable {
         }
     }
 
-    /// The HTTP-01 token of an authorization. It is validated strictly, because it is served to anyone who requests it.
-    private static func challengeToken(of authorization: ACMEMessage.Authorization) throws(ACMEError) -> String {
-        guard let challenge = authorization.http01Challenge else {
-            throw ACMEError(.refused, "the issuer doesn't check names over HTTP", invalidatesOrder: true)
-        }
+    /// The HTTP-01 token of an authorization; nil if there is none, as for a wildcard. It is validated strictly, because
+    /// it is served to anyone who requests it.
+    private static func httpToken(of authorization: ACMEMessage.Authorization) throws(ACMEError) -> String? {
+        guard let challenge = authorization.challenge(.http01) else { return nil }
         guard let token = challenge.token, token.utf8.count <= maxTokenLength, Base64URL.isValid(token) else {
             throw ACMEError(.other, "the issuer's token isn't valid", invalidatesOrder: true)
         }
@@ -132,7 +134,7 @@ public struct ACMEClient: Sendable {
             switch resource.status {
             case "pending":
                 // Some servers keep a failed challenge open and retry it (RFC 8555 §8.2).
-                let failure = Self.orderError(of: resource, try await respondToChallenges(resource))
+                let failure = ACMEError(order: resource, try await respondToChallenges(resource, order))
                 if waitedSeconds >= Self.validationTimeoutSeconds, !failure.failedNames.isEmpty { throw failure }
             case "ready": try await finalize(resource, order)
             case "processing": break
@@ -145,11 +147,11 @@ public struct ACMEClient: Sendable {
             default:
                 // One failed name invalidates the order, but the others are still being validated and need their tokens
                 // served.
-                let authorizations = try await respondToChallenges(resource)
+                let authorizations = try await respondToChallenges(resource, order)
                 guard authorizations.contains(where: { $0.status == "pending" }),
                     waitedSeconds < Self.validationTimeoutSeconds
                 else {
-                    throw Self.orderError(of: resource, authorizations)
+                    throw ACMEError(order: resource, authorizations)
                 }
             }
             guard waitedSeconds < Self.orderTimeoutSeconds, !Task.isCancelled else {
@@ -161,26 +163,51 @@ public struct ACMEClient: Sendable {
         }
     }
 
-    /// Fetches an order's authorizations, and responds to each pending challenge that has not been answered yet.
+    /// Fetches an order's authorizations, and responds to the pending ones that the solver has prepared.
     private mutating func respondToChallenges(
-        _ resource: ACMEMessage.Order
+        _ resource: ACMEMessage.Order, _ order: Issuance.Order
     ) async throws(ACMEError) -> [ACMEMessage.Authorization] {
         var authorizations: [ACMEMessage.Authorization] = []
+        var unanswered: [(pending: PendingAuthorization, resource: ACMEMessage.Authorization)] = []
+        var validating: [PendingAuthorization] = []
         for url in resource.authorizations {
             let authorization = try await postAsGet(ACMEMessage.Authorization.self, at: url).value
             authorizations.append(authorization)
-            guard authorization.status == "pending", let challenge = authorization.http01Challenge,
-                challenge.status == "pending",
-                answeredChallenges.insert(challenge.url).inserted
-            else { continue }
-            do throws(ACMEError) {
-                _ = try await post([String: String](), to: challenge.url)
-            } catch {
-                // Another node, or this node before a restart, has already responded.
-                guard error.isChallengeAlreadyAnswered else { throw error }
+            // The server must not make the solver write records for other names.
+            guard authorization.status == "pending", order.names.contains(authorization.name) else { continue }
+            let pending = PendingAuthorization(authorization, thumbprint: order.thumbprint)
+            if answered.contains(pending) || authorization.challenges.contains(where: { $0.status != "pending" }) {
+                validating.append(pending)
+            } else {
+                unanswered.append((pending, authorization))
             }
         }
+        guard !unanswered.isEmpty else { return authorizations }
+        // Sorted, so that a node that takes over starts with the same name.
+        unanswered.sort { $0.pending.name < $1.pending.name }
+        let types = try await solver.prepare(unanswered.map(\.pending), validating: validating)
+        for (pending, authorization) in unanswered {
+            guard let type = types[pending] else { continue }
+            answered.insert(pending)
+            try await respond(to: authorization, with: type)
+        }
         return authorizations
+    }
+
+    /// Asks the server to validate a name.
+    private mutating func respond(
+        to authorization: ACMEMessage.Authorization, with type: ChallengeType
+    ) async throws(ACMEError) {
+        guard let challenge = authorization.challenge(type) else {
+            let detail = "the issuer doesn't check names over \(type == .http01 ? "HTTP" : "DNS")"
+            throw ACMEError(.refused, detail, invalidatesOrder: true)
+        }
+        do throws(ACMEError) {
+            _ = try await post([String: String](), to: challenge.url)
+        } catch {
+            // Another node, or this node before a restart, has already responded.
+            guard error.isChallengeAlreadyAnswered else { throw error }
+        }
     }
 
     /// Submits the CSR for an order whose names are all validated.
@@ -199,28 +226,6 @@ public struct ACMEClient: Sendable {
             // Another node has just finalized the order.
             guard error.problemType == "orderNotReady" else { throw error.attributingNames(among: order.names) }
         }
-    }
-
-    /// The error for a failed order. Challenge errors are preferred, because they are more specific than the order's
-    /// error.
-    private static func orderError(
-        of resource: ACMEMessage.Order, _ authorizations: [ACMEMessage.Authorization]
-    ) -> ACMEError {
-        let failedNames = authorizations.compactMap { authorization in
-            authorization.challenges.compactMap(\.error).first { _ in authorization.status != "valid" }.map {
-                ACMEError($0, isValidationError: true).asFailedName(authorization.identifier.value.lowercased())
-            }
-        }
-        guard let first = failedNames.first else {
-            guard let problem = resource.error else {
-                return ACMEError(.other, "the order has expired", invalidatesOrder: true)
-            }
-            return ACMEError(problem, isValidationError: true).attributingNames(
-                among: authorizations.map(\.identifier.value))
-        }
-        var failure = ACMEError(first.reason, first.detail, invalidatesOrder: true)
-        failure.failedNames = failedNames
-        return failure
     }
 
     private mutating func post(

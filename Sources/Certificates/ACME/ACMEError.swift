@@ -20,8 +20,15 @@ public struct ACMEError: Error, Sendable {
     /// The last component of the problem's type URN, such as `badNonce`.
     var problemType = ""
 
-    init(_ reason: IssuanceFailure, _ detail: String = "", invalidatesOrder: Bool = false) {
+    /// Creates an error. `detail` may be untrusted text.
+    public init(_ reason: IssuanceFailure, _ detail: String = "", invalidatesOrder: Bool = false) {
         (self.reason, self.detail, self.invalidatesOrder) = (reason, Self.sanitize(detail), invalidatesOrder)
+    }
+
+    /// Creates the error for names that can't be validated. An order without them may succeed.
+    public init(failedNames: [FailedName]) {
+        self.init(failedNames.first?.reason ?? .other, failedNames.first?.detail ?? "", invalidatesOrder: true)
+        self.failedNames = failedNames.map { FailedName($0.name, $0.reason, detail: Self.sanitize($0.detail)) }
     }
 
     /// Creates an error from an unsuccessful response.
@@ -56,6 +63,26 @@ public struct ACMEError: Error, Sendable {
         isAccountDeactivated = problemType == "unauthorized" && !isValidationError && detail.contains("deactivated")
     }
 
+    /// Creates the error for a failed order. Challenge errors are preferred, because they are more specific than the
+    /// order's error.
+    init(order: ACMEMessage.Order, _ authorizations: [ACMEMessage.Authorization]) {
+        let failedNames = authorizations.filter { $0.status != "valid" }.compactMap { authorization -> FailedName? in
+            guard let challenge = authorization.challenges.first(where: { $0.error != nil }) else { return nil }
+            var failure = ACMEError(challenge.error, isValidationError: true)
+            if failure.reason == .validationFailed, challenge.type == ChallengeType.dns01.rawValue {
+                failure.reason = .dnsFailed
+            }
+            return failure.asFailedName(authorization.name)
+        }
+        if !failedNames.isEmpty {
+            self.init(failedNames: failedNames)
+        } else if let problem = order.error {
+            self = ACMEError(problem, isValidationError: true).attributingNames(among: authorizations.map(\.name))
+        } else {
+            self.init(.other, "the order has expired", invalidatesOrder: true)
+        }
+    }
+
     /// Whether the challenge was already answered. Boulder, Let's Encrypt's server, keeps a challenge `pending` while
     /// validating it, and rejects a second POST.
     var isChallengeAlreadyAnswered: Bool {
@@ -80,7 +107,7 @@ public struct ACMEError: Error, Sendable {
         let isPerNameRateLimit =
             reason == .rateLimited && (text.contains("failed authorization") || text.contains("prevented"))
         guard failure.failedNames.isEmpty, reason == .refused || isPerNameRateLimit else { return failure }
-        let words = text.split { !$0.isLetter && !$0.isNumber && $0 != "-" && $0 != "." }
+        let words = text.split { !$0.isLetter && !$0.isNumber && !"-.*".contains($0) }
         failure.failedNames = ordered.filter { name in words.contains { $0 == name || $0 == name + "." } }.map(
             asFailedName)
         return failure

@@ -19,9 +19,15 @@ enum ACMEMessage {
         let status: String
         let identifier: Identifier
         let challenges: [Challenge]
+        var wildcard: Bool?
 
-        /// The HTTP-01 challenge, if the server offers one.
-        var http01Challenge: Challenge? { challenges.first { $0.type == "http-01" } }
+        /// The name as it was ordered. The identifier of a wildcard lacks the `*.` (RFC 8555 §7.1.4).
+        var name: String {
+            (wildcard == true && !identifier.value.hasPrefix("*.") ? "*." : "") + identifier.value.lowercased()
+        }
+
+        /// The challenge of this type, if the server offers one.
+        func challenge(_ type: ChallengeType) -> Challenge? { challenges.first { $0.type == type.rawValue } }
     }
 
     struct Identifier: Codable {

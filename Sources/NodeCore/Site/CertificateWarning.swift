@@ -96,6 +96,8 @@ extension IssuanceHistory.Failure {
             case .rateLimited: "\(host) has had too many requests"
             case .refused: "\(host) doesn't issue certificates for these names"
             case .needsAccount: "\(host) needs an account that you make on its website"
+            case .dnsFailed: "this cluster can't prove to \(host) by DNS that the name is yours"
+            case .homeUnreachable: "\(host) would ask another home, and this home has no link to it"
             case .other: "something went wrong between this cluster and \(host)"
             }
         return detail.isEmpty ? text : "\(text) (\(detail))"
@@ -112,6 +114,10 @@ extension IssuanceHistory.Failure {
             case .refused: "Check the names under [https]."
             case .needsAccount:
                 "Get its key ID and its HMAC key there, and set eab_key_id and eab_hmac_key under [https]."
+            case .dnsFailed:
+                "Check the settings under [dns]: they must let this home write TXT records at _acme-challenge."
+            case .homeUnreachable:
+                "See `sudo bramble home list`. With a provider under [dns] that writes TXT records, no link is needed."
             case .other: "Check the issuer under [https]."
             }
         return advice + " Bramble keeps trying, less and less often. To try now, run `sudo bramble certificate renew`."

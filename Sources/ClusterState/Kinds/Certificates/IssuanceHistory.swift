@@ -113,6 +113,15 @@ extension IssuanceHistory {
         return next
     }
 
+    /// Returns the history while no order is placed, because it would fail. That adds no backoff: the time and the count
+    /// stay those of the last real attempt.
+    public func postponing(_ reason: IssuanceFailure, _ detail: String, at time: Int64) -> IssuanceHistory {
+        var next = self
+        next.failure = Failure(
+            reason: reason, detail: detail, time: failure?.time ?? time, retryAt: 0, count: failure?.count ?? 0)
+        return next
+    }
+
     /// Returns the history after an issuance. Names that the certificate lacks are retried with backoff, as after a
     /// failure.
     public func recordingSuccess(at time: Int64, names: [String]? = nil) -> IssuanceHistory {
@@ -164,4 +173,8 @@ public enum IssuanceFailure: UInt8, Hashable, Sendable, CaseIterable {
     case refused = 4
     /// The CA requires an account that the user must create first.
     case needsAccount = 5
+    /// The TXT record for a DNS-01 challenge could not be written, or the CA did not find it.
+    case dnsFailed = 6
+    /// A name may lead to another home, which can't be asked to answer the HTTP-01 challenge.
+    case homeUnreachable = 7
 }
