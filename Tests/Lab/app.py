@@ -92,6 +92,8 @@ class App(BaseHTTPRequestHandler):
         self.send_response(int(wanted.get("status", 200)))
         self.send_header("Content-Length", str(len(text)))
         self.send_header("X-App", NAME)
+        if "from" in wanted:
+            self.send_header("X-Served-From", wanted["from"])
         self.end_headers()
         if wanted.get("dies") == NAME:
             os._exit(1)

@@ -46,7 +46,7 @@ def test_settings_are_changed_on_one_node_and_reach_another(lab, tmp_path):
 
     # Without HTTPS, no node asks an issuer for these names.
     pc.paste("bramble config set https.enabled false")
-    pc.paste(block("https.md", "set https.names"))
+    pc.paste(block("https.md", '"www.example.org"]'))
     assert "www.example.org" in value("https.names")
 
     # The example's address is not in the lab's network, so the reader types one that is.

@@ -5,6 +5,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
+internal import Settings
 internal import Wire
 
 /// Obtains and renews the ACME certificate for the public names when `RenewalSchedule` selects this node.
@@ -35,16 +36,20 @@ struct ACMEWorker: Sendable {
     /// Works until the task is cancelled. `onPoll` runs before each look at the shared records.
     func run(onPoll: () -> Void) async {
         var schedule = RenewalSchedule()
+        var preparer = OrderPreparer(writer: writer, logger: logger)
+        var dns = daemonState.snapshot.configuration.dns
         var delay = Self.pollInterval
         repeat {
             onPoll()
             guard let node = daemonState.snapshot.node else { continue }
+            endBackoff(ifChanged: &dns)
             let (time, issuance) = (Self.unixTime, node.records.issuance)
             if issuance.hasOrphanedParts { mailbox.post(.updateRecords { $0.removeOrphanedIssuanceParts() }) }
             let secondsLeft = time.map { issuance.nextAttempt(for: desiredCertificate, at: $0) - $0 } ?? 0
             delay = secondsLeft > 0 ? .seconds(min(secondsLeft, Self.idlePollSeconds)) : Self.pollInterval
+            if secondsLeft > 0 { preparer.reset() }
             if let step = schedule.advance(node, for: desiredCertificate, time: time, at: MonotonicClock.now()) {
-                delay = await execute(step, issuance) ? Self.pollInterval : Self.failureBackoff
+                delay = await prepareAndExecute(step, issuance, &preparer) ? Self.pollInterval : Self.failureBackoff
             } else if secondsLeft > 0, let time, RenewalSchedule.isCheckDue(node, for: desiredCertificate, time: time) {
                 delay = await refreshRenewalInfo(issuance, at: time) ? Self.pollInterval : Self.failureBackoff
             }
@@ -53,6 +58,21 @@ struct ACMEWorker: Sendable {
 
     /// Nil while the wall clock is not set.
     static var unixTime: Int64? { WallClock.isSynchronized ? Int64(Glibc.time(nil)) : nil }
+
+    private var writer: RecordWriter { RecordWriter(daemonState: daemonState, mailbox: mailbox) }
+
+    /// Tries again at once after a failed validation if there is another provider now, or other credentials.
+    private func endBackoff(ifChanged previous: inout Configuration.DNS) {
+        let dns = daemonState.snapshot.configuration.dns
+        defer { previous = dns }
+        guard dns != previous, dns.credentials != previous.credentials, dns.hasProvider,
+            let reason = history.failure?.reason, [.validationFailed, .dnsFailed, .homeUnreachable].contains(reason)
+        else { return }
+        mailbox.post(
+            .updateRecords { [desiredCertificate] in
+                $0.updateIssuanceHistory(for: desiredCertificate) { $0.failure?.retryAt = 0 }
+            })
+    }
 
     /// Fetches and replicates the renewal window (ARI). If the request fails, the previous window stays in force.
     /// Returns false if replication fails.
@@ -79,8 +99,28 @@ struct ACMEWorker: Sendable {
         case issued(Issuance.IssuedCertificate)
     }
 
+    /// Executes a step, unless its validation would fail. Returns false if replication fails.
+    private func prepareAndExecute(
+        _ step: RenewalSchedule.Step, _ issuance: Issuance, _ preparer: inout OrderPreparer
+    ) async -> Bool {
+        guard step != .register else { return await execute(step, issuance, solver: nil) }
+        let (previous, time) = (issuance.history(for: desiredCertificate), Int64(Glibc.time(nil)))
+        let result = await preparer.prepare(step == .finalize ? issuance.order : nil, history: previous, at: time)
+        guard !Task.isCancelled else { return true }
+        switch result {
+        case .proceed(let solver): return await execute(step, issuance, solver: solver)
+        case .wait: return true
+        case .fail(let names): return await recordFailure(ACMEError(failedNames: names), during: step, issuance.order)
+        case .postpone(let detail):
+            let next = previous.postponing(.homeUnreachable, detail, at: time)
+            guard next != previous, history == previous else { return true }
+            logNewFailure(next, after: previous)
+            return await replicate({ $0.recordAttempt(next, issued: nil, endsOrder: false) }) { $0.history == next }
+        }
+    }
+
     /// Executes a step and replicates its outcome. Returns false if replication fails.
-    private func execute(_ step: RenewalSchedule.Step, _ issuance: Issuance) async -> Bool {
+    private func execute(_ step: RenewalSchedule.Step, _ issuance: Issuance, solver: OrderSolver?) async -> Bool {
         let existingAccount = issuance.account.flatMap { $0.directoryURL == desiredCertificate.directoryURL ? $0 : nil }
         let account =
             existingAccount
@@ -92,7 +132,7 @@ struct ACMEWorker: Sendable {
             }
         }
         do throws(ACMEError) {
-            let outcome = try await sendRequests(step, account, issuance)
+            let outcome = try await sendRequests(step, account, issuance, solver ?? HTTPChallengeSolver())
             return await replicate(outcome, account)
         } catch {
             if error.isAccountDeactivated {
@@ -100,7 +140,7 @@ struct ACMEWorker: Sendable {
                     directoryURL: desiredCertificate.directoryURL, key: ACMEClient.generateKey(), url: "")
                 mailbox.post(.updateRecords { $0.write(newAccount, to: .acmeAccount) })
             }
-            return await recordFailure(error, during: step, issuance.order)
+            return await recordFailure(solver?.explain(error) ?? error, during: step, issuance.order)
         }
     }
 
@@ -115,10 +155,11 @@ struct ACMEWorker: Sendable {
 
     /// Sends the ACME requests of one step: register the account, create the order or finalize it.
     private func sendRequests(
-        _ step: RenewalSchedule.Step, _ account: Issuance.Account, _ issuance: Issuance
+        _ step: RenewalSchedule.Step, _ account: Issuance.Account, _ issuance: Issuance,
+        _ solver: any ACMEChallengeSolver
     ) async throws(ACMEError) -> Outcome {
         try await withTransport { (send) async throws(ACMEError) -> Outcome in
-            var client = try await ACMEClient(account, accountOptions: accountOptions, transport: send)
+            var client = try await ACMEClient(account, accountOptions: accountOptions, solver: solver, transport: send)
             if step == .finalize, let order = issuance.order { return .issued(try await client.completeOrder(order)) }
             if step == .order {
                 let names = issuance.history(for: desiredCertificate).namesToOrder
@@ -184,11 +225,7 @@ struct ACMEWorker: Sendable {
         _ change: @escaping @Sendable (inout RecordReplica) -> Void,
         until isApplied: (Issuance) -> Bool
     ) async -> Bool {
-        mailbox.post(.updateRecords(change))
-        for _ in 0..<100 {
-            if let node = daemonState.snapshot.node, isApplied(node.records.issuance) { return true }
-            guard await sleepUnlessCancelled(.milliseconds(100)) else { return true }
-        }
+        if await writer.update(change, until: { isApplied($0.issuance) }) || Task.isCancelled { return true }
         logger.warning(
             "the nodes can't share what belongs to the certificate for public names. This node tries again in ten minutes"
         )

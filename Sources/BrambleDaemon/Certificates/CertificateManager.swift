@@ -26,6 +26,8 @@ actor CertificateManager: Service {
     private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let logger: Logger
+    private let writer: RecordWriter
+    private let homeMonitor: HomeCertificateMonitor
     /// The certificate store that the web server consults for TLS handshakes.
     nonisolated let certificates = ServerCertificateStore()
     /// The storage of `caCertificate`.
@@ -55,14 +57,17 @@ actor CertificateManager: Service {
         (nodeName, self.site) = (configuration.node.name, site)
         mdnsLabel = configuration.floating.publishedName
         (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
+        let writer = RecordWriter(daemonState: daemonState, mailbox: mailbox)
+        (self.writer, homeMonitor) = (writer, HomeCertificateMonitor(writer: writer))
     }
 
     /// The DER certificate of the cluster's CA, for installing in browsers; nil if this node does not use that CA.
     nonisolated var caCertificate: [UInt8]? { activeCACertificate.withLock { $0 } }
 
-    /// The response to an ACME HTTP-01 challenge, whichever node placed the order; nil for an unknown token.
-    nonisolated func keyAuthorization(forToken token: String) -> String? {
-        daemonState.snapshot.node?.records.issuance.order?.keyAuthorization(forToken: token)
+    /// The response to an ACME HTTP-01 challenge, whichever node or home placed the order; nil for an unknown token.
+    nonisolated func keyAuthorization(forToken token: String, host: String) -> String? {
+        writer.records.issuance.order?.keyAuthorization(forToken: token)
+            ?? ChallengeRelay(writer: writer).keyAuthorization(forToken: token, host: host)
     }
 
     /// The `.local` names of the cluster and of this node, plus `localhost`.
@@ -77,6 +82,8 @@ actor CertificateManager: Service {
             await withDiscardingTaskGroup { group in
                 // Runs even if HTTPS is off here: other nodes may use HTTPS, and one node creates the CA for all.
                 group.addTask { while await sleepUnlessCancelled(self.checkClusterCA()) {} }
+                group.addTask { await ChallengeRecordCleaner(writer: self.writer, logger: self.logger).run() }
+                group.addTask { await self.homeMonitor.run() }
                 var watcher = Task { await self.watchSource() }
                 for await _ in self.sourceChanges.stream {
                     watcher.cancel()

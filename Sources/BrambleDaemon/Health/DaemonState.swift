@@ -46,6 +46,8 @@ final class DaemonState: Sendable {
         var accessLogProblem: String?
         /// Why the configured certificate can't be used.
         var certificateProblem: String?
+        /// Warnings about the certificates of the other homes.
+        var homeCertificateWarnings: [String] = []
         /// The owner's certificates that this node serves; nil if it uses the cluster's CA and ACME.
         var ownCertificates: OwnCertificates?
         /// Warnings about the files that travel with the settings.

@@ -26,6 +26,12 @@ final class RecordFeed: Sendable {
     /// Calls `handler` for each existing value of a kind, then for each change, until the task is cancelled. A removed
     /// value is nil.
     func subscribe<Value>(to type: Value.Type, _ handler: (RecordKey<Value>, Value?) -> Void) async {
+        var subscription = RecordSubscription<Value>()
+        await observe { for (key, value) in subscription.changes(in: $0) { handler(key, value) } }
+    }
+
+    /// Calls `handler` with the records now and after each change, until the task is cancelled.
+    func observe(_ handler: (SharedRecords) -> Void) async {
         let (updates, continuation) = AsyncStream.makeStream(
             of: SharedRecords.self, bufferingPolicy: .bufferingNewest(1))
         let id = state.withLock { state in
@@ -35,9 +41,6 @@ final class RecordFeed: Sendable {
             return state.nextID
         }
         defer { state.withLock { $0.subscribers[id] = nil } }
-        var subscription = RecordSubscription<Value>()
-        for await records in updates {
-            for (key, value) in subscription.changes(in: records) { handler(key, value) }
-        }
+        for await records in updates { handler(records) }
     }
 }

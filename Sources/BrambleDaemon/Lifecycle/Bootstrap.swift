@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import Homes
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -141,8 +142,9 @@ struct Bootstrap {
             configuration, store: settings.store, files: files, certificates: certificates, daemonState: daemonState,
             logger: logger)
         await sharedFiles.apply(configuration, store: settings.store)
+        endpoints.homeName = { daemonState.homeLinks.homes?.own.name }
         endpoints.caCertificate = { certificates.caCertificate }
-        endpoints.acmeKeyAuthorization = { certificates.keyAuthorization(forToken: $0) }
+        endpoints.acmeKeyAuthorization = { certificates.keyAuthorization(forToken: $0, host: $1) }
         for subscription in site.subscriptions { await subscription.apply(configuration) }
         let privatePages = PrivatePages(configuration.protect.map { PrivateArea($0) })
         let siteSettingsMonitor = SiteSettingsMonitor(

@@ -12,7 +12,7 @@ enum ACMECertificateCodec {
     /// The DER certificate signing request (RFC 2986), signed with the order's key.
     static func makeCSR(for order: Issuance.Order) throws -> [UInt8] {
         let extensions = try Certificate.Extensions {
-            SubjectAlternativeNames(order.names.map { .dnsName($0) })
+            SubjectAlternativeNames(Issuance.Order.identifiers(for: order.names).map { .dnsName($0) })
         }
         let request = try CertificateSigningRequest(
             version: .v1, subject: DistinguishedName(),
@@ -30,7 +30,7 @@ enum ACMECertificateCodec {
             let chain = try documents.prefix(maxChainLength).map { try Certificate(pemDocument: $0) }
             let key = try P256.Signing.PrivateKey(rawRepresentation: order.key)
             if let leaf = chain.first, leaf.publicKey == .init(key.publicKey), leaf.notValidBefore < leaf.notValidAfter,
-                Set(order.names).isSubset(of: try dnsNames(of: leaf))
+                Set(Issuance.Order.identifiers(for: order.names)).isSubset(of: try dnsNames(of: leaf))
             {
                 let pems = try chain.map { try $0.serializeAsPEM().pemString }
                 let (start, end) = (leaf.notValidBefore, leaf.notValidAfter)

@@ -70,7 +70,8 @@ public struct ACMEClient: Sendable {
         _ spec: CertificateSpec, names: [String]? = nil, replacing previous: Issuance.IssuedCertificate? = nil
     ) async throws(ACMEError) -> Issuance.Order {
         let names = names ?? spec.names
-        var request = ACMEMessage.NewOrder(identifiers: names.map { ACMEMessage.Identifier(value: $0) })
+        let identifiers = Issuance.Order.identifiers(for: names).map { ACMEMessage.Identifier(value: $0) }
+        var request = ACMEMessage.NewOrder(identifiers: identifiers)
         if session.directory.renewalInfo != nil, let previous, previous.spec.directoryURL == spec.directoryURL,
             previous.names.contains(where: names.contains)
         {

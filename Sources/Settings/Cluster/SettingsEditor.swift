@@ -47,6 +47,12 @@ public struct SettingsEditor: Sendable {
             throw .invalid(
                 errors.map(\.problem).reduce(into: []) { if !$0.contains($1) { $0.append($1) } })
         }
+        if edits.contains(where: { $0.key.parts == ["https", "names"] }) {
+            let next = ResolvedConfiguration(file: file, values: values.applying(edits).sortedByKey).configuration
+            if let problem = next.https.wildcardProblem(with: next.dns.provider) {
+                throw .invalid([ConfigurationProblem(problem, at: "https.names")])
+            }
+        }
         return warnings
     }
 

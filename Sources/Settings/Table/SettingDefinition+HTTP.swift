@@ -105,7 +105,7 @@ extension SettingDefinition {
         Self(
             "https.names", \.https.names, .list(Configuration.HTTPS.parsePublicName), [.reloadable, .crosses],
             help: "[public names](https.md#a-certificate-that-every-browser-trusts) to get a certificate for: "
-                + "`[\"example.org\"]`",
+                + "`[\"example.org\"]`. With `[dns]`, also `\"*.example.org\"`",
             comment: "Public names, such as [\"example.org\"], for which Let's Encrypt gives the cluster a "
                 + "certificate. Or name another ACME issuer."),
         Self(

@@ -48,12 +48,26 @@ extension Configuration.HTTPS {
         reader.report("https.\(present)", nil, problem)
     }
 
-    /// Parses a public DNS name for which a CA can issue a certificate.
+    /// The problem of a wildcard that `provider` can't validate; nil if there is none.
+    ///
+    /// Commands refuse it. In the settings it is only a warning, because a follow-only home gets the names without the
+    /// provider.
+    func wildcardProblem(with provider: Configuration.DNS.Provider) -> SettingProblem? {
+        guard provider == .off || provider == .dyndns2, let wildcard = names.first(where: { $0.hasPrefix("*.") }) else {
+            return nil
+        }
+        return SettingProblem(
+            "has \(wildcard), and a name with * needs a provider under [dns] that can write TXT records",
+            advice: "Set one first (dyndns2 can't), or list each name, such as \"www.example.org\".")
+    }
+
+    /// Parses a public DNS name for which a CA can issue a certificate. It may start with `*.`.
     static func parsePublicName(_ node: TOMLNode) throws(SettingProblem) -> String {
-        let name = try SettingParser.string(node).lowercased()
+        let text = try SettingParser.string(node).lowercased()
+        let wildcard = text.hasPrefix("*.") ? "*." : ""
+        let name = text.dropFirst(wildcard.count)
         guard !name.contains("*") else {
-            throw SettingProblem(
-                "can't have a *", advice: "List each name, such as \"example.org\", \"www.example.org\".")
+            throw SettingProblem("can have a * only as its whole first part, such as \"*.example.org\"")
         }
         guard let host = HostName(name), name.contains(".") else {
             throw SettingProblem("must be a public name, such as \"example.org\"")
@@ -65,7 +79,7 @@ extension Configuration.HTTPS {
             throw SettingProblem(
                 "isn't a public name", advice: "Leave it out: the cluster makes certificates for local names itself.")
         }
-        return host.description
+        return wildcard + host.description
     }
 
     static func parseDirectoryURL(_ node: TOMLNode) throws(SettingProblem) -> String {

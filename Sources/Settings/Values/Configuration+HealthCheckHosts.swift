@@ -16,7 +16,7 @@ extension Configuration {
     /// floating addresses. `localhost` is last.
     public func healthCheckHosts(leasedAddress: IPAddress?) -> [String] {
         let siteNames = hosts.flatMap { [$0.host] + $0.aliases }
-        let names = https.names + (siteNames + http.statusNames).map(\.description)
+        let names = https.names.filter { !$0.hasPrefix("*") } + (siteNames + http.statusNames).map(\.description)
         let mdnsNames = floating.publishedName.map { ["\($0.lowercased()).local"] } ?? []
         var addresses = floating.addresses
         if floating.usesDHCP, let leasedAddress { addresses.append(leasedAddress) }

@@ -22,7 +22,7 @@ extension Responder {
             guard let path = Self.routingPath(head.path, of: bytes) else { return nil }
             // All of the node's own endpoints start with a dot.
             if path.utf8.dropFirst().first == UInt8(ascii: "."),
-                StatusEndpoints.contains(path) || acmeChallengeResponse(at: path) != nil
+                StatusEndpoints.contains(path) || acmeChallengeResponse(at: path, head, in: bytes) != nil
             {
                 return nil
             }

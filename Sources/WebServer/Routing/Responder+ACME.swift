@@ -1,4 +1,6 @@
+internal import HTTPCore
 internal import NIOCore
+internal import SiteRules
 
 extension Responder {
     private static let acmeChallengePrefix = "/.well-known/acme-challenge/"
@@ -6,11 +8,11 @@ extension Responder {
     /// The response to an ACME HTTP-01 challenge (RFC 8555 §8.3). Every node serves it, whatever the state of the site.
     ///
     /// Returns nil for other paths and for unknown tokens, which the site itself may serve.
-    func acmeChallengeResponse(at path: String) -> Response? {
-        guard path.utf8.starts(with: Self.acmeChallengePrefix.utf8),
-            let keyAuthorization = endpoints.node.acmeKeyAuthorization(
-                String(path.dropFirst(Self.acmeChallengePrefix.count)))
-        else { return nil }
+    func acmeChallengeResponse(at path: String, _ request: RequestHead, in bytes: Span<UInt8>) -> Response? {
+        guard path.utf8.starts(with: Self.acmeChallengePrefix.utf8) else { return nil }
+        let token = String(path.dropFirst(Self.acmeChallengePrefix.count))
+        let host = RuleRequest.withoutTrailingDot(RuleRequest.host(of: bytes.text(request.host ?? 0..<0)))
+        guard let keyAuthorization = endpoints.node.acmeKeyAuthorization(token, host) else { return nil }
         var head = ResponseHead(.ok)
         head.add("Content-Length", String(keyAuthorization.utf8.count))
         head.add("Content-Type", "application/octet-stream")

@@ -90,7 +90,9 @@ struct Responder: Sendable {
         let isRead = head.method == .get || head.method == .head
         // All of the server's own paths start with `/.`.
         let mayBeReserved = path?.utf8.dropFirst().first == UInt8(ascii: ".")
-        if mayBeReserved, isRead, let path, let challenge = acmeChallengeResponse(at: path) { return challenge }
+        if mayBeReserved, isRead, let path, let challenge = acmeChallengeResponse(at: path, head, in: bytes) {
+            return challenge
+        }
         if mayBeReserved, let path, StatusEndpoints.contains(path) {
             guard isRead else { return endpoints.methodNotAllowedResponse(at: path) }
             return draftCookieResponse(at: path) ?? homeLinkResponse(at: path)

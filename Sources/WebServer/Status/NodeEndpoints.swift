@@ -33,8 +33,8 @@ public struct NodeEndpoints: Sendable {
     public var status: @Sendable () -> [UInt8]
     /// The certificate of the cluster's own CA, for browsers to trust; nil if there is none.
     public var caCertificate: @Sendable () -> [UInt8]? = { nil }
-    /// The key authorization for an ACME HTTP-01 challenge token; nil if the token is unknown.
-    public var acmeKeyAuthorization: @Sendable (_ token: String) -> String? = { _ in nil }
+    /// The key authorization for an ACME HTTP-01 challenge token and a lowercase host; nil if the token is unknown.
+    public var acmeKeyAuthorization: @Sendable (_ token: String, _ host: String) -> String? = { _, _ in nil }
     /// Decides whether the node accepts an upload.
     public var decideUpload: @Sendable (UploadRequest) -> UploadDecision
 

@@ -47,6 +47,8 @@ struct SettingsEditorTests {
             ["https.eab_key_id", "", "config edit"], ["files.key", "hunter2", "isn't a setting"],
             ["files.certificate", "hunter2", "bramble certificate set"], ["files.ssh.a", "hunter2", "bramble ssh-key"],
             ["app.shop.env.A", "hunter2", "path = \"/shop\""],
+            ["https.names", "[\"*.example.org\"]", "needs a provider under [dns]"],
+            ["https.names", "[\"w*.example.org\"]", "whole first part"], ["https.names", "[\"*.org\"]", "public name"],
         ])
     func refusals(words: [String]) throws {
         let editor = try Sample.editor(file: "node.own = [\"site.listings\"]")

@@ -6,7 +6,7 @@ import Testing
 struct ACMEChallengeTests {
     private static var endpoints: NodeEndpoints {
         var endpoints = NodeEndpoints.test(serving: false, isInsider: { _ in false })
-        endpoints.acmeKeyAuthorization = { $0 == "t0ken" ? "t0ken.key" : nil }
+        endpoints.acmeKeyAuthorization = { token, _ in token == "t0ken" ? "t0ken.key" : nil }
         return endpoints
     }
 

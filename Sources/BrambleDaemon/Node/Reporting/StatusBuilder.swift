@@ -40,7 +40,8 @@ enum StatusBuilder {
             snapshot.httpListener == .closed ? nil : snapshot.httpProblem,
             snapshot.httpsProblem, snapshot.certificateProblem, snapshot.accessLogProblem,
         ]
-        warnings += webServerProblems.compactMap { $0 } + snapshot.siteSettingsWarnings
+        warnings +=
+            webServerProblems.compactMap { $0 } + snapshot.homeCertificateWarnings + snapshot.siteSettingsWarnings
         warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
         warnings += snapshot.settingsWarnings + snapshot.sharedFileWarnings + SettingsWarnings.clusterWarnings(node)
         warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)

@@ -43,6 +43,11 @@ public struct Issuance: Hashable, Sendable {
             (self.tokens, self.thumbprint) = (tokens, thumbprint)
         }
 
+        /// The names to ask for. Let's Encrypt refuses a name that a wildcard of the same order covers.
+        public static func identifiers(for names: [String]) -> [String] {
+            names.filter { $0.hasPrefix("*.") || !names.contains("*" + $0.drop { $0 != "." }) }
+        }
+
         /// Returns the response to a challenge, or nil if the token is not part of this order.
         public func keyAuthorization(forToken token: some StringProtocol) -> String? {
             tokens.contains { $0 == token } ? "\(token).\(thumbprint)" : nil

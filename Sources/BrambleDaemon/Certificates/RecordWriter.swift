@@ -1,0 +1,33 @@
+internal import ClusterState
+internal import NodeCore
+
+/// Changes the shared records from a task, and waits for the result.
+struct RecordWriter: Sendable {
+    let daemonState: DaemonState
+    let mailbox: Mailbox
+
+    /// The records as the node thread has last published them.
+    var records: SharedRecords { daemonState.snapshot.node?.records ?? SharedRecords() }
+
+    /// Applies a change, and waits up to ten seconds until it is visible on this node. Returns false on timeout or
+    /// cancellation.
+    @discardableResult
+    func update(
+        _ change: @escaping @Sendable (inout RecordReplica) -> Void, until isApplied: (SharedRecords) -> Bool
+    ) async -> Bool {
+        mailbox.post(.updateRecords(change))
+        for _ in 0..<100 {
+            if isApplied(records) { return true }
+            guard await sleepUnlessCancelled(.milliseconds(100)) else { break }
+        }
+        return false
+    }
+
+    /// Waits up to five seconds until the other live nodes have the same records.
+    func waitForPeers() async {
+        for _ in 0..<25 {
+            guard await sleepUnlessCancelled(.milliseconds(200)), daemonState.snapshot.node?.hasUnsyncedPeers == true
+            else { return }
+        }
+    }
+}

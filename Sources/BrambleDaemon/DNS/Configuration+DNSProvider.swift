@@ -1,0 +1,37 @@
+internal import ControlAPI
+internal import Glibc
+internal import Outside
+internal import Settings
+
+extension Configuration.DNS {
+    /// The provider with its credentials; nil if there is none, or its settings are incomplete.
+    var credentials: DNSCredentials? {
+        guard hasProvider else { return nil }
+        let endpoint = server.isEmpty ? nil : server
+        return switch provider {
+        case .off: nil
+        case .cloudflare: .cloudflare(token: secret, endpoint: endpoint)
+        case .route53: .route53(accessKeyID: keyID, secretAccessKey: secret, endpoint: endpoint)
+        case .duckdns: .duckDNS(token: secret, endpoint: endpoint)
+        case .dyndns2: .dyndns2(username: keyID, password: secret, endpoint: endpoint)
+        case .rfc2136:
+            .rfc2136(
+                server: server, keyName: keyID, secret: secret,
+                algorithm: keyAlgorithm == .sha512 ? .hmacSHA512 : .hmacSHA256)
+        }
+    }
+
+    /// Creates a client for the provider; nil without credentials. Nothing is sent before its first use.
+    func makeProvider() -> (any DNSProvider)? { credentials?.makeProvider(http: Self.makeHTTPClient()) }
+
+    /// Creates a client for Route 53's own failover; nil for any other provider.
+    func makeRoute53Failover() -> Route53Failover? {
+        credentials.flatMap { Route53Failover($0, http: Self.makeHTTPClient()) }
+    }
+
+    private static func makeHTTPClient() -> OutsideHTTPClient {
+        OutsideHTTPClient(
+            userAgent: "bramble/\(Version.current)", trustRootsFile: getenv("SSL_CERT_FILE").map { String(cString: $0) }
+        )
+    }
+}
