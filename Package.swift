@@ -74,8 +74,8 @@ let layers: [Target] = [
     .target(
         name: "Settings",
         dependencies: [
-            "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Wire", crypto, system,
-            .product(name: "TOMLKit", package: "TOMLKit"),
+            "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Wire", crypto,
+            system, .product(name: "TOMLKit", package: "TOMLKit"),
         ],
         swiftSettings: strict),
     .target(
@@ -149,7 +149,8 @@ let tests: [Target] = [
     .testTarget(
         name: "OutsideTests", dependencies: ["Outside", "LinuxPlatform", "Wire", nioCore, nioPosix],
         swiftSettings: tested),
-    .testTarget(name: "HomesTests", dependencies: ["Homes", "Wire"], swiftSettings: tested),
+    .testTarget(name: "HomesTests", dependencies: ["Homes", "ClusterState", "Wire"], swiftSettings: tested),
+    .testTarget(name: "HomeLinkTests", dependencies: ["HomeLink", "Exchange", "Homes", "Wire"], swiftSettings: tested),
     .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
     .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: tested),
     .testTarget(
@@ -205,7 +206,7 @@ let tests: [Target] = [
         dependencies: [
             "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "HTTPCore",
             "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Wire", logging,
-            lifecycle,
+            "Outside", lifecycle,
         ],
         swiftSettings: tested),
     // What several of them use: files, the built program, sample reports.
@@ -241,7 +242,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "Homes",
+    "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1, hpack,
     .product(name: "NIOEmbedded", package: "swift-nio"),

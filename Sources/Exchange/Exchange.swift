@@ -29,6 +29,7 @@ public final class Exchange: Sendable {
     private let sentCounter = SentByteCounter()
     private let tunnels = TunnelCounter()
     private let pool: ExchangeConnectionPool
+    private let homeConnector = Mutex<HomeTunnelTarget.Connector?>(nil)
     private let boundPort = Mutex<UInt16?>(nil)
 
     /// Creates an exchange for `store` on a TCP port; 0 lets the system choose one.
@@ -72,11 +73,17 @@ public final class Exchange: Sendable {
     /// instance that is out of service.
     public func tunnelCount(to app: String? = nil) -> Int { tunnels.count(to: app) }
 
+    /// Lets peers open tunnels to apps in linked homes. Call it before ``run()``.
+    package func setHomeConnector(_ connector: @escaping HomeTunnelTarget.Connector) {
+        homeConnector.withLock { $0 = connector }
+    }
+
     /// Listens and serves peers until the task is cancelled. Throws a ``ListenError`` if the port can't be bound.
     public func run() async throws {
         let (accepted, continuation) = AsyncStream.makeStream(of: PeerConnection.self)
         let authenticator = PeerAuthenticator(
-            settings.connectionLimits, keys: keys, accepted: continuation, appPort: appPort, tunnels: tunnels)
+            settings.connectionLimits, keys: keys, accepted: continuation, appPort: appPort, tunnels: tunnels,
+            homeConnector: homeConnector.withLock { $0 })
         let socket = try await ExchangeListener.open(settings.address, port: port, to: authenticator)
         boundPort.withLock { $0 = socket.localAddress?.port.flatMap(UInt16.init(exactly:)) }
         let server = ExchangeServer(

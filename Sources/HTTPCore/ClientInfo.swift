@@ -13,6 +13,8 @@ public struct ClientInfo: Hashable, Sendable {
     public var localAddress: IPAddress?
     /// Whether the connection uses TLS.
     public var isSecure = false
+    /// Whether the connection comes over the link from another home, which uses an app here as its backup.
+    package var isLinkedHome = false
     /// The client's real address, if a trusted proxy has forwarded it.
     public var forwardedAddress: IPAddress?
     /// The scheme that the client used, if a trusted proxy has forwarded it.

@@ -1,5 +1,7 @@
 internal import Balancing
+internal import ClusterState
 internal import ControlAPI
+internal import Homes
 internal import Membership
 internal import NodeCore
 internal import Publishing
@@ -14,6 +16,8 @@ struct AppsSnapshot: Sendable {
     var totals: [UpstreamKey: AppStatistics.Total] = [:]
     /// The programs that each node runs.
     var programs: [NodeID: [ProgramReport]] = [:]
+    /// The other linked homes, which a backup may name.
+    var homes: [Home] = []
 }
 
 /// Builds the app section of the status report, and its warnings.
@@ -41,9 +45,11 @@ enum AppStatusBuilder {
                 return status
             }
             let backups = app.backups.enumerated().map { index, backup in
+                let problem =
+                    linkProblem(of: backup.target, apps.homes, node) ?? backup.problem.map(backup.target.message)
                 var status = AppStatus.Upstream(
-                    node: "", name: "\(backup.origin)", state: backup.problem == nil ? .backup : .down, sinceSeconds: 0,
-                    problem: backup.problem?.message(port: backup.origin.port))
+                    node: "", name: "\(backup.target)", state: problem == nil ? .backup : .down, sinceSeconds: 0,
+                    problem: problem)
                 (status.requests, status.failures) = (backup.metrics[.requests], backup.metrics[.failures])
                 status.setTraffic(apps.totals[.backup(index, of: route.name)])
                 return status
@@ -70,6 +76,13 @@ enum AppStatusBuilder {
             status.unconfiguredNodes = missing.isEmpty || !isPastStartup ? nil : missing.sorted(by: NameOrder.isBefore)
             return status
         }
+    }
+
+    /// Why a backup in another home can't be reached; nil if it can, or if it is a server.
+    private static func linkProblem(of backup: AppBackup, _ homes: [Home], _ node: NodeSnapshot) -> String? {
+        guard case .home(let name) = backup else { return nil }
+        guard let home = homes.first(where: { $0.name == name }) else { return "no linked home has this name" }
+        return node.records[.link(to: home.id)]?.isReachable == true ? nil : backup.message(for: .nodeUnreachable)
     }
 
     /// The first eight hex digits of a release ID prefix; nil if the prefix is nil or 0.

@@ -114,7 +114,7 @@ extension MetricsPage {
         }
         let backups = status.backups.enumerated().map { index, backup in
             Row(
-                labels: [("app", app), ("node", "\(backup.origin)")], isUp: backup.problem == nil, isDraining: false,
+                labels: [("app", app), ("node", "\(backup.target)")], isUp: backup.problem == nil, isDraining: false,
                 inFlight: backup.inFlight, counters: backup.metrics, total: totals[.backup(index, of: app)])
         }
         return upstreams + backups

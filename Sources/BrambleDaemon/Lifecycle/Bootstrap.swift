@@ -199,6 +199,9 @@ struct Bootstrap {
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
             apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
+        let homeBackups = HomeBackups(apps: apps.registry, exchange: fetcher.exchange, daemonState: daemonState) {
+            [weak web] in web?.serveLinkedHome(on: $0) ?? false
+        }
         let nodeThread = NodeThread(
             NodeSetup(
                 configuration: configuration, nodeConfiguration: nodeConfiguration, session: session, files: files,
@@ -223,6 +226,7 @@ struct Bootstrap {
             .init(service: KeptAliveService(services)),
             .init(service: certificates),
             .init(service: internet),
+            .init(service: KeptAliveService(homeBackups)),
             .init(service: folderPublisher),
             .init(service: publishServer),
             .init(service: uploads),

@@ -79,6 +79,9 @@ final class WebService: Service {
         try await server.run { self.publish($0) }
     }
 
+    /// Serves a connected socket with the requests of a linked home. Returns false if the server isn't running.
+    func serveLinkedHome(on socket: Int32) -> Bool { server.serveLinkedHome(on: socket) }
+
     private var traffic: HTTPServer.TrafficStatistics {
         var statistics = server.traffic
         // App requests proxied from other nodes get the same drain timeout as this node's own clients.

@@ -38,19 +38,22 @@ final class PeerAuthenticator: Sendable {
     private let keys: @Sendable () -> SealingKeys
     private let accepted: AsyncStream<PeerConnection>.Continuation
     private let appPort: TunnelServerHandler.PortLookup
+    private let homeConnector: HomeTunnelTarget.Connector?
     private let tunnels: TunnelCounter
     private let state = Mutex(State())
 
     init(
         _ limits: Limits, keys: @escaping @Sendable () -> SealingKeys,
         accepted: AsyncStream<PeerConnection>.Continuation,
-        appPort: @escaping TunnelServerHandler.PortLookup = { _ in nil }, tunnels: TunnelCounter = TunnelCounter()
+        appPort: @escaping TunnelServerHandler.PortLookup = { _ in nil }, tunnels: TunnelCounter = TunnelCounter(),
+        homeConnector: HomeTunnelTarget.Connector? = nil
     ) {
         self.limits = limits
         self.keys = keys
         self.accepted = accepted
         self.appPort = appPort
         self.tunnels = tunnels
+        self.homeConnector = homeConnector
     }
 
     /// Closes all connections and tunnels.
@@ -78,9 +81,12 @@ final class PeerAuthenticator: Sendable {
             if let stream { self.accepted.yield(PeerConnection(stream: stream, key: key)) }
         }
         stream = ByteStream(channel, readBuffer, ByteStream.Timeouts(read: limits.idleTimeout))
-        let negotiation = TunnelNegotiationHandler {
+        let negotiation = TunnelNegotiationHandler { () -> TunnelServerHandler? in
             timeoutTask.cancel()
-            return self.registerTunnel(channel) ? TunnelServerHandler(self.appPort, countedIn: self.tunnels) : nil
+            guard self.registerTunnel(channel) else { return nil }
+            let handler = TunnelServerHandler(self.appPort, countedIn: self.tunnels)
+            handler.homeConnector = self.homeConnector
+            return handler
         }
         try channel.pipeline.syncOperations.addHandlers(
             PeerTLS.makeServerHandler(keys(), authenticatedKey: key), negotiation, readBuffer)

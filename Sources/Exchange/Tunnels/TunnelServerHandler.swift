@@ -16,6 +16,8 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
     typealias PortLookup = @Sendable (String) -> UInt16?
 
     private let appPort: PortLookup
+    /// Connects to apps in linked homes; nil if this node can't.
+    var homeConnector: HomeTunnelTarget.Connector?
     private let tunnels: TunnelCounter
     private var input = ByteBuffer()
     private var isConnecting = false
@@ -43,17 +45,23 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
             let name = input.getString(at: input.readerIndex + 1, length: Int(length))
         else { return context.read() }
         input.moveReaderIndex(forwardBy: Int(length) + 1)
-        guard let port = appPort(name) else { return refuse(.unknownApp, context) }
+        let eventLoop = context.eventLoop
+        guard let connected = connect(to: name, on: eventLoop) else { return refuse(.unknownApp, context) }
         isConnecting = true
         tunnels.add(context.channel, to: name)
-        let eventLoop = context.eventLoop
         let context = NIOLoopBound(context, eventLoop: eventLoop)
-        LocalConnection.open(to: port, within: connectTimeout, on: eventLoop).assumeIsolated().whenComplete { result in
+        connected.assumeIsolated().whenComplete { result in
             switch result {
             case .success(let app): self.startRelaying(app, context.value)
             case .failure(let error): self.refuse(TunnelStatus(error), context.value)
             }
         }
+    }
+
+    /// Connects to the app that a peer has named; nil if there is no such app.
+    private func connect(to name: String, on eventLoop: any EventLoop) -> EventLoopFuture<any Channel>? {
+        if let port = appPort(name) { return LocalConnection.open(to: port, within: connectTimeout, on: eventLoop) }
+        return HomeTunnelTarget(name: name).flatMap { homeConnector?($0, eventLoop) }
     }
 
     /// Sends an error status and closes the connection.
@@ -95,6 +103,10 @@ enum TunnelStatus: UInt8 {
     case timedOut = 3
 
     init(_ error: any Error) {
-        if case .connectTimeout? = error as? ChannelError { self = .timedOut } else { self = .refused }
+        switch error {
+        case ChannelError.connectTimeout, TunnelError.timedOut: self = .timedOut
+        case TunnelError.unreachable: self = .unknownApp
+        default: self = .refused
+        }
     }
 }

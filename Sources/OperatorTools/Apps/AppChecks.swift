@@ -8,7 +8,10 @@ enum AppChecks {
     static func findings(_ configuration: Configuration, leasedAddress: IPAddress?) -> [Finding] {
         configuration.apps.flatMap { app in
             [checkApp(app, in: configuration, leasedAddress: leasedAddress)]
-                + app.backups.compactMap { checkBackup($0, of: app, configuration.floating.addresses) }
+                + app.backups.compactMap { backup -> Finding? in
+                    guard case .server(let origin) = backup else { return nil }
+                    return checkBackup(origin, of: app, configuration.floating.addresses)
+                }
         }
     }
 

@@ -66,6 +66,8 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
 
     /// Takes an in-flight slot at `upstream`, and sends the request over a pooled or a new connection.
     private func send(to upstream: Upstream) {
+        // A request from another home never goes on to a backup. That home tries the remaining ones itself.
+        if request.isFromHome, upstream.node == nil { return fail(.noHealthyUpstream) }
         if case .external = upstream.address, request.hopCount >= UpstreamRequest.maxHopCount {
             return fail(.loopDetected)
         }

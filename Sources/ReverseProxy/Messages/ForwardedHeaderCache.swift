@@ -18,6 +18,7 @@ package struct ForwardedHeaderCache {
         let isTrusted = client.cameThroughProxy && client.proxyTrust >= .trusted || client.connector != nil
         let range = head.host ?? 0..<0
         if !isTrusted, cachedLines.readableBytes > 0, Self.matches(range, of: bytes, cachedHost) { return cachedLines }
+        if client.isLinkedHome { return Self.copyLines(head, in: bytes) }
         let text = Self.makeLines(
             head, in: bytes, of: client, host: bytes.text(range), port: port(), isTrusted: isTrusted)
         guard !isTrusted else { return text }
@@ -30,6 +31,20 @@ package struct ForwardedHeaderCache {
         guard range.count == host.count else { return false }
         for offset in host.indices where bytes[range.lowerBound + offset] != host[offset] { return false }
         return true
+    }
+
+    /// Copies the lines that a linked home has built. The link itself has no address to append.
+    private static func copyLines(_ head: RequestHead, in bytes: Span<UInt8>) -> ByteBuffer {
+        let names: [StaticString] = [
+            "x-forwarded-for", "x-real-ip", "x-forwarded-proto", "x-forwarded-host", "x-forwarded-port", "forwarded",
+        ]
+        var (text, lines) = (ByteBuffer(), HeaderLineIterator(head, in: bytes))
+        while let field = lines.next(in: bytes) {
+            for name in names where bytes.matchesIgnoringCase(field.name, name) {
+                text.write(field.line.lowerBound..<field.line.upperBound + 2, of: bytes)
+            }
+        }
+        return text
     }
 
     /// Builds the header lines. Values from a trusted proxy are kept, with that proxy's address appended.

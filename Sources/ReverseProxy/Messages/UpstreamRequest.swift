@@ -15,6 +15,10 @@ package struct UpstreamRequest {
     private let hostRange: Range<Int>
     /// The range of the `Authorization` line if it may hold a password for this node. External servers don't get it.
     private let authorizationRange: Range<Int>
+    /// The range of the prefix that this node has stripped from the path, in the value of `X-Forwarded-Prefix`.
+    private let strippedPrefixRange: Range<Int>
+    /// Whether a linked home has sent the request, because this home is the app's backup.
+    let isFromHome: Bool
     let body: BodyFraming
     package let isHeadRequest: Bool
     /// Whether the method is idempotent, so that the request is safe to retry (RFC 9110 §9.2.2).
@@ -88,10 +92,15 @@ package struct UpstreamRequest {
             to: &buffer)
         buffer.writeImmutableBuffer(forwardedHeaders)
         let outerPrefix = head.cameThroughProxy ? client.forwardedPrefix(head, in: bytes) : nil
+        var prefixRange = buffer.writerIndex..<buffer.writerIndex
         if outerPrefix != nil || proxyTarget.strippedPrefix != nil {
-            buffer.writeString(
-                "X-Forwarded-Prefix: \(outerPrefix ?? "")\(proxyTarget.strippedPrefix?.encoded ?? "")\r\n")
+            buffer.writeStaticString("X-Forwarded-Prefix: ")
+            buffer.writeString(outerPrefix ?? "")
+            let length = buffer.writeString(proxyTarget.strippedPrefix?.encoded ?? "")
+            prefixRange = buffer.writerIndex - length..<buffer.writerIndex
+            buffer.writeStaticString("\r\n")
         }
+        (strippedPrefixRange, isFromHome) = (prefixRange, client.isLinkedHome)
         switch head.body {
         case .none: if !isSafeMethod { buffer.writeStaticString("Content-Length: 0\r\n") }
         case .length(let length): buffer.writeContentLength(length)
@@ -109,7 +118,20 @@ package struct UpstreamRequest {
     init(serialized head: ByteBuffer) {
         (self.head, targetRange, hostRange, authorizationRange) = (head, 0..<0, 0..<0, 0..<0)
         (body, isHeadRequest, isIdempotent, upgrade, affinityKey, hopCount) = (.none, false, true, nil, 0, 0)
-        (isPasswordProtected, errorHeaders) = (false, [])
+        (isPasswordProtected, errorHeaders, strippedPrefixRange, isFromHome) = (false, [], 0..<0, false)
+    }
+
+    /// The head for a linked home. It has the whole path again, because that home routes it and checks access, too.
+    var headForHome: ByteBuffer {
+        guard !strippedPrefixRange.isEmpty else { return head }
+        var buffer = ByteBuffer()
+        let bytes = head.readableBytesUInt8Span
+        buffer.reserveCapacity(bytes.count)
+        buffer.write(0..<targetRange.lowerBound, of: bytes)
+        buffer.write(strippedPrefixRange, of: bytes)
+        buffer.write(targetRange.lowerBound..<strippedPrefixRange.lowerBound, of: bytes)
+        buffer.write(strippedPrefixRange.upperBound..<bytes.count, of: bytes)
+        return buffer
     }
 
     /// The head for an external server: with that server's path and `Host`, and without a password meant for this node.

@@ -1,5 +1,5 @@
 public import Balancing
-public import Wire
+internal import Wire
 
 /// Snapshots for status pages and statistics.
 extension AppRegistry {
@@ -9,7 +9,7 @@ extension AppRegistry {
         public let route: AppRoute
         /// The app's upstreams, ordered by node ID.
         public let upstreams: [UpstreamStatus]
-        /// The external servers used when no upstream in the cluster is available.
+        /// The external servers and homes used when no upstream in the cluster is available.
         public let backups: [BackupStatus]
         /// The number of requests queued until an upstream has capacity.
         public let queueLength: Int
@@ -27,10 +27,10 @@ extension AppRegistry {
         public let metrics: UpstreamMetrics
     }
 
-    /// The status of an external backup server.
+    /// The status of a backup.
     public struct BackupStatus: Sendable {
-        /// The server's address.
-        public let origin: WebOrigin
+        /// The server or home.
+        public let target: AppBackup
         /// Why the server is in its failure cooldown; nil if it isn't.
         public let problem: UpstreamProblem?
         /// The number of this node's requests that the server is handling.
@@ -45,9 +45,9 @@ extension AppRegistry {
             let upstreams = zip(app.balancer.upstreams, app.upstreams).map { state, upstream in
                 UpstreamStatus(state: state, inFlight: upstream.meter.inFlight, metrics: upstream.meter.metrics)
             }
-            let backups = zip(app.route.backups, app.backups).map { origin, upstream in
+            let backups = zip(app.route.backups, app.backups).map { target, upstream in
                 BackupStatus(
-                    origin: origin, problem: upstream.meter.problem, inFlight: upstream.meter.inFlight,
+                    target: target, problem: upstream.meter.problem, inFlight: upstream.meter.inFlight,
                     metrics: upstream.meter.metrics)
             }
             return ProxyStatus(

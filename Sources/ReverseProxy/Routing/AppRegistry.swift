@@ -18,6 +18,7 @@ public final class AppRegistry: Sendable {
         /// The apps whose instance on this node is being replaced by another release.
         var updatingApps: Set<String> = []
         var upstreams: [String: [Upstream]] = [:]
+        var homeName: String?
     }
 
     private let localNode: NodeID
@@ -81,6 +82,14 @@ public final class AppRegistry: Sendable {
         }
     }
 
+    /// Sets the name of this home. A backup with that name is ignored here, and lets linked homes use the app.
+    public func setHomeName(_ name: String?) { update { $0.homeName = name } }
+
+    /// Whether the app is a backup for linked homes, and has a healthy upstream.
+    public func canServeOtherHomes(_ name: String) -> Bool {
+        table.app(named: name)?.route.servesOtherHomes == true && canServe(name)
+    }
+
     /// Records a health check of a local upstream that ran from `start` until `now`.
     public func recordHealthCheck(_ report: UpstreamReport, since start: Instant, at now: Instant) {
         update { $0.balancers[report.app]?.record(report, of: localNode, at: now) }
@@ -136,6 +145,16 @@ public final class AppRegistry: Sendable {
 
     /// The target of links from other homes; nil if none are expected.
     package var homeLinkApp: ProxiedApp? { homeLink.withLock { $0?.app } }
+
+    /// Opens a tunnel through the worker to an app in a linked home.
+    func openTunnel(
+        to target: HomeTunnelTarget, within timeout: TimeAmount, on eventLoop: any EventLoop
+    ) -> EventLoopFuture<any Channel> {
+        guard let exchange, let worker = homeLink.withLock({ $0?.route })?.workerAddress(own: exchange) else {
+            return eventLoop.makeFailedFuture(TunnelError.unreachable)
+        }
+        return exchange.openTunnel(to: worker, app: target.name, within: timeout, on: eventLoop)
+    }
 
     /// Represents an external server as an app with no upstreams in the cluster and that server as its only backup.
     package func externalApp(_ origin: WebOrigin) -> ProxiedApp {
@@ -201,7 +220,11 @@ public final class AppRegistry: Sendable {
     private func makeTable(_ contents: inout Contents) -> AppRoutingTable {
         let (states, previousUpstreams) = (contents.states, contents.upstreams)
         (contents.states, contents.upstreams) = ([:], [:])
-        let apps = contents.routes.map { route in
+        let ownHome = contents.homeName.map(AppBackup.home)
+        let apps = contents.routes.map { configured in
+            var route = configured
+            route.backups.removeAll { $0 == ownHome }
+            route.servesOtherHomes = route.backups != configured.backups
             let balancer = contents.balancers[route.name] ?? LoadBalancer(localNode: localNode, policy: route.policy)
             let previous = previousUpstreams[route.name] ?? []
             let upstreams = balancer.upstreams.map { entry in
@@ -212,7 +235,7 @@ public final class AppRegistry: Sendable {
                     isLocal ? .local(port: route.port) : .peer(address, app: route.name), of: entry.node, previous)
             }
             let backups = route.backups.map {
-                findOrMakeUpstream(.external(ExternalHost(origin: $0, isOwnerConfigured: true)), of: nil, previous)
+                findOrMakeUpstream(UpstreamAddress($0, of: route.name), of: nil, previous)
             }
             let state = states[route.name] ?? SharedAppState()
             (contents.states[route.name], contents.upstreams[route.name]) = (state, upstreams + backups)

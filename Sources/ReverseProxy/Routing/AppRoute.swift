@@ -19,8 +19,10 @@ public struct AppRoute: Hashable, Sendable {
     public var policy = LoadBalancingPolicy.nearest
     /// The most concurrent requests that one node sends to one upstream.
     public var maxInFlight = Int.max
-    /// The external servers to use, in order, when no upstream in the cluster is available.
-    public var backups: [WebOrigin] = []
+    /// The external servers and homes to use, in order, when no upstream in the cluster is available.
+    public var backups: [AppBackup] = []
+    /// Whether the app's backups name this home, so that it answers requests from linked homes. The registry sets it.
+    package var servesOtherHomes = false
     /// How long connecting to an upstream may take.
     public var connectTimeout = Duration.seconds(1)
     /// How long a request may be queued until an upstream has capacity.

@@ -28,7 +28,7 @@ package final class ProxiedApp: Sendable {
     let balancer: LoadBalancer
     /// The upstreams, in the same order as in `balancer`.
     let upstreams: [Upstream]
-    /// The external servers to use when no upstream in the cluster is available.
+    /// The external servers and homes to use when no upstream in the cluster is available.
     let backups: [Upstream]
     let state: SharedAppState
     /// Whether this node's instance of the app is being replaced by another release.

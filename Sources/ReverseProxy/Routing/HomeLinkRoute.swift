@@ -1,4 +1,5 @@
 internal import Balancing
+internal import Exchange
 public import Wire
 
 /// Where a node relays the WebSocket with which other homes connect.
@@ -15,6 +16,15 @@ public enum HomeLinkRoute: Hashable, Sendable {
 
     /// The port on this node; nil if another node has the listener.
     var localPort: UInt16? { if case .local(let port) = self { port } else { nil } }
+
+    /// The address of the worker's `Exchange`. The worker uses tunnels to itself, so all nodes take the same path.
+    func workerAddress(own exchange: Exchange) -> Wire.SocketAddress? {
+        switch self {
+        case .local: exchange.listeningPort.map { Wire.SocketAddress(ip: .v4(0x7F00_0001), port: $0) }
+        case .peer(let address): address
+        case .unavailable: nil
+        }
+    }
 
     /// Represents the listener as an app that has one backup and no health checks.
     func makeApp(localNode: NodeID) -> ProxiedApp {

@@ -1,4 +1,5 @@
 internal import Balancing
+internal import Exchange
 internal import Wire
 
 /// Where the proxy connects to reach an upstream.
@@ -9,12 +10,22 @@ enum UpstreamAddress: Hashable, Sendable {
     case peer(Wire.SocketAddress, app: String)
     /// A web server outside the cluster.
     case external(ExternalHost)
+    /// An app in a linked home, reached through a tunnel to the node that has the links.
+    case home(HomeTunnelTarget)
+
+    /// Creates the address of an app's backup.
+    init(_ backup: AppBackup, of app: String) {
+        switch backup {
+        case .server(let origin): self = .external(ExternalHost(origin: origin, isOwnerConfigured: true))
+        case .home(let name): self = .home(HomeTunnelTarget(home: name, app: app))
+        }
+    }
 
     /// Whether connections to this address use TLS.
     var isEncrypted: Bool {
         switch self {
         case .local: false
-        case .peer: true
+        case .peer, .home: true
         case .external(let host): host.isSecure
         }
     }
@@ -25,7 +36,7 @@ enum UpstreamAddress: Hashable, Sendable {
 
 /// A server that the proxy forwards requests to. The object keeps its identity while its address is unchanged.
 final class Upstream: Sendable {
-    /// The node that runs the upstream; nil for an external server.
+    /// The node that runs the upstream; nil for an external server or another home.
     let node: NodeID?
     let address: UpstreamAddress
     let meter: UpstreamMeter

@@ -75,7 +75,11 @@ final class UpstreamConnection: ChannelInboundHandler {
         (self.request, self.delegate) = (request, delegate)
         (phase, isRequestComplete) = (.awaitingHead, request.body == .none)
         requestCount += 1
-        if case .external(let host) = upstream.address { write(request.head(for: host)) } else { write(request.head) }
+        switch upstream.address {
+        case .local, .peer: write(request.head)
+        case .external(let host): write(request.head(for: host))
+        case .home: write(request.headForHome)
+        }
         // With a body, the flush waits: its first bytes may already be available.
         if isRequestComplete, let context {
             if let batch { batch.flush(context) } else { context.flush() }

@@ -125,6 +125,8 @@ package final class UpstreamConnectionPool {
         case .peer(let peer, let app):
             registry.exchange?.openTunnel(to: peer, app: app, within: timeout, on: eventLoop)
                 ?? eventLoop.makeFailedFuture(TunnelError.unreachable)
+        case .home(let target):
+            registry.openTunnel(to: target, within: max(timeout, HomeTunnelTarget.connectTimeout), on: eventLoop)
         case .external(let host): ExternalConnector.open(to: host, within: timeout, on: eventLoop)
         }
     }

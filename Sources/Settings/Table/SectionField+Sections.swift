@@ -66,7 +66,8 @@ extension SectionField<Configuration.App> {
                 help: "how many requests a copy gets at once from each node. More wait in line"),
             Self(
                 "backup", \.backups, .list { node throws(SettingProblem) in try Element.parseBackup(node, floating) },
-                help: "web servers that answer if no node can: `[\"https://guestbook.example.org\"]`"),
+                help: "web servers or [other homes](apps.md#another-home-as-backup) that answer if no node can: "
+                    + "`[\"parents\", \"https://guestbook.example.org\"]`"),
             Self(
                 "memory", \.memoryLimit, .optional(.size(8 << 20...64 << 30)), defaultDescription: "40 % of the Pi's",
                 help: "the most memory for a program that Bramble runs, as a size: `\"200MB\"`"),

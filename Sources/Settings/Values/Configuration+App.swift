@@ -1,4 +1,5 @@
 public import Balancing
+internal import Homes
 public import Wire
 
 extension Configuration {
@@ -24,8 +25,8 @@ extension Configuration {
         public var balancingPolicy = LoadBalancingPolicy.nearest
         /// The maximum number of concurrent requests from one node to one upstream; nil for no limit.
         public var maxConcurrentRequests: Int?
-        /// The external servers to use when no node can serve the app.
-        public var backups: [WebOrigin] = []
+        /// The external servers and homes to use when no node can serve the app.
+        public var backups: [AppBackup] = []
         /// The memory limit of a published program, in bytes; nil for the default share.
         public var memoryLimit: Int?
         /// The environment variables of a published program. The values are secret.
@@ -189,14 +190,17 @@ extension Configuration.App {
         return check
     }
 
-    /// Parses a backup server's URL, which must not be one of the `floating` addresses.
-    static func parseBackup(_ node: TOMLNode, _ floating: [IPAddress]) throws(SettingProblem) -> WebOrigin {
-        guard let origin = WebOrigin(try SettingParser.string(node)) else {
-            throw SettingProblem("must be the address of a web server, such as \"https://guestbook.example.org\"")
+    /// Parses the name of a home, or a backup server's URL, which must not be one of the `floating` addresses.
+    static func parseBackup(_ node: TOMLNode, _ floating: [IPAddress]) throws(SettingProblem) -> AppBackup {
+        let text = try SettingParser.string(node)
+        if Home.isValidName(text) { return .home(text) }
+        guard let origin = WebOrigin(text) else {
+            throw SettingProblem(
+                "must be the address of a web server, such as \"https://guestbook.example.org\", or the name of a home")
         }
         if let address = IPAddress(origin.host), floating.contains(address) {
             throw SettingProblem("is the floating address, so each request would go round in circles")
         }
-        return origin
+        return .server(origin)
     }
 }

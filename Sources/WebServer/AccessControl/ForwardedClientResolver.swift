@@ -17,7 +17,9 @@ struct ForwardedClientResolver {
         var client = connection
         client.hasSignInProxies = !signIn.isEmpty
         if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
-        if let connector = connection.connector {
+        if connection.isLinkedHome {
+            applyHomeHeaders(of: head, in: bytes, to: &client)
+        } else if let connector = connection.connector {
             // `trusted_proxies` may have the loopback address, but that is meant for another program.
             applyHeaders(of: head, in: bytes, from: connector, to: &client)
         } else if let proxy = connection.address, isTrusted(proxy) {
@@ -42,6 +44,14 @@ struct ForwardedClientResolver {
         client.forwardedAddress = Self.parseAddress(Self.clientEntry(of: addresses, hops: 0))
         let schemes = connector.includesScheme ? headers.joined("x-forwarded-proto", in: bytes) : nil
         client.forwardedScheme = Self.clientEntry(of: schemes, hops: 0).map(Self.normalizedScheme)
+    }
+
+    /// Takes the client that a linked home has resolved. That home may not say which user has signed in.
+    private func applyHomeHeaders(of head: RequestHead, in bytes: Span<UInt8>, to client: inout ClientInfo) {
+        let headers = HeaderLookup(head)
+        (client.cameThroughProxy, client.isThisNode, client.proxyTrust) = (true, false, .trusted)
+        client.forwardedAddress = Self.parseAddress(headers.joined("x-real-ip", in: bytes))
+        client.forwardedScheme = headers.joined("x-forwarded-proto", in: bytes).map(Self.normalizedScheme)
     }
 
     /// Sets the client's address, scheme, host and port from the headers of a trusted proxy.

@@ -73,7 +73,7 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        client = ClientInfo(context.channel, connector: client.connector)
+        if !client.isLinkedHome { client = ClientInfo(context.channel, connector: client.connector) }
         guard loop.register(self, of: client) else {
             phase = .closed
             context.close(promise: nil)

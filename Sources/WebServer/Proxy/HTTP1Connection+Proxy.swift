@@ -228,6 +228,8 @@ extension HTTP1Connection: Downstream {
     func sendErrorResponse(_ exchange: ProxyExchange, _ failure: ProxyFailure) {
         guard let context, let proxied = proxiedRequest else { return }
         proxiedRequest = nil
+        // The other home then reconnects, is refused, and tries its next backup.
+        if client.isLinkedHome, case .noHealthyUpstream = failure { return close(context) }
         proxied.keepsAlive = shouldKeepAlive(after: proxied)
         var response = loop.responder.respond(to: failure, of: exchange)
         if exchange.request.isHeadRequest { response = response.withoutBody }

@@ -29,7 +29,7 @@ extension Responder {
             let decoded = Array(path.utf8)
             mount = table.mount(host: host, path: decoded.indices, of: decoded.span)
         }
-        guard let mount else { return nil }
+        guard let mount, !client.isLinkedHome || mount.app.route.servesOtherHomes else { return nil }
         let app = mount.app
         if !client.usesHTTPS, let location = httpsRedirector.location(for: head, in: bytes, of: client) {
             let isGetOrHead = head.method == .get || head.method == .head

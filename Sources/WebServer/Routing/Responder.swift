@@ -47,6 +47,10 @@ struct Responder: Sendable {
             return responder.respond(to: head, in: bytes, for: client, maxUploadSize: maxUploadSize)
         }
         if let decision = routeToApp(head, in: bytes, for: client) { return decision }
+        if client.isLinkedHome {
+            let response = unavailableResponse("The app isn't available right now. Try again in a moment.")
+            return .response(head.method == .head ? response.withoutBody : response)
+        }
         if head.method == .postOrPut, let upload = UploadRequest(head, in: bytes, from: client) {
             switch endpoints.node.decideUpload(upload) {
             case .reject(let rejection): return .response(Response(rejection))

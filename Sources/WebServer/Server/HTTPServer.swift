@@ -159,6 +159,12 @@ public struct HTTPServer: Service {
         shared.server.withLock { $0 }?.endDrain()
     }
 
+    /// Takes over a connected socket on which a linked home sends HTTP/1.1 requests for apps that have this home as a
+    /// backup. Returns false, and leaves the socket to the caller, if the server isn't running.
+    public func serveLinkedHome(on socket: Int32) -> Bool {
+        shared.server.withLock { $0 }?.serveLinkedHome(on: socket) != nil
+    }
+
     /// Changes the configuration without closing a connection. Open connections use it from their next request.
     ///
     /// Returns when it is in force and the new ``ListenerStatus`` has been reported, or at once if the server isn't

@@ -88,7 +88,7 @@ final class Listener: Sendable {
     }
 
     /// Sets a connection's options synchronously. `childChannelOption` would allocate a promise for each one.
-    private static func setChildOptions(_ channel: any Channel) throws {
+    static func setChildOptions(_ channel: any Channel) throws {
         guard let options = channel.syncOptions else { return }
         // The connection's handler decides when to read.
         try options.setOption(.autoRead, value: false)

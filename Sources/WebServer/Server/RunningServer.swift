@@ -96,6 +96,19 @@ struct RunningServer: Sendable {
         for future in applied { try? await future.get() }
     }
 
+    /// Serves a connected socket whose requests come from a linked home.
+    func serveLinkedHome(on socket: Int32) {
+        let state = loops[Int(socket) % loops.count]
+        _ = ClientBootstrap(group: state.eventLoop).channelInitializer { channel in
+            channel.eventLoop.makeCompletedFuture {
+                try Listener.setChildOptions(channel)
+                let connection = HTTP1Connection(state.value)
+                (connection.client.isLinkedHome, connection.client.cameThroughProxy) = (true, true)
+                try channel.pipeline.syncOperations.addHandler(connection)
+            }
+        }.withConnectedSocket(socket)
+    }
+
     /// Whether every event loop has started to stop, so that each further response closes its connection.
     var isStopping: Bool {
         get async {

@@ -1,0 +1,47 @@
+internal import Exchange
+internal import HomeLink
+internal import Homes
+internal import ReverseProxy
+internal import ServiceLifecycle
+internal import Synchronization
+
+/// Carries the requests for apps whose `backup` names another home, in both directions.
+///
+/// A node opens a tunnel to the worker, which continues it as a stream on the link. The other home's worker hands the
+/// stream to its web server.
+final class HomeBackups: Service {
+    private let apps: AppRegistry
+    private let daemonState: DaemonState
+    private let links: HomeLinks
+    /// The streams of each link that is up.
+    private let multiplexers = Mutex<[HomeID: StreamMultiplexer]>([:])
+
+    /// Connects the proxy, the exchange and the links. `serve` passes a connected socket to the web server.
+    init(apps: AppRegistry, exchange: Exchange, daemonState: DaemonState, serve: @escaping @Sendable (Int32) -> Bool) {
+        (self.apps, self.daemonState, links) = (apps, daemonState, daemonState.homeLinks)
+        StreamGateway.install(in: exchange) { [weak self] name in
+            guard let self, let home = links.homes?.other(named: name) else { return nil }
+            return multiplexers.withLock { $0[home.id] }
+        }
+        let server = StreamMultiplexer.Server(accepts: { apps.canServeOtherHomes($0) }, serve: serve)
+        links.onSession { [weak self] in await self?.relay(to: $0, over: $1, server) }
+    }
+
+    /// Tells the proxy and the status the names of the homes whenever they change.
+    func run() async {
+        await cancelWhenGracefulShutdown { [self] in
+            for await stored in links.stored.values() {
+                apps.setHomeName(stored.linked?.own.name)
+                daemonState.update { $0.apps.homes = stored.linked?.others ?? [] }
+            }
+        }
+    }
+
+    /// Runs the streams of one link until it ends.
+    private func relay(to home: Home, over session: any LinkSession, _ server: StreamMultiplexer.Server) async {
+        let multiplexer = StreamMultiplexer(server: server) { try? await session.send($0, on: .backup) }
+        multiplexers.withLock { $0[home.id] = multiplexer }
+        await multiplexer.run { try? await session.receive(on: .backup) }
+        multiplexers.withLock { $0[home.id] = nil }
+    }
+}
