@@ -113,6 +113,7 @@ actor CertificateManager: Service {
     func updateSource() {
         let newSource = CertificateSource(https, own: daemonState.snapshot.ownCertificates)
         if newSource != source {
+            if case .acme(let before, _) = source, case .acme(before, _) = newSource { endBackoff(for: before) }
             source = newSource
             if source.usesClusterCA || source == .off { removeOwnCertificates() }
             if !source.usesClusterCA { installedFromCA = nil }
@@ -127,6 +128,12 @@ actor CertificateManager: Service {
         // Public names get their certificate before the CA's replaces the owner's.
         checkACME()
         checkClusterCA()
+    }
+
+    /// Retries a failed order at once. New credentials may be the remedy for the failure.
+    private func endBackoff(for spec: CertificateSpec) {
+        guard daemonState.snapshot.node?.records.issuance.history(for: spec).failure != nil else { return }
+        mailbox.post(.updateRecords { $0.requestRenewal(for: spec) })
     }
 
     /// Publishes the source's problem. Returns whether it has changed.
