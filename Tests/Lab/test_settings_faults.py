@@ -145,6 +145,7 @@ def test_a_node_with_damaged_settings_serves_nothing_until_it_gets_them_back():
             first.kill()
             first.start()
             wait_warning(first, "damaged")
+            assert lab.wait_until(lambda: status_at(first), "its web server listens") == 503
             lab.stays_true(lambda: status_at(first) == 503 and not lab.holders(), "it serves nothing", seconds=1)
         assert "damaged" in refusal(first, "set", "site.listings", "true")
         second.start()
