@@ -42,6 +42,8 @@ public enum ControlRequest: Hashable, Sendable {
     case removeSite(site: HostName)
     /// Registers a publishing token by its SHA-256 digest in hexadecimal.
     case newToken(name: String, digest: String)
+    /// Sets up Route 53's own failover records for the names in `[dns]`, or removes them.
+    case route53Failover(isOn: Bool)
     /// Lists the tokens.
     case tokens
     /// Revokes the tokens with this name.

@@ -74,6 +74,7 @@ struct RequestPayload: Codable {
         case "certificate": return .certificate
         case "renew_certificate": return .renewCertificate
         case "revoke_token": return .revokeToken(name: try TokenValidator.validateName(name))
+        case "route53_setup", "route53_remove": return .route53Failover(isOn: command == "route53_setup")
         case "rotate_key": return .rotateKey
         case "drop_key": return .dropKey(force: force ?? false)
         case "admit": return .admit(fingerprint: try Self.validateFingerprint(fingerprint))
@@ -93,6 +94,7 @@ struct RequestPayload: Codable {
             throw ParseError(
                 description:
                     "unknown command \(quoted). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
+                    + "route53_setup, route53_remove, "
                     + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
                     + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, home, check_outside, config and reload"
             )
@@ -156,6 +158,7 @@ extension RequestPayload {
         case .resumeApp(let app, let node): self.init(command: "resume_app", node: node, app: app)
         case .resign(let address): self.init(command: "resign", address: address)
         case .forget(let node): self.init(command: "forget", node: node)
+        case .route53Failover(let isOn): self.init(command: isOn ? "route53_setup" : "route53_remove")
         case .rotateKey: self.init(command: "rotate_key")
         case .dropKey(let force): self.init(command: "drop_key", force: force)
         case .admit(let fingerprint): self.init(command: "admit", fingerprint: fingerprint)

@@ -75,6 +75,7 @@ final class CommandDispatcher {
             return updateRecords(at: now) { TokenCommands.add(name, digest: digest, to: &$0) }
         case .tokens: return TokenCommands.list(driver.node.records)
         case .revokeToken(let name): return updateRecords(at: now) { TokenCommands.revoke(name, in: &$0) }
+        case .route53Failover: return .failure("the node thread doesn't handle DNS")
         case .certificate: return makeCertificateHandler(at: now).statusReply
         case .renewCertificate:
             let handler = makeCertificateHandler(at: now)

@@ -121,6 +121,9 @@ private final class ControlSocketWorker {
                 let respond: @Sendable (ControlReply) -> Void = { reply in
                     inbox.post { $0.responses.append(.init(connection: connection, request: request, reply: reply)) }
                 }
+                if case .route53Failover(let isOn) = request {
+                    return setup.dns.setRoute53Failover(isOn: isOn, respond: respond)
+                }
                 if let refusal = RootOnlyRule.refusal(
                     of: request, by: requestLine.userID, settings: setup.daemonState.snapshot.node?.settings)
                 {

@@ -173,6 +173,8 @@ struct Bootstrap {
         let internet = InternetServices(daemonState: daemonState, logger: logger)
         let tunnels = TunnelService(
             store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)
+        let dns = DNSService(
+            .init(daemonState: daemonState, mailbox: mailbox, addresses: internet.addresses, logger: logger))
         let reloader = ConfigurationReloader()
         // The reload that needs a restart also publishes the site folder.
         let restart = RestartTrigger(shutdown) { [folderPublisher] in
@@ -183,7 +185,7 @@ struct Bootstrap {
             subscribers: [
                 privatePages, daemonState, threshold, internet, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
-                certificates, accessLog, web, tunnels,
+                certificates, accessLog, web, tunnels, dns,
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
@@ -210,7 +212,8 @@ struct Bootstrap {
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
                 mdns: mdns, internet: internet, drain: drain, site: site,
                 activator: activator,
-                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, shutdown: shutdown, logger: logger))
+                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns, shutdown: shutdown,
+                logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
             .init(service: KeptAliveService(StopSignalMonitor(shutdown: shutdown))),
             // Stops after the web server, so that it logs the last requests.
@@ -228,6 +231,7 @@ struct Bootstrap {
             .init(service: internet),
             .init(service: KeptAliveService(homeBackups)),
             .init(service: folderPublisher),
+            .init(service: dns),
             .init(service: publishServer),
             .init(service: uploads),
             .init(service: fetcher),

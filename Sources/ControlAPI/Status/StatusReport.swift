@@ -35,6 +35,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var homes: [HomeStatus]?
     /// The tunnels and their connectors; nil if there are none.
     public var tunnels: [TunnelStatus]?
+    /// Where the names in `[dns]` point; nil without a DNS provider.
+    public var dns: DNSReport?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -82,6 +84,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case forwarding
         case tunnels
         case problems = "troubles"
+        case dns
         case realTime = "real_time"
     }
 

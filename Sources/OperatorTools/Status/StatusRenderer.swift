@@ -179,6 +179,7 @@ public struct StatusRenderer: Sendable {
         if let skippedFiles = report.site.skippedFiles?.text, let siteRow = rows.firstIndex(where: { $0.0 == "site" }) {
             rows.insert(("left out", skippedFiles), at: siteRow + 1)
         }
+        if let dns = report.dns.flatMap({ DNSRenderer($0, terminal: terminal).summary }) { rows.append(("dns", dns)) }
         if report.drops.total > 0 { rows.append(("dropped", droppedDatagramsText)) }
         return rows.flatMap { label, text in
             wrapped("\(label)\(String(repeating: " ", count: 13 - label.count))\(text)", .plain, indent: 13)

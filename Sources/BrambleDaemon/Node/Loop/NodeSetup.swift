@@ -32,6 +32,7 @@ struct NodeSetup: Sendable {
     var apps: AppHealthMonitor
     var programs: ProgramDeployer
     var tunnels: TunnelService
+    var dns: DNSService
     var shutdown: Shutdown
     var logger: Logger
 

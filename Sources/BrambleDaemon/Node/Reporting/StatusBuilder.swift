@@ -51,6 +51,8 @@ enum StatusBuilder {
         warnings += AppStatusBuilder.warnings(apps ?? [])
         let tunnels = TunnelStatusBuilder.status(snapshot, of: node)
         warnings += TunnelStatusBuilder.warnings(tunnels ?? [])
+        let dns = DNSReporting.report(configuration.dns, node)
+        warnings += dns?.warnings ?? []
         let services = SharingReporting.services(snapshot, node)
         warnings += SharingReporting.warnings(services, node, node.sharing == nil ? snapshot.sharingProblem : nil)
         var site = siteStatus(snapshot, at: now)
@@ -89,6 +91,7 @@ enum StatusBuilder {
         report.pairing = pairing
         report.cluster.keys = keys
         HomeStatusBuilder.addHomes(of: node, to: &report)
+        report.dns = dns
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report
     }

@@ -1,0 +1,89 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// The shared record through which all nodes get the worker's report. It is written only when the report changes.
+struct SharedDNSReport: RecordValue {
+    static let kind = "dns"
+    static let key = RecordKey<SharedDNSReport>("report")
+
+    let report: DNSReport
+
+    init(_ report: DNSReport) { self.report = report }
+
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        let count = try reader.readInteger(UInt16.self)
+        let json = try reader.readBytes(Int(count))
+        guard let report = try? JSONCoding.decode(DNSReport.self, from: json) else { throw .badValue }
+        self.report = report
+    }
+
+    func write(to writer: inout ByteWriter) {
+        let json = ((try? JSONCoding.string(report)) ?? "").utf8
+        writer.writeInteger(UInt16(clamping: json.count))
+        writer.writeBytes(json)
+    }
+}
+
+/// Builds the DNS part of the status.
+enum DNSReporting {
+    /// The max number of addresses that are shown for a name.
+    private static let maxAddressCount = 4
+
+    /// Returns the report on any node; nil without a provider.
+    static func report(_ dns: Configuration.DNS, _ node: NodeSnapshot) -> DNSReport? {
+        guard dns.hasProvider else { return nil }
+        let isCurrent = { (name: DNSReport.Name) in
+            dns.names.contains(name.name) || dns.homeNames.values.contains(name.name)
+        }
+        // The record stays when the work ends.
+        guard let report = node.records[SharedDNSReport.key]?.report, report.provider == dns.provider.rawValue,
+            report.names.allSatisfy(isCurrent)
+        else { return DNSReport(provider: dns.provider.rawValue, names: dns.names.map(unreadName)) }
+        return report
+    }
+
+    /// Returns the report on the worker.
+    static func report(_ status: FailoverStatus, _ settings: FailoverSettings, _ inputs: DNSInputs) -> DNSReport {
+        let names = status.names.map { name in
+            var entry = DNSReport.Name(
+                name: name.name, home: name.home.map(settings.name),
+                addresses: name.addresses.prefix(maxAddressCount).map(\.description), why: reason(name, settings),
+                standby: name.standby.map(settings.name))
+            entry.route53 = name.route53Homes.isEmpty ? nil : name.route53Homes.map(settings.name)
+            entry.problem = name.problem
+            return entry
+        }
+        let homes = settings.homes.map {
+            DNSReport.Home(name: settings.name(of: $0), addresses: status.addresses[$0]?.all.map(\.description) ?? [])
+        }
+        return DNSReport(
+            provider: inputs.dns.provider.rawValue, names: names, homes: homes,
+            warnings: status.warnings + [inputs.unknownHomesWarning].compactMap { $0 })
+    }
+
+    private static func unreadName(_ name: String) -> DNSReport.Name {
+        DNSReport.Name(name: name, home: nil, addresses: [], why: "no home has written it yet")
+    }
+
+    private static func reason(_ name: NameStatus, _ settings: FailoverSettings) -> String {
+        if name.problem != nil { return "Bramble leaves it alone" }
+        if !name.route53Homes.isEmpty { return "Route 53 decides by its health checks" }
+        guard let home = name.home else { return unreadName(name.name).why }
+        if settings.isAlone || name.name == settings.ownName { return "it follows this home's public address" }
+        let (first, previous) = (settings.name(of: settings.homes[0]), name.previous.map(settings.name) ?? "a home")
+        if settings.name(of: home) == first { return "\(first) comes first" }
+        let cause =
+            switch name.reason {
+            case .failover: "\(previous) stopped answering"
+            case .removal: "\(previous) was removed"
+            case .failback: "it comes before \(previous)"
+            case .first, .command, nil: "it worked when the name was last assigned"
+            }
+        let delay = HumanFormat.duration(seconds: UInt64(clamping: settings.failBackDelay.components.seconds))
+        return "\(cause); the name goes to \(first) once that has worked for \(delay)"
+    }
+}

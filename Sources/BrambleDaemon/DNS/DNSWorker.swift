@@ -1,0 +1,125 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import LinuxPlatform
+internal import Logging
+internal import Membership
+internal import NodeCore
+internal import Outside
+internal import Synchronization
+internal import Wire
+
+/// Runs the `Failover` state machine on the home's worker: it passes events in, and executes the actions.
+final class DNSWorker: Sendable {
+    /// What the worker uses of the daemon.
+    struct Context: Sendable {
+        let daemonState: DaemonState
+        let mailbox: Mailbox
+        let addresses: PublicAddressMonitor
+        let logger: Logger
+    }
+
+    /// The shortest time between two writes of the shared report, which goes to the nodes' cards.
+    private static let reportInterval = Duration.seconds(2)
+    /// How often the shared report is compared, in case a second worker has overwritten it.
+    private static let reportCheckInterval = Duration.seconds(60)
+
+    private let inputs: DNSInputs
+    private let settings: FailoverSettings
+    private let calls: ProviderCallRunner
+    private let context: Context
+    private let machine: Mutex<Failover>
+    private let actions = AsyncStream.makeStream(of: Failover.Action.self)
+
+    /// Creates a worker; nil before the node has started.
+    init?(_ inputs: DNSInputs, calls: ProviderCallRunner, _ context: Context) {
+        guard let node = context.daemonState.snapshot.node else { return nil }
+        let settings = inputs.failoverSettings(on: node)
+        (self.inputs, self.settings, self.calls, self.context) = (inputs, settings, calls, context)
+        machine = Mutex(Failover(settings, seed: .random(in: 0 ... .max), at: MonotonicClock.now()))
+    }
+
+    /// Takes another home's report, and returns this home's.
+    func exchange(_ bytes: [UInt8], with home: HomeID) -> [UInt8] {
+        if let report = try? FailoverReport(decoding: bytes) { handle(.report(report, from: home)) }
+        return machine.withLock { $0.report }.encoded
+    }
+
+    /// Works until the task is cancelled.
+    func run() async {
+        let owner = DNSOwner(settings.own)
+        if context.daemonState.snapshot.node?.records[owner.key] == nil {
+            context.mailbox.post(.updateRecords { $0.write(owner, to: owner.key) })
+        }
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.context.addresses.watch { self.handle(.addresses(AddressPair($0.all))) } }
+            group.addTask {
+                for await homes in self.context.daemonState.homeLinks.connected.values() {
+                    self.handle(.connected(homes))
+                }
+            }
+            group.addTask {
+                repeat { self.tick() } while await sleepUnlessCancelled(FailoverTiming.tick)
+            }
+            group.addTask { await self.publishReports() }
+            for await action in actions.stream { group.addTask { await self.execute(action) } }
+        }
+    }
+
+    private func handle(_ event: Failover.Event) {
+        for action in machine.withLock({ $0.handle(event, at: MonotonicClock.now()) }) {
+            actions.continuation.yield(action)
+        }
+    }
+
+    private func tick() {
+        let members = context.daemonState.snapshot.node?.members ?? []
+        handle(.canServe(members.contains { $0.state.isPresent && $0.info.isServing && !$0.info.isDraining }))
+    }
+
+    private func execute(_ action: Failover.Action) async {
+        switch action {
+        case .call(let call):
+            let result = await calls.run(call)
+            guard !Task.isCancelled else { return }
+            log(result, of: call)
+            handle(.called(result))
+        case .probe(let target):
+            let works = await HomeProber(inputs: inputs).works(target)
+            if !Task.isCancelled { handle(.probed(target, works: works)) }
+        case .exchange(let home):
+            let (links, report) = (context.daemonState.homeLinks, machine.withLock { $0.report })
+            let response = try? await links.request(.dns, report.encoded, to: home, timeout: .seconds(5))
+            if let response, let other = try? FailoverReport(decoding: response) { handle(.report(other, from: home)) }
+        case .refreshAddresses: context.addresses.checkSoon()
+        }
+    }
+
+    private func log(_ result: ProviderResult, of call: ProviderCall) {
+        switch (call, result) {
+        case (.write(let name, let texts, let addresses), .done):
+            if let addresses, Set(addresses.old) != Set(addresses.new) {
+                context.logger.notice("DNS: \(name) now points to \(AddressPair(addresses.new))")
+            }
+            if let text = texts?.new.last { context.logger.debug("DNS: the owner record of \(name) is now \(text)") }
+        case (_, .failed(let reason)): context.logger.debug("DNS: \(reason)")
+        default: break
+        }
+    }
+
+    private func publishReports() async {
+        var last: (report: DNSReport, at: Instant)?
+        while await sleepUnlessCancelled(Self.reportInterval) {
+            let report = DNSReporting.report(machine.withLock { $0.status }, settings, inputs)
+            let now = MonotonicClock.now()
+            if let last, last.report == report, last.at.duration(to: now) < Self.reportCheckInterval { continue }
+            for warning in report.warnings where last?.report.warnings.contains(warning) != true {
+                context.logger.warning("\(warning)")
+            }
+            last = (report, now)
+            guard context.daemonState.snapshot.node?.records[SharedDNSReport.key]?.report != report else { continue }
+            let record = SharedDNSReport(report)
+            context.mailbox.post(.updateRecords { $0.write(record, to: SharedDNSReport.key) })
+        }
+    }
+}

@@ -1,0 +1,105 @@
+internal import ControlAPI
+internal import Homes
+internal import Outside
+internal import Settings
+internal import Wire
+
+/// Sets up or removes Route 53's own failover for all names.
+///
+/// The record sets change first, and then the owner record, from which the workers learn it. So an interrupted command
+/// leaves a name that resolves, and can be run again.
+struct Route53Command {
+    private struct Refusal: Error { let reason: String }
+
+    let inputs: DNSInputs
+    let daemonState: DaemonState
+
+    func run(isOn: Bool) async -> ControlReply {
+        var lines: [String] = []
+        do {
+            guard let calls = ProviderCallRunner(inputs), let route53 = calls.route53, !inputs.dns.names.isEmpty else {
+                throw Refusal(reason: "This needs provider = \"route53\", its credentials and names under [dns].")
+            }
+            guard inputs.homes?.isFollowing != true else {
+                throw Refusal(reason: "This home only follows. Run the command in another home.")
+            }
+            guard let node = daemonState.snapshot.node else {
+                throw Refusal(reason: "This node is starting. Try again.")
+            }
+            let settings = inputs.failoverSettings(on: node)
+            let members = isOn ? try Self.members(settings, DNSReporting.report(inputs.dns, node)) : []
+            for name in inputs.dns.names {
+                let old = try await Self.read(name, calls, settings).record
+                if isOn {
+                    // Without an owner record, nothing says that the name's records are Bramble's.
+                    guard old != nil else {
+                        throw Refusal(reason: "\(name) points to no home yet. `bramble dns` says why.")
+                    }
+                    let targets = zip([true, false], members).flatMap { calls.targets(isPrimary: $0, $1.addresses) }
+                    lines += try await route53.setUp(name: name, targets: targets, ttl: calls.ttl)
+                } else {
+                    lines += try await route53.remove(name: name)
+                }
+                try await Self.record(members, for: name, calls, settings)
+            }
+            if lines.isEmpty { lines = ["Nothing had to be changed."] }
+            let outcome =
+                isOn ? "Route 53 decides where the names point." : "Bramble's own failover resumes within a minute."
+            return .success((lines + [outcome]).joined(separator: "\n"))
+        } catch {
+            let reason = (error as? Refusal)?.reason ?? "It failed: \(error). Fix that, and run the command again."
+            return .failure((lines + [reason]).joined(separator: " "))
+        }
+    }
+
+    /// The first two homes with their addresses.
+    private static func members(_ settings: FailoverSettings, _ report: DNSReport?) throws -> [OwnerRecord
+        .Route53Member]
+    {
+        guard settings.homes.count >= 2 else {
+            throw Refusal(reason: "Failover needs two homes with the DNS credentials. `bramble home invite` adds one.")
+        }
+        return try settings.homes.prefix(2).map { home in
+            let name = settings.name(of: home)
+            let addresses = report?.homes.first { $0.name == name }?.addresses.compactMap { IPAddress($0) } ?? []
+            guard !addresses.isEmpty else {
+                throw Refusal(reason: "The public address of \(name) isn't known. Try again when that home is online.")
+            }
+            return OwnerRecord.Route53Member(home, addresses: AddressPair(addresses))
+        }
+    }
+
+    private static func read(_ name: String, _ calls: ProviderCallRunner, _ settings: FailoverSettings) async throws
+        -> (texts: [String], record: OwnerRecord?)
+    {
+        let texts = try await calls.provider.values(named: OwnerRecord.recordName(for: name), type: .txt)
+        let record = OwnerRecord(among: texts)
+        guard !(record.map(settings.isForeign) ?? texts.contains(where: OwnerRecord.isBrambleText)) else {
+            throw Refusal(reason: "\(name) belongs to another Bramble, so it is left alone.")
+        }
+        return (texts, record)
+    }
+
+    /// Writes the members into the owner record. Without members, the former primary gets the name.
+    private static func record(
+        _ members: [OwnerRecord.Route53Member], for name: String, _ calls: ProviderCallRunner,
+        _ settings: FailoverSettings
+    ) async throws {
+        for _ in 0..<5 {
+            let (texts, old) = try await read(name, calls, settings)
+            guard let old, old.route53 != members, let primary = members.first ?? old.route53.first else { return }
+            var new = OwnerRecord(
+                owner: primary.home, addresses: primary.addresses, ttl: settings.ttl, reason: .command, after: old)
+            new.route53 = members
+            let change = DNSChange(
+                name: OwnerRecord.recordName(for: name), type: .txt, ttl: calls.ttl, values: new.replacing(in: texts),
+                expected: texts)
+            do {
+                return try await calls.provider.apply([change])
+            } catch {
+                guard error == .conflict else { throw error }
+            }
+        }
+        throw DNSProviderError.conflict
+    }
+}

@@ -1,0 +1,81 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+
+struct DNS: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "dns",
+        abstract: "Show where your DNS names point, and why.",
+        discussion: """
+            The names under [dns] follow your public address. With several homes, they point to the first one that works.
+
+            EXAMPLES
+              bramble dns
+              bramble dns route53 setup
+            """,
+        subcommands: [Show.self, Route53.self], defaultSubcommand: Show.self)
+
+    struct Show: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show where the names point, and why.",
+            discussion: """
+                It shows what this home last read at the provider, and doesn't ask the provider itself.
+
+                Exit status: 0 if all is well, 1 if there is a warning or no provider, 2 if the daemon on this machine \
+                can't be reached.
+
+                EXAMPLES
+                  bramble dns
+                  bramble dns --json
+                """)
+
+        @Flag(name: .long, help: "Print the result as JSON, on one line.")
+        var json = false
+
+        @OptionGroup var options: DaemonOptions
+
+        func run() throws {
+            guard let report = try options.client.requireStatus().dns else {
+                Output.writeDiagnostic(
+                    "bramble: no DNS provider is in use. Set provider, secret and names under [dns], with "
+                        + "`sudo bramble config edit`.")
+                throw ExitCode(1)
+            }
+            let renderer = DNSRenderer(report, terminal: .detect(descriptor: STDOUT_FILENO))
+            Output.write(json ? try JSONCoding.string(report) + "\n" : renderer.text)
+            if !report.warnings.isEmpty { throw ExitCode(1) }
+        }
+    }
+
+    struct Route53: ParsableCommand {
+        enum Action: String, CaseIterable, ExpressibleByArgument { case setup, remove }
+
+        static let configuration = CommandConfiguration(
+            commandName: "route53",
+            abstract: "Set up Route 53's own failover records with health checks, or remove them.",
+            discussion: """
+                With them, Route 53 decides between the first two homes, and Bramble only keeps their addresses current. \
+                AWS charges for health checks. If a command is interrupted, run it again.
+
+                Exit status: 0 when it's done, 1 if it can't be, 2 if the daemon on this machine can't be reached.
+
+                EXAMPLES
+                  bramble dns route53 setup
+                  bramble dns route53 remove
+                """)
+
+        @Argument(help: "What to do.")
+        var action: Action
+
+        @Flag(name: .long, help: "Print the result as JSON, on one line.")
+        var json = false
+
+        @OptionGroup var options: DaemonOptions
+
+        func run() throws {
+            let reply = try options.send(.route53Failover(isOn: action == .setup), timeout: .seconds(300))
+            Output.writeLine(json ? try JSONCoding.string(reply) : reply.message ?? "")
+        }
+    }
+}
