@@ -70,7 +70,8 @@ final class PublicAddressMonitor: Sendable {
 
     private func refresh() async {
         let configuration = daemonState.snapshot.configuration
-        let (sources, now) = (Self.sources(configuration.internet), MonotonicClock.now())
+        let sources = configuration.dns.records == .ipv6 ? [] : Self.sources(configuration.internet)
+        let now = MonotonicClock.now()
         let due = state.withLock { state -> PublicAddressFinder? in
             let delay = configuration.internet.checkInterval * state.finder.intervalsUntilNextCheck
             let isDue = state.finder.sources != sources || state.lastCheck.map { $0.advanced(by: delay) <= now } ?? true
