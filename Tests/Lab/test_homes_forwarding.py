@@ -49,13 +49,13 @@ def test_nothing_is_sent_to_the_router_or_outside_until_a_setting_asks_for_it(in
     # The cluster's own broadcasts stay in the network. IPv6 neighbour discovery is ICMP.
     nft(
         home.router.namespace,
-        """table inet seen { counter packets {}; chain all { type filter hook prerouting priority -300
+        """table inet seen { counter sent {}; chain watch { type filter hook prerouting priority -300
             iifname "eth0" udp dport 7373 meta pkttype != host return
-            iifname "eth0" meta l4proto { tcp, udp } counter name packets; }; }""",
+            iifname "eth0" meta l4proto { tcp, udp } counter name sent; }; }""",
     )
 
     def is_silent():
-        return "packets 0 " in inside(home.router.namespace, "nft", "list", "counter", "inet", "seen", "packets")
+        return "packets 0 " in inside(home.router.namespace, "nft", "list", "counter", "inet", "seen", "sent")
 
     internet.start()
     home.publish({"index.html": "new"})
@@ -120,6 +120,13 @@ def test_the_port_of_another_device_is_left_alone(internet, protocol):
     wait_mappings(home, BOTH | theirs)
     home.bramble("config", "set", "internet.forward_ports", "false")
     wait_mappings(home, theirs)
+
+
+def test_requests_come_from_the_floating_address_with_a_virtual_mac_too(internet):
+    home = add_home(internet, "UPnP", configuration=ON | {"floating": {"virtual_mac": True}})
+    internet.start()
+    wait_mappings(home, BOTH)
+    assert is_reached(internet, home)
 
 
 def test_status_says_why_no_port_is_forwarded(internet):

@@ -174,7 +174,7 @@ def test_another_home_probes_no_address_but_the_one_that_it_sees(internet):
     internet.start()
     link(internet, vps, home)
     rule = f"type filter hook input priority 0; ip saddr {vps.public_address} counter"
-    nft(bystander.namespace, f"table inet seen {{ chain all {{ {rule}; }}; }}")
+    nft(bystander.namespace, f"table inet seen {{ chain watch {{ {rule}; }}; }}")
     home.bramble("config", "set", "internet.address", bystander.address)
     assert "couldn't try it" in check(home.nodes[0])[2]["port 80"]
     assert "packets 0 " in bystander.run("nft", "list", "table", "inet", "seen").stdout
