@@ -124,7 +124,7 @@ def test_the_port_of_another_device_is_left_alone(internet, protocol):
 
 def test_requests_come_from_the_floating_address_with_a_virtual_mac_too(internet):
     home = add_home(internet, "UPnP", configuration=ON | {"floating": {"virtual_mac": True}})
-    internet.start()
+    home.start()
     wait_mappings(home, BOTH)
     assert is_reached(internet, home)
 

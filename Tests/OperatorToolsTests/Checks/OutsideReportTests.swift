@@ -64,7 +64,7 @@ struct OutsideReportTests {
             $0.router?.address = address
             $0.probes = Self.probes(.timedOut, .timedOut)
         }
-        expect(.reachable, [], saying: "parents reaches") { $0.router?.address = address }
+        expect(.reachable, [], saying: "parents\" reaches") { $0.router?.address = address }
     }
 
     @Test("a name that points elsewhere, nowhere or into a private network gets the right record")
@@ -96,7 +96,7 @@ struct OutsideReportTests {
 
     @Test("while the name points to a linked home, this one's faults are warnings")
     func standby() {
-        expect(.reachable, ["! port 80", "! port 443"], saying: "the home parents serves it") {
+        expect(.reachable, ["! port 80", "! port 443"], saying: "parents\" serves it") {
             ($0.records, $0.foreignProbes) = (["198.51.100.1"], [.init("198.51.100.1", port: 443, .otherCluster)])
             ($0.foreignProbes[0].linkedHome, $0.probes) = ("parents", Self.probes(.refused, .refused))
         }
@@ -113,7 +113,7 @@ struct OutsideReportTests {
         expect(.unreachable, ["✗ port 80", "✗ port 443"], saying: "firewall") {
             ($0.isOnInterface, $0.probes) = (true, Self.probes(.refused, .refused))
         }
-        expect(.reachable, [], saying: "vps reaches") {
+        expect(.reachable, [], saying: "vps\" reaches") {
             $0.probes = Self.probes(.timedOut, .timedOut) + Self.probes(.serving, .serving, by: "vps")
         }
     }
@@ -123,7 +123,7 @@ struct OutsideReportTests {
         expect(.unknown, ["! NAT", "! port 80", "! port 443"], saying: "There is no other home") {
             ($0.otherHomes, $0.router, $0.probes) = ([], nil, Self.probes(.refused, .otherServer, by: nil))
         }
-        expect(.unknown, ["! port 80", "! port 443"], saying: "parents couldn't try it") {
+        expect(.unknown, ["! port 80", "! port 443"], saying: "homes couldn't try it") {
             $0.probes = Self.probes(.notProbed, .notProbed)
         }
         expect(.reachable, [], saying: "whether your provider blocks it") {
