@@ -30,7 +30,7 @@ extension UploadToken: RecordValue {
 
     /// The maximum number of tokens. Each occupies a reusable slot, so tokens that are created and revoked with every
     /// site build never fill the records.
-    static let slotCount = 100
+    public static let slotCount = 100
 
     /// Decodes a token.
     public init(from reader: inout ByteReader) throws(DecodeError) {
@@ -48,7 +48,22 @@ extension UploadToken: RecordValue {
     }
 }
 
+extension RecordKey<UploadToken> {
+    /// Returns the key of a token's slot.
+    public static func slot(_ slot: Int) -> Self { Self("\(slot)") }
+}
+
 extension SharedRecords {
+    /// The slots that were ever written, each with its token and the number of writes.
+    public var tokenSlots: [(slot: UInt8, token: UploadToken?, writeCount: UInt64)] {
+        (values(of: UploadToken.kind).map(\.name) + tombstoneNames(of: UploadToken.kind)).compactMap { name in
+            guard let slot = UInt8(name.dropFirst(UploadToken.kind.count + 1)), let version = version(of: name) else {
+                return nil
+            }
+            return (slot, self[RecordKey<UploadToken>.slot(Int(slot))], version.count)
+        }
+    }
+
     /// The upload tokens, sorted by name.
     public var tokens: [UploadToken] {
         values(of: UploadToken.self)
@@ -63,7 +78,7 @@ extension RecordReplica {
         // The search starts at a slot derived from the digest, so tokens from both sides of a partition rarely collide.
         let first = Int(token.digest[0]) << 8 | Int(token.digest[1])
         let slots = (0..<UploadToken.slotCount).lazy.map {
-            RecordKey<UploadToken>("\((first + $0) % UploadToken.slotCount)")
+            RecordKey<UploadToken>.slot((first + $0) % UploadToken.slotCount)
         }
         guard let slot = slots.first(where: { records[$0] == nil }) else { return false }
         return write(token, to: slot)

@@ -20,6 +20,12 @@ public struct SettingKey: Hashable, Comparable, Sendable {
     /// The value of a key that ``isProtectedArea``.
     public static let protectedAreaValue = "{}"
 
+    /// The start of the keys that record which values have come from linked homes.
+    public static let receiptPrefix = ["files", "received"]
+
+    /// Whether the key starts with ``receiptPrefix``. The history leaves these keys out, so no undo changes them.
+    public var isReceipt: Bool { parts.starts(with: Self.receiptPrefix) }
+
     /// Orders keys by their parts.
     public static func < (left: SettingKey, right: SettingKey) -> Bool {
         left.parts.lexicographicallyPrecedes(right.parts)

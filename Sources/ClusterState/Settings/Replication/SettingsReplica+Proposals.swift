@@ -52,7 +52,8 @@ extension SettingsReplica {
             store.shared.acceptedProtection.formUnion(store.shared.requiredProtection)
         }
         let stamp = ChangeStamp(
-            number: store.shared.number + 1, nonce: nonce, source: proposal.source, author: name, time: proposal.time)
+            number: store.shared.nextNumber, nonce: nonce, source: proposal.source, author: proposal.author ?? name,
+            time: proposal.time)
         store.shared.write(edits, stamp: stamp)
         return edits.isEmpty ? nil : stamp.number
     }

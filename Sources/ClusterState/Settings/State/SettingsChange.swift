@@ -22,7 +22,7 @@ public struct ChangeStamp: Hashable, Sendable {
     public let nonce: UInt64
     /// How the change came about.
     public internal(set) var source: Source
-    /// The name of the node that made the change.
+    /// The name of the node that made the change, or of the linked home that it came from.
     public let author: String
     /// Seconds since 1970; 0 if the author's clock wasn't set. For display only.
     public let time: UInt64

@@ -25,6 +25,8 @@ public struct SettingsProposal: Hashable, Sendable {
     public var baseline: FileBaseline?
     /// Whether the person gives up private pages that this node knows to be missing.
     public var acceptsMissingProtection = false
+    /// The name of the linked home that the change comes from, for the history; nil for a change on this node.
+    public var author: String?
 
     /// Creates a proposal.
     public init(_ edits: [SettingEdit], source: ChangeStamp.Source, time: UInt64 = 0, baseline: FileBaseline? = nil) {
