@@ -74,6 +74,11 @@ public struct CompressedVariants: Hashable, Sendable {
     /// Returns the manifest path for the variants of the file at `path`.
     static func path(for path: String) -> String { folder + path }
 
+    /// Returns the path of the file whose variants are at this manifest path.
+    static func filePath(of path: String) -> String {
+        String(decoding: path.utf8.dropFirst(folder.utf8.count), as: UTF8.self)
+    }
+
     /// Returns the positions of all variant entries, which are contiguous because they share a path prefix.
     static func entryRange(in entries: Manifest.Entries) -> Range<Int> {
         let folder = Array(folder.utf8)[...]

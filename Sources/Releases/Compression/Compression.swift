@@ -65,10 +65,15 @@ enum Compression {
         _ compressed: [UInt8], _ coding: CompressedVariants.Coding, decompressesTo bytes: UnsafeRawBufferPointer
     ) -> Bool {
         // One spare byte reveals output that is too long.
-        let decompressed = [UInt8](unsafeUninitializedCapacity: bytes.count + 1) { output, count in
+        let decompressed = decompress(compressed, coding, limit: bytes.count + 1)
+        return decompressed.count == bytes.count && decompressed.elementsEqual(bytes)
+    }
+
+    /// Returns the decompressed bytes; none if the data is invalid or they would exceed `limit`.
+    static func decompress(_ compressed: [UInt8], _ coding: CompressedVariants.Coding, limit: Int) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: limit) { output, count in
             count = decompress(compressed, coding, into: output) ?? 0
         }
-        return decompressed.count == bytes.count && decompressed.elementsEqual(bytes)
     }
 
     /// Returns the decompressed size; nil if the data is invalid or `output` is too small.

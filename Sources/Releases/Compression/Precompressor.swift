@@ -15,7 +15,7 @@ struct Precompressor {
     /// Larger files take too much memory and time on a Pi.
     private static let maxFileSize: UInt64 = 16 << 20
     /// Sites within these limits are compressed with the `thorough` effort.
-    private static let smallSiteLimits = (files: 1000, bytes: UInt64(8 << 20))
+    static let smallSiteLimits = (files: 1000, bytes: UInt64(8 << 20))
     /// The number of leading bytes that are compressed to test whether a file is compressible.
     private static let sampleSize = 16 << 10
 
@@ -141,8 +141,7 @@ struct Precompressor {
     private mutating func compressAndStore(
         _ content: [UInt8], _ sidecars: [Manifest.Entry?], _ shouldCompress: Bool
     ) throws(StoreError) -> StoredFile? {
-        // A variant must save at least 10%.
-        let limit = content.count - content.count / 10
+        let limit = Self.maxVariantSize(content.count)
         var (lengths, packed): ([UInt32], [UInt8]) = ([], [])
         for (coding, sidecar) in zip(CompressedVariants.Coding.allCases, sidecars) {
             if let sidecar, sidecar.size < UInt64(content.count) {
@@ -172,6 +171,9 @@ struct Precompressor {
         }
         return StoredFile(object: id, size: UInt64(object.count))
     }
+
+    /// A variant must save at least 10%.
+    static func maxVariantSize(_ fileSize: Int) -> Int { fileSize - fileSize / 10 }
 
     /// Whether the file's media type is an already compressed format.
     private static func isCompressed(_ path: ArraySlice<UInt8>) -> Bool {
