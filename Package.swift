@@ -149,8 +149,13 @@ let tests: [Target] = [
     .testTarget(
         name: "OutsideTests", dependencies: ["Outside", "LinuxPlatform", "Wire", nioCore, nioPosix],
         swiftSettings: tested),
-    .testTarget(name: "HomesTests", dependencies: ["Homes", "ClusterState", "Wire"], swiftSettings: tested),
-    .testTarget(name: "HomeLinkTests", dependencies: ["HomeLink", "Exchange", "Homes", "Wire"], swiftSettings: tested),
+    .testTarget(
+        name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
+        swiftSettings: tested),
+    .testTarget(
+        name: "HomeLinkTests",
+        dependencies: ["TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "Releases", "Wire"],
+        swiftSettings: tested),
     .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
     .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: tested),
     .testTarget(

@@ -38,6 +38,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         connectorReports, tunnelInputs,
         ownerRecord, failoverReport,
         settingsMessage, sharedSettings, storedSettings,
+        syncState, syncRecords, objectMessage,
     ]
 }
 

@@ -1,0 +1,68 @@
+/// Orders the writes of one register.
+///
+/// The higher counter wins, and then the higher home ID. A version vector tells whether two writes were concurrent.
+public struct SyncStamp: Hashable, Sendable {
+    /// Higher than that of every write that the author had.
+    let counter: UInt64
+    /// The home that wrote the value.
+    public let home: HomeID
+    /// For each home, the highest counter among the writes that this one includes.
+    let seen: [HomeID: UInt64]
+
+    /// The stamp of a value that only this home has. It is never sent, and loses against every write.
+    public static let unshared = SyncStamp(counter: 0, home: HomeID(0), seen: [:])
+    /// The maximum size of the version vector. The lowest counters, those of homes that left long ago, are dropped.
+    static let maxSeenCount = 16
+    /// The highest counter that decoders accept.
+    private static let maxCounter: UInt64 = 1 << 62 - 1
+
+    init(counter: UInt64, home: HomeID, seen: [HomeID: UInt64]) {
+        (self.counter, self.home) = (counter, home)
+        guard seen.count > Self.maxSeenCount else {
+            self.seen = seen
+            return
+        }
+        let highest = seen.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.prefix(Self.maxSeenCount)
+        self.seen = Dictionary(uniqueKeysWithValues: highest.map { ($0.key, $0.value) })
+    }
+
+    /// Whether a home has written the value for all homes.
+    public var isShared: Bool { counter > 0 }
+
+    /// Returns the stamp of a write that follows this one.
+    func advanced(by steps: UInt64 = 1, in home: HomeID) -> SyncStamp {
+        let next = min((seen.values.max() ?? 0) + min(steps, Self.maxCounter), Self.maxCounter)
+        return SyncStamp(counter: next, home: home, seen: seen.merging([home: next]) { $1 })
+    }
+
+    /// Returns this stamp, with the writes that another one includes.
+    func including(_ other: SyncStamp) -> SyncStamp {
+        SyncStamp(counter: counter, home: home, seen: seen.merging(other.seen, uniquingKeysWith: max))
+    }
+
+    /// Whether this stamp includes all writes that another one does.
+    func includesAll(of other: SyncStamp) -> Bool { including(other).seen == seen }
+
+    /// Whether this stamp includes the write of another one's value.
+    func includesWrite(of other: SyncStamp) -> Bool { seen[other.home, default: 0] >= other.counter }
+}
+
+/// A register's value with its stamp. A removal has no value, and is kept so that the value can't come back.
+public struct SyncEntry: Hashable, Sendable {
+    /// The value; nil for a removal.
+    public let value: SyncValue?
+    /// The stamp of the write.
+    public let stamp: SyncStamp
+
+    /// Returns the entry that replaces this one after a merge; nil if this one stays.
+    ///
+    /// Of two concurrent entries, only the losing side merges. So that side always finds out that it has lost.
+    func merging(_ other: SyncEntry, isAddWins: Bool) -> SyncEntry? {
+        func rank(_ entry: SyncEntry) -> (Int, UInt64, HomeID, UInt64) {
+            (isAddWins && entry.value != nil ? 1 : 0, entry.stamp.counter, entry.stamp.home, entry.value.fingerprint)
+        }
+        let (isLater, isEarlier) = (other.stamp.includesAll(of: stamp), stamp.includesAll(of: other.stamp))
+        guard isLater == isEarlier ? rank(other) > rank(self) : isLater else { return nil }
+        return SyncEntry(value: other.value, stamp: other.stamp.including(stamp))
+    }
+}

@@ -1,0 +1,71 @@
+public import ClusterState
+internal import Wire
+
+/// The registers of a home's settings.
+///
+/// Each receipt is a hidden setting below `files.received`, in hexadecimal digits. It is written in the same change as
+/// its value, so no node ever has one without the other.
+public struct SettingRegisters: Sendable {
+    private let store: SettingsStore
+    private let values: SettingValues
+
+    /// Has the ID of the home that has last finished joining. A home gets a new ID each time it joins.
+    private static let joinedKey = SettingKey(SettingKey.receiptPrefix)
+
+    /// Reads the settings in force.
+    public init(_ store: SettingsStore) { (self.store, values) = (store, store.values) }
+
+    /// Whether the home with this ID has marked what it had before it joined.
+    public func hasFinishedJoining(as home: HomeID) -> Bool { values[Self.joinedKey] == Self.joinedValue(home) }
+
+    /// Returns the edit that ends the joining.
+    public static func finishJoining(as home: HomeID) -> SettingEdit { SettingEdit(joinedKey, to: joinedValue(home)) }
+
+    /// Returns the registers of the settings that cross.
+    public func registers(where crosses: (SettingKey) -> Bool) -> [SyncKey: SyncRegister] {
+        let keys = Set(store.shared.writtenKeys).union(values.keys).map { key in
+            key.isReceipt ? SettingKey(Array(key.parts.dropFirst(SettingKey.receiptPrefix.count))) : key
+        }
+        var registers: [SyncKey: SyncRegister] = [:]
+        for key in Set(keys) where !key.parts.isEmpty && crosses(key) {
+            registers[.setting(key)] = SyncRegister(
+                value: values[key].map(SyncValue.text), revision: revision(of: key), receipt: receipt(of: key))
+        }
+        return registers
+    }
+
+    /// Whether a setting has a value that has come from another home.
+    public func isReceived(_ key: SettingKey) -> Bool { receipt(of: key)?.stamp.isShared == true }
+
+    /// Returns the edits that store these updates and their receipts.
+    public static func edits(for updates: [SyncUpdate]) -> [SettingEdit] {
+        updates.flatMap { update -> [SettingEdit] in
+            guard let key = update.key.setting else { return [] }
+            var writer = ByteWriter()
+            writer.writeSyncReceipt(SyncReceipt(update.entry, of: update.key, revision: update.basis.revision))
+            let receipt = SettingEdit(receiptKey(key), to: "\"" + writer.bytes.map(\.hexadecimal).joined() + "\"")
+            return update.changesValue ? [SettingEdit(key, to: update.entry.value?.text), receipt] : [receipt]
+        }
+    }
+
+    /// An automatic undo has the number of the change that it undoes, and counts as the step after it.
+    private func revision(of key: SettingKey) -> UInt64 {
+        store.shared.stamp(of: key).map { 2 * $0.number + ($0.source == .automaticUndo ? 1 : 0) } ?? 0
+    }
+
+    private func receipt(of key: SettingKey) -> SyncReceipt? {
+        let digits = (values[Self.receiptKey(key)] ?? "").utf8.filter { $0 != UInt8(ascii: "\"") }.map {
+            $0 & 0xF + ($0 >= UInt8(ascii: "a") ? 9 : 0)
+        }
+        var reader = ByteReader(
+            stride(from: 1, to: digits.count, by: 2).map { digits[$0 - 1] << 4 | digits[$0] })
+        guard var receipt = try? reader.readSyncReceipt(of: .setting(key)) else { return nil }
+        // The number of the change wasn't known when the receipt was encoded.
+        receipt.revision = max(receipt.revision, revision(of: Self.receiptKey(key)))
+        return receipt
+    }
+
+    private static func receiptKey(_ key: SettingKey) -> SettingKey { SettingKey(SettingKey.receiptPrefix + key.parts) }
+
+    private static func joinedValue(_ home: HomeID) -> String { "\"\(home)\"" }
+}
