@@ -1,5 +1,6 @@
 internal import Balancing
 internal import Glibc
+internal import Homes
 internal import LinuxPlatform
 internal import Logging
 internal import Publishing
@@ -238,8 +239,9 @@ final class ProgramDeployer: ThreadService {
         guard !healthMonitor.isRunningElsewhere(release, of: app), let host = AppSite.host(of: app) else { return nil }
         mailbox.post(
             .updateSite { site, now in
-                guard let previous else { return site.removeSite(of: host, at: now) ?? [] }
-                return site.rollBack(from: release, to: previous, of: host, at: now)
+                let actions = SiteRegisters.reject(release, of: host, isRemoval: previous == nil, in: &site, at: now)
+                guard let previous else { return actions + (site.removeSite(of: host, at: now) ?? []) }
+                return actions + site.rollBack(from: release, to: previous, of: host, at: now)
             })
         return previous == nil ? nil : release
     }

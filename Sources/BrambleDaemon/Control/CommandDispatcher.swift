@@ -50,6 +50,9 @@ final class CommandDispatcher {
 
     private func execute(_ request: ControlRequest, hasLights: () -> Bool) throws -> ControlReply {
         let now = MonotonicClock.now()
+        if let refusal = FollowerRule(daemonState)?.refusal(of: request, records: driver.node.records) {
+            return .failure(refusal)
+        }
         switch request {
         case .status, .visits:
             // `ControlSocketHandler` builds the report on its own thread.

@@ -14,6 +14,8 @@ internal import Wire
 final class DaemonState: Sendable {
     /// The changes of the shared records.
     let recordFeed = RecordFeed()
+    /// Counts the changes of the cluster's settings that this node has put in force.
+    let settingsCommits = LatestValue(0)
     /// Which node does the home's outside work. Services use it through `WorkerRole`.
     let worker = LatestValue(WorkerStatus())
     /// The linked homes, and the links to them.

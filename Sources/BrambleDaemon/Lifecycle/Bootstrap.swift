@@ -204,6 +204,9 @@ struct Bootstrap {
         let homeBackups = HomeBackups(apps: apps.registry, exchange: fetcher.exchange, daemonState: daemonState) {
             [weak web] in web?.serveLinkedHome(on: $0) ?? false
         }
+        let homeSync = HomeSyncService(
+            settings: settingsService, releaseManager: releaseManager, mailbox: mailbox, daemonState: daemonState,
+            logger: logger)
         let nodeThread = NodeThread(
             NodeSetup(
                 configuration: configuration, nodeConfiguration: nodeConfiguration, session: session, files: files,
@@ -242,6 +245,7 @@ struct Bootstrap {
             .init(service: selfCheckLoop),
             .init(service: KeptAliveService(fileWatcher)),
             .init(service: reload),
+            .init(service: homeSync),
             // Stops after `settingsService`, which ends the change that it may be waiting for.
             .init(service: settingsCommands),
             .init(service: homeLinks),

@@ -45,6 +45,7 @@ struct ClusterPublisher: Sendable {
 
     /// Publishes a release on all nodes, without waiting for the result.
     func publish(_ manifest: Manifest, origin: String) {
+        guard FollowerRule(daemonState) == nil else { return }
         releaseManager.pin(manifest.id)
         // An error here surfaces again at activation.
         try? releaseManager.stage(manifest)
@@ -58,6 +59,9 @@ struct ClusterPublisher: Sendable {
         _ site: ImportedSite, _ options: PublishOptions, isSiteFolder: Bool,
         reportProgress: @Sendable (PublishProgress) -> Bool
     ) -> PublishOutcome {
+        if let reason = FollowerRule(daemonState)?.publishRefusal {
+            return reject(site.manifest.id, reason.prefix(1).uppercased() + reason.dropFirst())
+        }
         if let name = options.site {
             guard let host = HostName(name) else { return .rejected(Self.invalidHostMessage) }
             return publish(site, options, at: host, reportProgress: reportProgress)
@@ -195,6 +199,7 @@ struct ClusterPublisher: Sendable {
     /// The reason not to publish the site folder: it would revert what others have published since, or it looks
     /// incomplete. Nil if there is none.
     func folderRejectionReason(for folder: Manifest) -> String? {
+        if let rule = FollowerRule(daemonState) { return rule.publishRefusal }
         let report = daemonState.snapshot.node?.site
         if let base = report?.folderRelease, let current = report?.served?.release,
             let baseline = try? releaseManager.store.manifest(base),

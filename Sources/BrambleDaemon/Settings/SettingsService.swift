@@ -61,6 +61,9 @@ actor SettingsService: Service {
     /// Checks a change on all live nodes, puts it in force there, and returns how that ended.
     func submit(_ proposal: SettingsProposal) async -> ProposalOutcome {
         guard waiting != nil else { return .interrupted }
+        if proposal.author == nil, let reason = FollowerRule(daemonState)?.refusal(of: proposal.edits, in: store) {
+            return .refused(reason: reason)
+        }
         lastProposalID += 1
         let id = lastProposalID
         return await withCheckedContinuation { continuation in
@@ -126,6 +129,7 @@ actor SettingsService: Service {
         store = newStore
         await apply()
         mailbox.post(.updateSettings { replica, _ in replica.commitCompleted(generation) })
+        daemonState.settingsCommits.update { $0 += 1 }
         verification = Task { [verifier, running] in
             let problem = await verifier.problem(with: running)
             guard !Task.isCancelled else { return }

@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Exchange
+internal import Homes
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -44,6 +45,7 @@ enum StatusBuilder {
             webServerProblems.compactMap { $0 } + snapshot.homeCertificateWarnings + snapshot.siteSettingsWarnings
         warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
         warnings += snapshot.settingsWarnings + snapshot.sharedFileWarnings + SettingsWarnings.clusterWarnings(node)
+        warnings += SyncProblems.warnings(node)
         warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
         warnings += snapshot.internet.warnings
         warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)

@@ -1,0 +1,93 @@
+internal import HomeLink
+internal import Homes
+internal import Logging
+internal import ServiceLifecycle
+internal import Wire
+
+/// Keeps this home's sites, programs, tokens and shared settings the same as in the linked homes.
+///
+/// It does nothing until the home has a link, and then only on the worker.
+struct HomeSyncService: Service {
+    private let peers = SyncPeers()
+    private let server: ObjectServer
+    private let stores: SyncStores
+    private let logger: Logger
+
+    init(
+        settings: SettingsService, releaseManager: ReleaseManager, mailbox: Mailbox, daemonState: DaemonState,
+        logger: Logger
+    ) {
+        stores = SyncStores(
+            settings: settings, releaseManager: releaseManager, mailbox: mailbox, daemonState: daemonState)
+        (server, self.logger) = (ObjectServer(releaseManager.store), logger)
+        daemonState.homeLinks.onSession { [self] in await run($1, with: $0) }
+    }
+
+    func run() async {
+        let role = WorkerRole(daemonState: stores.daemonState, mailbox: stores.mailbox)
+        await cancelWhenGracefulShutdown {
+            await stores.daemonState.homeLinks.stored.run(forEach: { $0.linked.flatMap(Self.linkedID) }) { home in
+                await role.whileWorker {
+                    await SyncWorker(home, peers: peers, server: server, stores: stores, logger: logger).run()
+                    peers.outgoing.publish(nil)
+                    server.share([], bases: [])
+                }
+            }
+        }
+    }
+
+    private static func linkedID(_ homes: LinkedHomes) -> HomeID? { homes.others.isEmpty ? nil : homes.own.id }
+
+    /// Exchanges states and objects on one link, until it ends.
+    private func run(_ session: any LinkSession, with home: Home) async {
+        let channel = ObjectChannel(session)
+        defer { peers.connected.update { $0[home.id] = nil } }
+        await withDiscardingTaskGroup { group in
+            group.addTask { await channel.run(answeringWith: server) }
+            group.addTask { await sendStates(on: session, to: home) }
+            while let bytes = try? await session.receive(on: .state) {
+                do throws(DecodeError) {
+                    guard var state = try SyncState.decode(bytes) else { continue }
+                    if home.followsOnly { state.entries = nil }
+                    let peer = SyncPeers.Peer(state: state, channel: channel)
+                    peers.connected.update { $0[home.id] = peer }
+                } catch {
+                    logger.warning("the home \(home.name) has sent settings or releases that can't be read")
+                    session.close()
+                }
+            }
+            group.cancelAll()
+        }
+    }
+
+    /// Sends this home's state whenever it changes. A slow link only gets the latest one.
+    private func sendStates(on session: any LinkSession, to home: Home) async {
+        var sent: SyncState?
+        for await state in peers.outgoing.values() {
+            guard let state = state?.keepingSettings(where: home.shares), state != sent else { continue }
+            do throws(LinkError) {
+                try await session.send(state.encoded, on: .state)
+                sent = state
+            } catch .tooLarge {
+                logger.error("this home has too many settings to send them to the home \(home.name)")
+            } catch {
+                return
+            }
+        }
+    }
+}
+
+/// What the links and the worker tell each other.
+final class SyncPeers: Sendable {
+    /// A home that has sent its state on a link that is up.
+    struct Peer: Equatable, Sendable {
+        let state: SyncState
+        let channel: ObjectChannel
+
+        static func == (left: Peer, right: Peer) -> Bool { left.channel === right.channel && left.state == right.state }
+    }
+
+    let connected = LatestValue([HomeID: Peer]())
+    /// This home's state; nil while this node isn't ready to give it.
+    let outgoing = LatestValue(SyncState?.none)
+}

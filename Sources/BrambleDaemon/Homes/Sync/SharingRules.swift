@@ -1,0 +1,65 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+extension Home {
+    /// Whether this home has the same value of a setting as the others.
+    func shares(_ key: SettingKey) -> Bool {
+        key.crossing == .always || key.crossing == .credential && getsCredentials
+    }
+}
+
+/// Refuses what a home that only follows can't do, because the other homes would undo it.
+struct FollowerRule {
+    private let homes: LinkedHomes
+
+    /// Creates the rule; nil unless this home only follows.
+    init?(_ daemonState: DaemonState) {
+        guard let homes = daemonState.homeLinks.homes, homes.isFollowing else { return nil }
+        self.homes = homes
+    }
+
+    private var otherHomes: String {
+        let names = homes.others.filter { !$0.followsOnly }.map(\.name)
+        return names.isEmpty ? "another home" : "the home " + HumanFormat.list(names, "or")
+    }
+
+    /// Why nothing can be published here, starting in lower case.
+    var publishRefusal: String {
+        "this home only follows, so it can't publish. It keeps serving what the other homes publish. Publish in \(otherHomes)."
+    }
+
+    /// Returns why a request is refused; nil if it isn't.
+    func refusal(of request: ControlRequest, records: SharedRecords) -> String? {
+        switch request {
+        case .rollBack, .newToken, .revokeToken: break
+        case .removeSite(let host) where SiteRegisters.isReceived(host, in: records): break
+        default: return nil
+        }
+        return "nothing was changed, because this home only follows. Run the command in \(otherHomes)"
+    }
+
+    /// Returns the end of the sentence "The change can't work on …"; nil if the edits are allowed.
+    func refusal(of edits: [SettingEdit], in store: SettingsStore) -> String? {
+        let (registers, values) = (SettingRegisters(store), store.values)
+        let refused = edits.first { edit in
+            // A path that is private only here can be opened here.
+            let opensOwnPath = edit.key.isProtection && edit.value == nil && !registers.isReceived(edit.key)
+            return homes.own.shares(edit.key) && values[edit.key] != edit.value && !opensOwnPath
+        }
+        return refused.map { "this home, which only follows. Change \($0.key) in \(otherHomes)." }
+    }
+}
+
+extension SyncProblems {
+    /// Returns the warnings for `status`.
+    static func warnings(_ node: NodeSnapshot) -> [String] {
+        guard let problems = node.records[key], StoredHomes(node.settings.values).linked?.others.isEmpty == false else {
+            return []
+        }
+        return problems.messages
+    }
+}

@@ -1,0 +1,212 @@
+internal import ClusterState
+internal import HomeLink
+internal import Homes
+internal import LinuxPlatform
+internal import Logging
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// Executes the plans of this home's `SyncReplica`, on the worker. Each step reads the home's state anew.
+actor SyncWorker {
+    /// What this home can take from one other home.
+    private struct Offer {
+        let home: Home
+        let channel: ObjectChannel
+        let plan: SyncPlan
+    }
+
+    private let home: HomeID
+    private let peers: SyncPeers
+    private let server: ObjectServer
+    private let stores: SyncStores
+    private let logger: Logger
+    private let downloads: SyncDownloads
+    private let steps: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation)
+    private var failures = SyncFailures()
+    /// The releases that have arrived, and wait to be stored.
+    private var results: [ReleaseID: Result<Manifest, DownloadError>] = [:]
+    /// Whether this node has had the same records as the others since it became the worker.
+    private var hasCaughtUp = false
+    private var loggedProblems: [String] = []
+
+    /// How soon to look again while something is outstanding that no event announces.
+    private static let pollInterval = Duration.milliseconds(500)
+
+    init(_ home: HomeID, peers: SyncPeers, server: ObjectServer, stores: SyncStores, logger: Logger) {
+        (self.home, self.peers, self.server, self.stores, self.logger) = (home, peers, server, stores, logger)
+        let steps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        self.steps = steps
+        downloads = SyncDownloads(stores.releaseManager) { steps.continuation.yield() }
+    }
+
+    /// Runs until the task is cancelled.
+    func run() async {
+        let (wake, daemonState) = (steps.continuation, stores.daemonState)
+        await withDiscardingTaskGroup { [peers] group in
+            group.addTask { for await _ in peers.connected.values() { wake.yield() } }
+            group.addTask { for await _ in daemonState.settingsCommits.values() { wake.yield() } }
+            group.addTask { await daemonState.recordFeed.observe { _ in wake.yield() } }
+            var timer: Task<Void, Never>?
+            for await _ in steps.stream {
+                timer?.cancel()
+                guard await step() else { continue }
+                timer = Task { if await sleepUnlessCancelled(Self.pollInterval) { wake.yield() } }
+            }
+            timer?.cancel()
+        }
+        await downloads.stop()
+    }
+
+    /// Tells the others this home's state, and stores what they have. Returns whether anything is outstanding.
+    private func step() async -> Bool {
+        guard let homes = stores.daemonState.homeLinks.homes, homes.own.id == home,
+            let local = await stores.read(homes, needsSameRecords: !hasCaughtUp)
+        else { return true }
+        hasCaughtUp = true
+        let connected = peers.connected.value.filter { homes.other($0.key) != nil }
+        let offers = homes.others.compactMap { home -> Offer? in
+            guard !home.followsOnly, let peer = connected[home.id],
+                let entries = peer.state.keepingSettings(where: homes.own.shares).entries
+            else { return nil }
+            return Offer(home: home, channel: peer.channel, plan: local.replica.plan(entries))
+        }
+        failures.keep(only: Set(offers.flatMap(\.plan.updates).map(\.key)))
+        report(local, offers: offers, connected: connected, homes: homes)
+        if await storeNext(of: offers, local: local, homes: homes) {
+            steps.continuation.yield()
+            return false
+        }
+        requestReleases(of: offers, local: local)
+        // A site from the folder is only published if the other homes have none.
+        if let site = local.unpublishedSite, local.replica.sharedEntries != nil, !connected.isEmpty,
+            connected.allSatisfy({ $0.value.state.release.isEmpty || homes.other($0.key)?.followsOnly == true })
+        {
+            await stores.publishLocalSite(site)
+        }
+        return !failures.isEmpty || local.site.served == nil || local.site.siteVersions.contains(where: \.isChanging)
+    }
+
+    // MARK: - Reporting
+
+    /// Sends this home's state to the other homes, and shows theirs to the other nodes.
+    private func report(
+        _ local: SyncStores.Snapshot, offers: [Offer], connected: [HomeID: SyncPeers.Peer], homes: LinkedHomes
+    ) {
+        // A joining home must not conclude that this one has no site.
+        let entries = local.unpublishedSite == nil ? local.replica.sharedEntries : nil
+        let listed = local.site.report.allReleases.filter { !$0.isDraft }.map(\.edition.release)
+        server.share(Set(entries?.values.compactMap(\.value?.release?.edition.release) ?? []), bases: Set(listed))
+        let release = local.replica.isJoining ? "" : local.site.served.map { "\($0)" } ?? ""
+        var problems = SyncMessages.problems(
+            failures: failures.messages, plans: offers.map { ($0.home, $0.plan) }, local: local)
+        let summary = failures.messages.isEmpty && local.rejectedPrograms.isEmpty ? "" : problems.first ?? ""
+        peers.outgoing.publish(SyncState(entries: entries, release: release, problem: summary))
+
+        var releases = [home: release]
+        for other in homes.others {
+            guard let state = connected[other.id]?.state else { continue }
+            releases[other.id] = state.release
+            if !state.problem.isEmpty { problems.append(SyncMessages.problem(state.problem, of: other)) }
+        }
+        for (id, release) in releases {
+            let label = TerminalText.escape(String(release.unicodeScalars.prefix(SyncMessages.maxLabelLength)))
+            stores.write(label.isEmpty ? nil : HomeRelease(label: label), to: .release(of: id), in: local)
+        }
+        stores.write(problems.isEmpty ? nil : SyncProblems(problems), to: SyncProblems.key, in: local)
+        for problem in problems where !loggedProblems.contains(problem) { logger.warning("\(problem)") }
+        loggedProblems = problems
+    }
+
+    // MARK: - Storing
+
+    /// Stores some of one home's updates. Returns false if there were none to try.
+    private func storeNext(of offers: [Offer], local: SyncStores.Snapshot, homes: LinkedHomes) async -> Bool {
+        results.merge(downloads.takeResults()) { $1 }
+        let now = MonotonicClock.now()
+        for offer in offers {
+            let due = offer.plan.updates.filter { !failures.isWaiting($0, at: now) }
+            if local.replica.isJoining, offer.plan.updates.allSatisfy({ $0.key.setting != nil }) {
+                guard due.count == offer.plan.updates.count else { continue }
+                return await finishJoining(offer)
+            }
+            // An app that this home can't remove may be what the path protects.
+            let hasRefused = offer.plan.updates.contains { $0.key.setting != nil && failures.isWaiting($0, at: now) }
+            let settings = due.filter { $0.key.setting != nil && !($0.opensPages && hasRefused) }
+            if !settings.isEmpty {
+                await store(settings: settings, of: offer, homes: homes)
+                return true
+            }
+            let ready = due.filter { $0.key.setting == nil && $0.releaseToFetch.map { results[$0] != nil } != false }
+            for update in ready { await store(update, from: homes.other(update.entry.stamp.home) ?? offer.home) }
+            for release in ready.compactMap(\.releaseToFetch) { results[release] = nil }
+            if !ready.isEmpty { return true }
+        }
+        results = [:]
+        return false
+    }
+
+    /// Marks the settings that this home had as unshared. Returns false if the task is cancelled.
+    private func finishJoining(_ offer: Offer) async -> Bool {
+        let edits = SettingRegisters.edits(for: offer.plan.updates) + [SettingRegisters.finishJoining(as: home)]
+        guard let reason = await stores.submit(edits, from: offer.home) else { return true }
+        for update in offer.plan.updates.prefix(1) { fail(update, from: offer.home, reason) }
+        return await sleepUnlessCancelled(Self.pollInterval)
+    }
+
+    /// Stores settings in one change. If the nodes refuse it, tries each section and then each setting alone, so that
+    /// one bad value doesn't keep out the others.
+    private func store(settings updates: [SyncUpdate], of offer: Offer, homes: LinkedHomes) async {
+        let authors = Set(updates.filter(\.changesValue).map(\.entry.stamp.home))
+        let author = authors.count == 1 ? authors.first.flatMap(homes.other) ?? offer.home : offer.home
+        guard let reason = await stores.submit(SettingRegisters.edits(for: updates), from: author) else {
+            for update in updates { failures.didStore(update, at: MonotonicClock.now()) }
+            for path in offer.plan.restoredPaths { logger.warning("\(SyncMessages.restored(path, by: offer.home))") }
+            return
+        }
+        let rest = updates.filter { !$0.opensPages }
+        var groups = Array(Dictionary(grouping: rest) { $0.key.setting?.parts.first }.values)
+        if groups.count == 1, rest.count == updates.count { groups = rest.count > 1 ? rest.map { [$0] } : [] }
+        for update in groups.isEmpty ? updates : updates.filter(\.opensPages) { fail(update, from: author, reason) }
+        for group in groups where !Task.isCancelled { await store(settings: group, of: offer, homes: homes) }
+    }
+
+    private func store(_ update: SyncUpdate, from other: Home) async {
+        var manifest: Manifest?
+        switch update.releaseToFetch.flatMap({ results[$0] }) {
+        case .success(let fetched): manifest = fetched
+        case .failure(.unavailable) where update.key.isSuperseded:
+            // The other home has dropped that release from its list meanwhile.
+            return await store(update.withoutValue, from: other)
+        case .failure(let error): return fail(update, from: other, error.reason)
+        case nil: break
+        }
+        if let reason = await stores.store(update, manifest: manifest, origin: "home \(other.name)") {
+            return fail(update, from: other, reason)
+        }
+        failures.didStore(update, at: MonotonicClock.now())
+        if let message = SyncMessages.stored(update, from: other) { logger.notice("\(message)") }
+    }
+
+    private func fail(_ update: SyncUpdate, from other: Home, _ reason: String) {
+        failures.add(update, from: other.name, reason: reason, at: MonotonicClock.now())
+    }
+
+    /// Fetches the releases that the plans need, the main site's first.
+    private func requestReleases(of offers: [Offer], local: SyncStores.Snapshot) {
+        let (now, versions) = (MonotonicClock.now(), local.site.siteVersions)
+        let updates = offers.flatMap { offer in offer.plan.updates.map { (update: $0, offer: offer) } }
+        var wanted: [(release: ReleaseID, request: SyncDownloads.Request)] = []
+        for (update, offer) in updates.sorted(by: { $0.update.key < $1.update.key }) {
+            guard let release = update.releaseToFetch, !failures.isWaiting(update, at: now) else { continue }
+            let index = wanted.firstIndex { $0.release == release } ?? wanted.count
+            if index == wanted.count {
+                let base = versions.first { $0.site == update.key.host }?.release?.edition.release
+                wanted.append((release, SyncDownloads.Request(base: base)))
+            }
+            wanted[index].request.sources[offer.home.id] = offer.channel
+        }
+        downloads.update(wanted, connected: Set(offers.map(\.home.id)))
+    }
+}
