@@ -1,11 +1,11 @@
 import ClusterState
 import Glibc
-import Publishing
 import Releases
 import Testing
 import Wire
 
 @testable import Homes
+@testable import Publishing
 
 /// Homes that change things at random, with partitions, late messages, refused settings and new workers.
 private struct SyncSimulation {
@@ -89,7 +89,7 @@ private struct SyncSimulation {
         let home = homes[index]
         let known =
             home.replica.entries.filter(\.key.isSite).compactMap(\.value.value?.release?.edition.release)
-            + home.served.values + [home.site.target?.edition.release].compactMap { $0 }
+            + home.served.values + [home.site.target, home.site.activating].compactMap { $0?.edition.release }
         for path in before.subtracting(home.privatePaths) {
             openings.formUnion(known.map { Opening(path: path, release: $0) })
         }
