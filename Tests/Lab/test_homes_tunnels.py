@@ -56,7 +56,7 @@ def test_the_command_from_the_dashboard_is_all_that_it_takes(internet):
     assert not Path(node.data_path, "tunnels").exists()
     words = from_manual(block("tunnels.md", "sudo bramble tunnel add cloudflare"))
     with systemd(home), Terminal(node.command(*words, "--config", node.config_path)) as terminal:
-        terminal.wait_for("Paste the token")
+        home.wait_until(lambda: terminal.read() or "Paste the token" in terminal.output, "it asks")
         terminal.type(f"sudo cloudflared service install {token()}\n")
         assert terminal.wait(120) == 0, terminal.output
         assert "http://localhost:7390" in terminal.output

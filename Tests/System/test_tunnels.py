@@ -29,7 +29,7 @@ def test_a_connector_is_sandboxed_and_ends_with_a_killed_daemon(installed):
     assert connector.run("ls /var/lib/bramble /var/lib/bramble/tunnels | xargs").endswith("tunnels: own")
     for path in ("/etc/bramble/bramble.toml", "/var/lib/bramble/settings", "/run/bramble/control.sock", "/etc/shadow"):
         assert connector.run(f"test -r {path} || echo closed") == "closed", path
-    assert "Read-only" in connector.run("touch $PROGRAM")
+    assert "cannot touch" in connector.run("touch $PROGRAM")
 
     member = ("setpriv", "--reuid=nobody", "--regid=bramble", "--clear-groups")
     search = f"grep -rlas -D skip {TOKEN} /var/lib/bramble /run/bramble-tunnel /run/bramble-apps /run/systemd/system"
