@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import socket
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -11,6 +12,7 @@ from pathlib import Path
 import pytest
 from cluster_settings import wait_warning
 from internet_lines import inside
+from namespace import socket_in
 from node import PROJECT
 from programs import SETTINGS, Program
 from tunnels import (
@@ -164,6 +166,17 @@ def test_ssh_runs_while_its_node_serves_and_its_requests_are_never_local(interne
             home.bramble("drain")
             assert slow.result().status == 200 and not processes(first, "ssh ")
         home.bramble("resume")
+        wait_connected(home)
+
+        # Only the tunnel's own requests delay a restart.
+        home.bramble("config", "set", "http.drain_timeout", "120s")
+        before = processes(first, "ssh ")
+        with socket_in(home.client, socket.AF_INET, socket.SOCK_STREAM) as wire:
+            wire.connect((first.address, 80))
+            wire.sendall(b"GET /guestbook/?pieces=300&pause=1 HTTP/1.1\r\nHost: a\r\n\r\n")
+            home.bramble("config", "set", "tunnel.vps.token", "a new one")
+            home.wait_until(lambda: processes(first, "ssh ") not in ([], before), "ssh has restarted")
+        home.wait_until(lambda: "update" not in str(home.json("tunnel", "list")), "both have restarted")
         wait_connected(home)
 
         for fault, repair in ((second.hang, second.resume), (second.kill, lambda: second.start(write=False))):

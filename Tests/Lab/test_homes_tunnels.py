@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 from cluster_settings import wait_warning, warnings
 from internet_lines import inside
-from node import PROJECT
+from namespace import firewall
+from node import BRAMBLE_OLD, PROJECT
 from programs import SETTINGS, Program
 from terminal import Terminal
 from tunnels import (
@@ -99,11 +100,36 @@ def test_a_node_that_cannot_serve_has_no_connector(internet, three):
     squatter.kill()
     wait_connected(home)
 
-    store = Path(node.data_path, "store")
-    store.rename(store.with_name("gone"))
-    home.wait_until(lambda: not node.status().report["health"]["serving"], "it notices that its files are gone")
+    # It still reaches the Internet, but can't get the new release.
+    firewall(node, "tcp dport 7374 drop;")
+    node.hang()
+    home.wait_until(lambda: "n3" not in home.nodes[0].status().alive, "the others miss it")
+    home.publish({"index.html": "new"})
+    node.resume()
+    home.wait_until(lambda: states(home.nodes[0]).get("n3") == "stopped", "it knows that it is behind")
     home.wait_until(lambda: not processes(node), "its connector has ended")
     assert answering(internet) == {"n1", "n2"}
+    firewall(node)
+    wait_connected(home)
+
+    home.pull(node)
+    home.wait_until(lambda: not processes(node), "a running connector ends when its node becomes unhealthy")
+
+
+@pytest.mark.skipif(not BRAMBLE_OLD, reason="needs BRAMBLE_OLD")
+def test_an_older_node_runs_no_connector_and_serves_no_program(internet):
+    Cloudflare(internet)
+    home = internet.add_home("home", 2)
+    new, old = home.nodes
+    old.program = BRAMBLE_OLD
+    internet.start()
+    with systemd(home):
+        assert "ready on 1 node" in home.bramble("tunnel", "add", "cloudflare", typed=token())
+        assert states(new) == {"n1": "connected", "n2": "absent"} and answering(internet) == {"n1"}
+        for node in home.nodes:
+            answer = home.http("/amd64.tar.gz", node.address, headers={"Host": "cloudflare.tunnel.bramble-app"})
+            assert answer.status == 404 and "tunnel" not in warnings(node)
+        assert token()[20:] not in old.log() + old.run("config", "show").stdout + old.run("config", "diff").stdout
 
 
 def listening(node) -> str:

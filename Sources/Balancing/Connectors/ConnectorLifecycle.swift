@@ -25,7 +25,7 @@ public struct ConnectorLifecycle: Sendable {
         public var isRunning = false
         /// Whether the connector is ready for visitors.
         public var isReady = false
-        /// Whether the web server has requests in flight.
+        /// Whether the web server has requests in flight that may have come through the connector.
         public var isBusy = false
         /// Whether another node restarts its connector before this one.
         public var isPeerAhead = false

@@ -117,7 +117,7 @@ final class TunnelService: Service {
         let (server, node) = (drain.server, snapshot.node?.session.node)
         var inputs = ConnectorLifecycle.Inputs()
         inputs.demand = demand(snapshot, isStopping: isStopping)
-        inputs.isBusy = (server?.traffic.requestsInFlight ?? 0) > 0
+        inputs.isBusy = (server?.traffic.proxyRequestsInFlight ?? 0) > 0
         inputs.drainTimeout = snapshot.configuration.http.drainTimeout
         var reports: [ConnectorReport] = []
         for (name, runner) in runners.sorted(by: { $0.key < $1.key }) {

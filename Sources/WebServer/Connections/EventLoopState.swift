@@ -123,7 +123,7 @@ final class EventLoopState {
         counters.decrementOpenConnections()
         guard connections.isEmpty else { return }
         visits.flush()
-        counters.setBusyConnectionCount(0)
+        counters.setBusyConnectionCount(0, fromProxies: 0)
         if isClosing { upstreamPool.closeIdleConnections() }
         stopSweepIfIdle()
         for promise in allClosedPromises { promise.succeed() }
@@ -175,7 +175,13 @@ final class EventLoopState {
     }
 
     private func updateBusyConnectionCount() {
-        counters.setBusyConnectionCount(connections.values.count { $0.connection.isBusy })
+        var (busy, fromProxies) = (0, 0)
+        for (connection, _) in connections.values where connection.isBusy {
+            busy += 1
+            // Connectors speak HTTP/1.
+            if (connection as? HTTP1Connection)?.client.cameThroughProxy == true { fromProxies += 1 }
+        }
+        counters.setBusyConnectionCount(busy, fromProxies: fromProxies)
     }
 
     /// Closes idle connections now, and all others after their next response. New connections are still served.

@@ -126,6 +126,8 @@ public struct HTTPServer: Service {
         ///
         /// The value is at most half a second old, or 50 ms during a drain or shutdown.
         public var requestsInFlight = 0
+        /// How many of `requestsInFlight` came over HTTP/1 from a proxy or a tunnel's connector, at any port.
+        public var proxyRequestsInFlight = 0
         /// The number of requests answered by each event loop.
         var requestsPerLoop: [UInt64] = []
 
@@ -262,6 +264,7 @@ private final class SharedServerState: Sendable {
         traffic.requests = traffic.requestsPerLoop.reduce(0, +)
         traffic.openConnections = max(0, counters.openConnections)
         traffic.requestsInFlight = max(0, counters.requestsInFlight)
+        traffic.proxyRequestsInFlight = counters.loops.reduce(0) { $0 + $1.proxyRequestsInFlight }
         return traffic
     }
 }

@@ -10,6 +10,7 @@ final class EventLoopCounters: Sendable {
     private let bytes = Atomic<UInt64>(0)
     private let open = Atomic<Int>(0)
     private let busyConnections = Atomic<Int>(0)
+    private let busyProxyConnections = Atomic<Int>(0)
     private let refused = Atomic<UInt64>(0)
     private let timedOut = Atomic<UInt64>(0)
 
@@ -34,8 +35,11 @@ final class EventLoopCounters: Sendable {
 
     func incrementOpenConnections() { open.add(1, ordering: .relaxed) }
     func decrementOpenConnections() { open.subtract(1, ordering: .relaxed) }
-    /// Sets the number of connections with a request or response in progress.
-    func setBusyConnectionCount(_ count: Int) { busyConnections.store(count, ordering: .relaxed) }
+    /// Sets the number of connections with a request or response in progress, and how many come from proxies.
+    func setBusyConnectionCount(_ count: Int, fromProxies: Int) {
+        busyConnections.store(count, ordering: .relaxed)
+        busyProxyConnections.store(fromProxies, ordering: .relaxed)
+    }
     func recordRefusedConnection() { refused.add(1, ordering: .relaxed) }
     func recordTimeout() { timedOut.add(1, ordering: .relaxed) }
 
@@ -51,6 +55,7 @@ final class EventLoopCounters: Sendable {
     var openConnections: Int { open.load(ordering: .relaxed) }
     /// The number of connections with a request or response in progress. An HTTP/2 connection counts once.
     var requestsInFlight: Int { busyConnections.load(ordering: .relaxed) }
+    var proxyRequestsInFlight: Int { busyProxyConnections.load(ordering: .relaxed) }
     var refusedConnections: UInt64 { refused.load(ordering: .relaxed) }
     var timeouts: UInt64 { timedOut.load(ordering: .relaxed) }
 }
