@@ -26,6 +26,14 @@ public struct SettingKey: Hashable, Comparable, Sendable {
     /// Whether the key starts with ``receiptPrefix``. The history leaves these keys out, so no undo changes them.
     public var isReceipt: Bool { parts.starts(with: Self.receiptPrefix) }
 
+    /// The start of the keys of this home's identity, the list of homes and the invitations. Older versions mask
+    /// everything below `files`.
+    public static let homesPrefix = ["files", "homes"]
+
+    /// Whether the key starts with ``homesPrefix``. The history leaves these keys out, so no undo brings back a removed
+    /// home or a used invitation.
+    public var isHomeEntry: Bool { parts.starts(with: Self.homesPrefix) }
+
     /// Orders keys by their parts.
     public static func < (left: SettingKey, right: SettingKey) -> Bool {
         left.parts.lexicographicallyPrecedes(right.parts)

@@ -1,14 +1,6 @@
 public import ClusterState
 internal import Wire
 
-extension SettingKey {
-    /// The start of the keys of ``StoredHomes``. Older versions hide and mask everything below `files`.
-    static let homesPrefix = ["files", "homes"]
-
-    /// Whether the value belongs to ``StoredHomes``. Only `bramble home` and the links may change it.
-    public var isHomeEntry: Bool { parts.starts(with: Self.homesPrefix) }
-}
-
 /// What a cluster keeps about homes, as hidden entries of its settings. They include secrets.
 ///
 /// | key below `files.homes` | value, in hexadecimal digits |

@@ -52,7 +52,7 @@ public struct SharedSettings: Hashable, Sendable {
     /// The highest change number.
     public var number: UInt64 { history.first?.stamp.number ?? 0 }
 
-    /// The number for a new change. One that only wrote receipts has used a number, but isn't in the history.
+    /// The number for a new change. One that only wrote hidden keys has used a number, but isn't in the history.
     var nextNumber: UInt64 { registers.values.reduce(number) { max($0, $1.stamp.number) } + 1 }
 
     /// The settings that have ever been set, in no order.
@@ -88,7 +88,7 @@ public struct SharedSettings: Hashable, Sendable {
 
     /// Adds a change to the history without writing any setting.
     mutating func record(_ differences: [SettingsChange.Difference], stamp: ChangeStamp) {
-        let differences = differences.filter { !$0.key.isReceipt }
+        let differences = differences.filter { !$0.key.isReceipt && !$0.key.isHomeEntry }
         guard !differences.isEmpty else { return }
         mergeHistory([SettingsChange(stamp: stamp, differences: differences.sorted { $0.key < $1.key })])
     }
