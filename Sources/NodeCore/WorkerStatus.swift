@@ -56,20 +56,20 @@ public struct WorkerClaim: RecordValue {
 }
 
 extension NodeSnapshot {
-    /// Which node does the outside work.
+    /// Which node does the outside work. An open pairing window doesn't interrupt it.
     public var workerStatus: WorkerStatus {
-        WorkerStatus(members: members, claim: records[WorkerClaim.key]?.node, node: isReadyForWork ? session.node : nil)
+        WorkerStatus(
+            members: members, claim: records[WorkerClaim.key]?.node,
+            node: siteAccess == .awaitingPeers ? nil : session.node)
     }
 
     /// Returns the number of nodes ahead of this one for work that one node does for all; nil while this node is
     /// pairing or syncing.
     /// - Parameter isCapable: Whether a member's version can do the work.
     public func workRank(among isCapable: (MemberInfo) -> Bool) -> Int? {
-        guard isReadyForWork else { return nil }
+        guard pairing?.closesAt == nil, siteAccess != .awaitingPeers else { return nil }
         return Member.ranked(members, among: isCapable).firstIndex { $0.id == session.node }
     }
-
-    private var isReadyForWork: Bool { pairing?.closesAt == nil && siteAccess != .awaitingPeers }
 }
 
 extension Member {
