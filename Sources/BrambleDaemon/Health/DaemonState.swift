@@ -101,6 +101,8 @@ final class DaemonState: Sendable {
         var mdnsName: (name: String, status: MDNSStatus)?
         /// The state of the public address and of the router's port mappings.
         var internet = InternetState()
+        /// When this node saw each home's link go up or down, by the record's ID. For `status` without a clock.
+        var homeLinkChanges: [String: (isReachable: Bool, at: Instant)] = [:]
         /// The results of the user's hooks.
         var hooks = HookStats()
         /// The errors and warnings in the current configuration file.

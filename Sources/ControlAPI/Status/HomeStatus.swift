@@ -12,9 +12,9 @@ public struct HomeStatus: Codable, Hashable, Sendable {
     public var followsOnly: Bool
     /// Where other homes dial it; empty if it only dials out.
     public var addresses: [String]
-    /// When `reachable` last changed, in seconds since 1970; nil if no clock was set.
+    /// When `reachable` last changed, in seconds since 1970; nil if the clock wasn't set.
     public var since: UInt64?
-    /// The seconds since then; nil if no clock is set.
+    /// The seconds since then. Without a clock, they count from when this node learned of it.
     public var sinceSeconds: UInt64?
     /// Why the link is down, in full sentences.
     public var problem: String?

@@ -2,6 +2,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import HomeLink
 internal import Homes
+internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Settings
@@ -18,9 +19,8 @@ struct HomeCommands {
     func reply(to request: HomeRequest) async -> ControlReply {
         do {
             var reply = try await execute(request)
-            if let node = context.daemonState.snapshot.node {
-                reply.homes = HomeStatusBuilder(context.links.stored.value, node, time: SettingsProposal.now).report
-            }
+            let (stored, snapshot) = (context.links.stored.value, context.daemonState.snapshot)
+            reply.homes = HomeStatusBuilder(stored, snapshot, at: MonotonicClock.now()).report
             return reply
         } catch {
             return .failure("\(error)")

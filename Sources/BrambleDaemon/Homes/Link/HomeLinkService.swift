@@ -1,7 +1,9 @@
+internal import ClusterState
 internal import ControlAPI
 internal import Exchange
 internal import HomeLink
 internal import Homes
+internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import ReverseProxy
@@ -57,12 +59,20 @@ struct HomeLinkService: Service {
                     await LinkWorker(context, id: id).run(port: port)
                 }
             }
+            group.addTask { await daemonState.recordFeed.subscribe(to: HomeLinkRecord.self, recordChange) }
             await port.run(forEach: { $0 ?? 0 }) { port in
                 for await status in daemonState.worker.values() { apps.setHomeLink(Self.route(status, port: port)) }
             }
         }
         apps.setHomeLink(nil)
         context.links.handlers.withLock { $0.sender = nil }
+    }
+
+    private func recordChange(_ key: RecordKey<HomeLinkRecord>, _ record: HomeLinkRecord?) {
+        let change = record.map { (isReachable: $0.isReachable, at: MonotonicClock.now()) }
+        context.daemonState.update {
+            if $0.homeLinkChanges[key.id]?.isReachable != change?.isReachable { $0.homeLinkChanges[key.id] = change }
+        }
     }
 
     /// `port` is that of this node's listener; 0 if it has none.

@@ -41,7 +41,7 @@ final class HomeLinks: Sendable {
     let publicAddresses = LatestValue([IPAddress]())
     /// The public addresses that each home last reported. Only set on the worker, and kept while the link is down.
     let reportedAddresses = LatestValue([HomeID: [IPAddress]]())
-    /// The address from which each connected home has dialled this one directly. Only set on the worker.
+    /// The address from which each connected home has dialed this one, or that of an untrusted proxy. Only set on the worker.
     let peerAddresses = LatestValue([HomeID: IPAddress]())
     /// How this node's last exchange with an inviter has failed.
     let joinProblem = LatestValue<HomeProblem?>(nil)

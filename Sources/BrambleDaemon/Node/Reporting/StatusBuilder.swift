@@ -92,7 +92,7 @@ enum StatusBuilder {
         report.tunnels = tunnels
         report.pairing = pairing
         report.cluster.keys = keys
-        HomeStatusBuilder.addHomes(of: node, to: &report)
+        HomeStatusBuilder.addHomes(of: snapshot, at: now, to: &report)
         report.dns = dns
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report
