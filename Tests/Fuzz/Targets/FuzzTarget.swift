@@ -37,6 +37,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
         connectorReports, tunnelInputs,
         ownerRecord, failoverReport,
+        invitationCode, homeMessage, linkFrames,
         settingsMessage, sharedSettings, storedSettings,
         syncState, syncRecords, objectMessage,
     ]
