@@ -196,8 +196,9 @@ class Internet:
     def link(self, inviter: BaseHome, joiner: BaseHome, *options: str, address: str | None = None) -> None:
         """Runs `bramble home invite` with `options` in one home, and `bramble home join` in the other.
 
-        The joiner gets its lab name, and dials `address` or the inviter's public address.
+        Both get their lab names. The joiner dials `address` or the inviter's public address.
         """
+        inviter.bramble("home", "rename", inviter.name)
         invitation = ("home", "invite", joiner.name, "--address", address or inviter.public_address, *options)
         joiner.bramble("home", "join", inviter.json(*invitation)["code"], "--yes")
 

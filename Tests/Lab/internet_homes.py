@@ -81,8 +81,16 @@ class BaseHome(Lab):
         self.bramble("publish", folder)
 
     def worker(self) -> HomeNode:
-        """The node that does the home's outside work: the running one with the lowest ID."""
-        return self.wait_until(lambda: min(self.running, key=lambda node: node.status().node_id), "all answer")
+        """The node that does the home's outside work: the one that `status` names, or else the lowest ID."""
+
+        def find() -> HomeNode | None:
+            homes = self.running[0].status().report.get("homes", [])
+            name = next((home.get("worker") for home in homes if home["is_self"]), None)
+            if name is None:
+                return min(self.running, key=lambda node: node.status().node_id)
+            return next((node for node in self.running if node.name == name), None)
+
+        return self.wait_until(find, "a running node is the worker")
 
     def kill_worker(self) -> HomeNode:
         """Kills the worker, and returns it. `node.start(write=False)` starts it again."""

@@ -110,6 +110,9 @@ class Router:
         old, self._host = self.public_address, self._host + 1
         commands = [f"address del {old}/24 dev wan", f"address add {self.public_address}/24 dev wan"]
         ip_batch(self._edge, *commands, f"route replace default via {self.line.gateway}")
+        # Connection tracking would go on translating the forwarded connections to the old address.
+        chain = "add chain inet filter old_addresses { type filter hook prerouting priority raw; }"
+        nft(self._edge, f"add table inet filter\n{chain}\nadd rule inet filter old_addresses ip daddr {old} drop")
         return self.public_address
 
     def start_upnp(self, upnp: bool = True, natpmp: bool = True) -> None:
