@@ -39,7 +39,8 @@ def connections(home: BaseHome, port: int = 443) -> list[str]:
 
 def stored_files(home: BaseHome) -> dict[str, int]:
     """The modification time of each file in the data folders of a home's nodes."""
-    paths = [f"{folder}/{name}" for node in home.nodes for folder, _, names in os.walk(node.data_path) for name in names]
+    folders = [entry for node in home.nodes for entry in os.walk(node.data_path)]
+    paths = [f"{folder}/{name}" for folder, _, names in folders for name in names]
     return {path: os.stat(path).st_mtime_ns for path in paths}
 
 
