@@ -8,7 +8,6 @@ program.
 """
 
 import argparse
-import json
 import os
 import subprocess
 import sys
@@ -24,6 +23,7 @@ from bench.progress import say
 from bench.site_nodes import MEGABYTE, make_site, write_version
 from bench.table import NONE, Figure, Row
 from bench_publish import RSYNC, publish
+from dns_failover import at_knot, set_all, wait_standby
 from internet import Internet
 from internet_homes import Home
 from node import BRAMBLE, PROJECT, NoAnswer
@@ -158,15 +158,16 @@ def failovers(internet: Internet, home: Home, parents: Home, plan: Plan) -> list
 
     internet.start_stun()
     # A short `fail_back` only shortens the wait between two cuts.
-    settings = internet.dns.settings(NAME) | {"fail_back": "5s"}
-    home.bramble("config", "set", *(f"dns.{name}={json.dumps(value)}" for name, value in settings.items()))
+    set_all(home, at_knot(internet, names=[NAME], fail_back="5s"))
     until_named(home)
+    wait_standby(home, parents)
     rows = idle("idle link with DNS failover", home, parents, plan, None)
     times = []
     for cut in range(plan.cuts):
         if cut:
             internet.restore()
             until_named(home)
+            wait_standby(home, parents)
             # The cuts fall on different moments between two probes.
             time.sleep(plan.settle / 2 + 1.3 * cut)
         internet.cut(home)

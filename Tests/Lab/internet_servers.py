@@ -94,11 +94,6 @@ server:
 """
         self._unbound = resolver.start("unbound", "-d", "-c", resolver.write("unbound.conf", settings), port=53)
 
-    def settings(self, *names: str) -> dict[str, object]:
-        """The table `[dns]` that has Bramble keep these names at Knot."""
-        login = {"server": self.name, "key_id": self.key_name, "secret": self.secret}
-        return {"provider": "rfc2136", **login, "names": list(names)}
-
     def query(self, asker: Host, server: str, name: str, kind: str) -> list[str]:
         """The sorted values that a server gives to a host. TXT values have no quotes."""
         lines = asker.run("dig", "+short", "+tries=2", "+time=3", f"@{server}", name, kind).stdout.splitlines()
