@@ -6,6 +6,7 @@ import time
 import pytest
 from cluster_settings import PEAR, PLUM, config, get, refusal, status_at
 from internet_homes import BaseHome
+from node import Node
 from test_older_releases import start_on_small_disk
 from test_releases import releases, write
 
@@ -25,11 +26,16 @@ def wait_page(home: BaseHome, text: str, host: str = "", timeout: float = 120) -
     home.internet.wait_until(lambda: page(home, host=host) == text.encode(), f"{home.name} has {text}", timeout)
 
 
+def warnings(node: Node) -> str:
+    """The warnings in a node's status."""
+    return " ".join(node.status().report["warnings"])
+
+
 def wait_warning(home: BaseHome, text: str) -> None:
     """Waits until all nodes of a home show a warning."""
 
     def shown() -> bool:
-        return all(text in " ".join(node.status().report["warnings"]) for node in home.running)
+        return all(text in warnings(node) for node in home.running)
 
     home.internet.wait_until(shown, f"{home.name} warns of {text}", 120)
 
@@ -42,7 +48,7 @@ def folder(home: BaseHome, text: str) -> str:
 
 def tokens(home: BaseHome) -> str:
     """The list of tokens."""
-    return home.bramble("token", "list")
+    return home.bramble("token", "list", "--json")
 
 
 def linked(internet, *options: str, nodes: int = 1) -> tuple[BaseHome, BaseHome]:
@@ -159,7 +165,8 @@ def test_a_follower_changes_nothing_and_gets_no_credentials_through_a_third_home
     config(node, "set", "http.idle_timeout", "31s")
     node.stop()
     cloud.start(sections="\n[[app]]\nname = 'own'\npath = '/own'\nport = 8000\n")
-    internet.wait_until(lambda: cloud.running and "app.own" in config(node, "history"), "the edit of the file is read")
+    internet.wait_until(node.status, "it has started")
+    internet.wait_until(lambda: "app.own" in config(node, "history"), "the edit of the file is read")
     internet.wait_until(lambda: "8000" not in config(node, "show"), "it is undone")
     assert "8000" not in config(vps.nodes[0], "show") and get(node, "http.idle_timeout") == "31s"
 
@@ -178,7 +185,7 @@ def test_a_refused_setting_is_shown_and_retried_and_the_rest_crosses(internet):
     wait_warning(home, "The home parents reports")
     config(parents.nodes[0], "unset", "https.port")
     internet.wait_until(lambda: "/shop" in config(parents.nodes[0], "show"), "the app has crossed", 120)
-    internet.wait_until(lambda: "app.shop" not in home.bramble("status"), "the warning is gone")
+    internet.wait_until(lambda: "app.shop" not in warnings(home.nodes[0]), "the warning is gone")
 
 
 def test_a_large_file_crosses_once_and_continues_after_a_break(internet):
@@ -215,4 +222,4 @@ def test_a_home_with_a_full_disk_says_so_and_delays_nobody(internet):
     assert (page(home), page(parents)) == (b"large", b"first")
     home.bramble("publish", "--force", folder(home, "small"))
     wait_page(parents, "small")
-    internet.wait_until(lambda: "enough space" not in parents.bramble("status"), "the warning is gone")
+    internet.wait_until(lambda: "enough space" not in warnings(parents.nodes[0]), "the warning is gone")
