@@ -6,6 +6,7 @@ route53_rules.py has the checks. This file adds paging, PENDING, escaped wildcar
 import re
 import secrets
 from collections.abc import Callable
+from email.message import Message
 from xml.etree import ElementTree
 
 from moto.core import DEFAULT_ACCOUNT_ID
@@ -52,6 +53,8 @@ class Route53(Provider):
         for zone in zones:
             self.backend.create_hosted_zone(f"{zone}.", True, caller_reference=zone, vpcid="1", vpcregion="us-east-1")
             self.public[zone] = self.backend.create_hosted_zone(f"{zone}.", False, caller_reference=f"public {zone}")
+        # moto loads its models with the first request, which on a busy machine takes longer than a client waits.
+        self._moto(Request("GET", "/2013-04-01/hostedzonesbyname", Message(), b"", ""))
 
     def handle(self, request: Request) -> Response:
         check_signature(request, self.credentials, self.now())
