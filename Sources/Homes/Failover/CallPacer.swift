@@ -12,7 +12,7 @@ struct CallPacer: Sendable {
     private let standbyCount: Int
     private var tokens = Self.burst
     private var refilledAt: Instant
-    private var lastCallAt: Instant?
+    private var lastRoutineCallAt: Instant?
     private var pausedUntil: Instant
     private var lastError: ProviderResult?
     private var didLastCallSucceed = true
@@ -44,9 +44,10 @@ struct CallPacer: Sendable {
         refilledAt = now
         guard now >= pausedUntil, tokens >= Double(call.cost) + (isUrgent ? 0 : Self.reserve) else { return false }
         // All homes start at the same moment after a change of the settings.
-        let spacing = Duration.milliseconds(450) * (standbyCount - 1)
-        if !isUrgent, let lastCallAt, lastCallAt.duration(to: now) < spacing { return false }
-        (tokens, lastCallAt) = (tokens - Double(call.cost), now)
+        let spacing = Duration.milliseconds(600) * (standbyCount - 1)
+        if !isUrgent, let lastRoutineCallAt, lastRoutineCallAt.duration(to: now) < spacing { return false }
+        tokens -= Double(call.cost)
+        if !isUrgent { lastRoutineCallAt = now }
         return true
     }
 

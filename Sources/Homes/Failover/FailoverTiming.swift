@@ -39,5 +39,5 @@ public enum FailoverTiming {
     /// How long the first home waits for another home's probe before it takes names that nobody has.
     static let unverifiedClaimDelay = Duration.seconds(60)
     /// See ``AddressHold``.
-    static let addressHold = Duration.seconds(600)
+    static let addressHold = Duration.seconds(300)
 }

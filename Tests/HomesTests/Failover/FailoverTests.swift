@@ -138,7 +138,7 @@ struct FailoverTests {
         let world = settled { $0.homes[0].hasIPv6 = true }
         let writes = world.provider.writeCount
         world.startWorker(in: 0)
-        world.run(seconds: 500)
+        world.run(seconds: 250)
         #expect(world.provider.writeCount == writes + 2)
     }
 

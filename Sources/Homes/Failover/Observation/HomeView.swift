@@ -63,14 +63,14 @@ struct HomeView: Sendable {
         }
     }
 
-    /// The first preferred home that has worked for the fail-back delay, all of it after `ownedSince`.
+    /// The first preferred home that works, once it has done so for the fail-back delay, all of it after `ownedSince`.
+    /// Later homes aren't offered the names meanwhile, so that they move only once.
     func successor(ownedSince: Instant) -> HomeID? {
-        settings.preferred.first { home in
-            guard connected.contains(home), reports[home]?.report.isEligible == true,
-                let state = target(of: home).map({ probes[$0] }), state.works, let since = state.workingSince
-            else { return false }
-            return hasElapsed(settings.failBackDelay, since: max(since, ownedSince))
+        for home in settings.preferred where connected.contains(home) && reports[home]?.report.isEligible == true {
+            guard let state = target(of: home).map({ probes[$0] }), let since = state.workingSince else { continue }
+            return state.works && hasElapsed(settings.failBackDelay, since: max(since, ownedSince)) ? home : nil
         }
+        return nil
     }
 
     /// How long this home lets preferred ones go first when `owner` has failed: `ifEligible` if one says that it will

@@ -90,8 +90,9 @@ final class FailoverChecker {
         if world.provider.names[FailoverWorld.name]?.texts.contains("v=spf1 -all") != true {
             world.violate("a foreign TXT value was deleted")
         }
+        // Cloudflare's limit, and Route 53's five a second apart from short bursts.
         if world.provider.peakRequests(within: .seconds(300)) > 1200
-            || world.provider.peakRequests(within: .seconds(20)) > 100
+            || world.provider.peakRequests(within: .seconds(30)) > 150
         {
             world.violate("the rate limit is exceeded")
         }
