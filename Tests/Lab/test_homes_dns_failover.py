@@ -178,7 +178,7 @@ def test_route_53s_own_failover_is_set_up_follows_the_addresses_and_is_removed(i
         assert "Nothing had to be changed" in home.bramble(*setup)
         for place in (home, parents):
             internet.wait_until(
-                lambda place=place: [name.get("route53") for name in report(place)["names"]] == [["home", "parents"]] * 2,
+                lambda at=place: [name.get("route53") for name in report(at)["names"]] == [["home", "parents"]] * 2,
                 f"{place.name} knows it",
                 PATIENCE,
             )
