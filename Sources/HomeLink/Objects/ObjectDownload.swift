@@ -32,6 +32,8 @@ final class ObjectDownload: Sendable {
 
     /// The requests in flight to each home. Their 640 KB fill a line of 100 Mbit/s at 50 ms.
     private static let maxRequestsInFlight = 5
+    /// The batches of each request loop that may wait for the disk. Their 4 MB keep the line busy while a card stalls.
+    private static let maxUnstoredBatches = 6
     private static let tickInterval = Duration.milliseconds(500)
     /// How often a loop without work looks for pieces that were queued again.
     private static let pollInterval = Duration.milliseconds(25)
@@ -96,6 +98,19 @@ final class ObjectDownload: Sendable {
     /// Requests one batch after the other, until the link to the home breaks.
     private func requestPieces(from home: HomeID) async {
         defer { state.withLock { $0.loopCounts[home, default: 1] -= 1 } }
+        await withTaskGroup { group in
+            var unstoredCount = 0
+            while let (batch, bytes) = await receiveBatch(from: home) {
+                group.addTask { [self] in
+                    await onDisk { [self] () throws(StoreError) in try store(bytes, of: batch, from: home) }
+                }
+                if unstoredCount < Self.maxUnstoredBatches { unstoredCount += 1 } else { await group.next() }
+            }
+        }
+    }
+
+    /// Returns the next batch that a home is the first to send; nil if it sends no more.
+    private func receiveBatch(from home: HomeID) async -> (PieceQueue.Batch, [UInt8])? {
         while !Task.isCancelled, let channel = usableSources[home] {
             guard let batch = state.withLock({ $0.queue.assign(to: home, at: Self.now) }) else {
                 try? await Task.sleep(for: Self.pollInterval)
@@ -103,14 +118,15 @@ final class ObjectDownload: Sendable {
             }
             let response = try? await channel.send(.pieces(transfer.manifest.id, batch.pieces))
             guard case .data(let bytes, _) = response, bytes.count == batch.pieces.reduce(0, { $0 + $1.count }) else {
-                return state.withLock { state in
+                state.withLock { state in
                     state.queue.cancel(batch, of: home)
                     if response != nil { state.failedHomes[home] = .unavailable }
                 }
+                return nil
             }
-            guard state.withLock({ $0.queue.receive(batch) }) else { continue }
-            await onDisk { [self] () throws(StoreError) in try store(bytes, of: batch, from: home) }
+            if state.withLock({ $0.queue.receive(batch) }) { return (batch, bytes) }
         }
+        return nil
     }
 
     private func onDisk(_ work: @escaping @Sendable () throws(StoreError) -> Void) async {
