@@ -125,6 +125,7 @@ def test_what_was_published_apart_is_in_both_lists_also_with_a_new_worker(intern
         wait_page(place, published[loser].decode())
 
 
+@pytest.mark.short
 def test_a_joining_home_takes_the_site_from_the_inviters_folder_and_keeps_its_pages_private(internet):
     home, parents = internet.add_home("home"), internet.add_home("parents", cgnat=True)
     internet.start()
