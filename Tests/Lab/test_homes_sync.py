@@ -92,7 +92,8 @@ def test_sites_settings_and_tokens_cross_both_ways_and_then_nothing_is_written(i
     wait_page(home, "first")
     internet.wait_until(lambda: status_at(here) == 200, "the pages are public in both homes")
     assert [release["number"] for release in releases(here) if release.get("number")] == [3, 2, 1]
-    internet.wait_until(lambda: home.bramble("home", "list").count(releases(here)[0]["release"][:8]) == 2, "both show it")
+    current = releases(here)[0]["release"][:8]
+    internet.wait_until(lambda: home.bramble("home", "list").count(current) == 2, "both homes show the release")
 
     def is_idle() -> bool:
         before = [modification_times(place) for place in (home, parents)]

@@ -27,7 +27,7 @@ public struct SyncState: Hashable, Sendable {
         return state
     }
 
-    /// The message. Each entry has a length, so that a version can skip kinds of entries and fields that it doesn't know.
+    /// The message. Each entry has a length, so that a version can skip the kinds and fields that it doesn't know.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 1024)
         writer.writeInteger(Self.messageType)

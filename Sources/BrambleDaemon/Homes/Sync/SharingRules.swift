@@ -29,7 +29,8 @@ struct FollowerRule {
 
     /// Why nothing can be published here, starting in lower case.
     var publishRefusal: String {
-        "this home only follows, so it can't publish. It keeps serving what the other homes publish. Publish in \(otherHomes)."
+        "this home only follows, so it can't publish. It keeps serving what the other homes publish. "
+            + "Publish in \(otherHomes)."
     }
 
     /// Returns why a request is refused; nil if it isn't.

@@ -4,8 +4,8 @@ internal import Releases
 internal import Settings
 internal import Synchronization
 
-/// Runs the downloads of the releases that this home wants from the others. Each release is fetched once, from all homes
-/// that have it.
+/// Runs the downloads of the releases that this home wants from the others. Each release is fetched once, from all
+/// homes that have it.
 final class SyncDownloads: Sendable {
     /// A release that this home wants.
     struct Request: Sendable {

@@ -52,7 +52,7 @@ enum SyncMessages {
         }
         return update.key.isSite
             ? "release \(release.short) of \(site) has come from the home \(home.name)"
-            : "release \(release.short) of \(site) lost against one that was published at the same time. It's in the list"
+            : "release \(release.short) of \(site) lost against one that was published meanwhile. It's in the list"
     }
 
     private static func list(_ paths: [String]) -> String {

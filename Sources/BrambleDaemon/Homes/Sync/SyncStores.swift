@@ -74,7 +74,8 @@ struct SyncStores: Sendable {
         return switch failure.flatMap({ $0 }) {
         case nil, .outdated: nil
         case .tooManySites:
-            "This home has \(HostedSites.maxSites) sites besides the main one already. `bramble sites remove` removes one."
+            "This home has \(HostedSites.maxSites) sites besides the main one already. "
+                + "`bramble sites remove` removes one."
         case .outdatedNode: "A node of this home has an earlier version of Bramble. Update it."
         case .tooManyRecords: "The nodes can't keep track of more sites and tokens."
         }
