@@ -185,8 +185,8 @@ let tests: [Target] = [
     .testTarget(
         name: "WebServerTests",
         dependencies: [
-            "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Releases", "SiteRules", "Wire", nioCore, nioPosix,
-            nioSSL, lifecycle, logging,
+            "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Releases", "SiteRules", "Balancing", "Wire",
+            nioCore, nioPosix, nioSSL, lifecycle, logging,
         ],
         exclude: ["Rules/Sites", "Rules/expected.jsonl", "Rules/refused.jsonl"], swiftSettings: tested),
     .testTarget(

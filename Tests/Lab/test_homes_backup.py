@@ -27,7 +27,7 @@ def linked(internet: Internet, settings: str, nodes: int = 1) -> tuple[Home, Hom
     program = Program.outside(parents.nodes[0].namespace, "parents")
     home.start(sections=settings)
     parents.start()
-    home.wait_settled() if nodes > 1 else home.wait_formed()
+    home.wait_formed()
     parents.wait_formed()
     internet.link(home, parents)
     internet.wait_until(lambda: well(parents.nodes[0]), "the app runs in the other home")
@@ -71,7 +71,8 @@ def test_every_node_reaches_the_app_behind_cgnat_also_after_a_takeover(internet)
 
     home.wait_until(lambda: [(b["name"], b["state"], b["requests"] > 0) for b in backups(home)]
                     == [("parents", "backup", True)], "the status counts the requests")  # fmt: skip
-    assert "parents answers if no node can" in home.bramble("app", "status") + home.bramble("status")
+    assert "parents" in home.bramble("app", "status", "guestbook")
+    assert "guestbook: parents answers if no node can" in home.running[0].run("status").stdout
     assert backups(parents) == []
 
     home.kill_worker()

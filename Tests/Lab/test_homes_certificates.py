@@ -11,6 +11,7 @@ from internet_servers import Pebble
 from node import PROJECT, Node
 from test_public_names import in_charge, warnings
 from test_upload import shell
+from tunnels import Cloudflare, systemd, token, wait_connected
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 
@@ -149,10 +150,10 @@ def test_a_follower_gets_its_certificate_through_the_home_that_the_name_leads_to
     internet.start()
     internet.link(home, parents, "--follow-only")
     first = wait_valid(parents)
-    token = pebble.host.log().rsplit("/.well-known/acme-challenge/", 1)[1].split()[0]
+    challenge = pebble.host.log().rsplit("/.well-known/acme-challenge/", 1)[1].split()[0]
     for node in home.nodes:
-        page = f"/.well-known/acme-challenge/{token}"
-        assert home.http(page, node.address, headers={"Host": NAME}).body.startswith(token.encode())
+        page = f"/.well-known/acme-challenge/{challenge}"
+        assert home.http(page, node.address, headers={"Host": NAME}).body.startswith(challenge.encode())
         assert home.http(page, node.address, headers={"Host": "other.example.org"}).status == 404
 
     # Nobody answers for the name, so the standby tries once. Then it waits, and says why.
@@ -193,3 +194,30 @@ def test_a_follower_without_credentials_gets_all_names_but_the_wildcard(internet
     assert wait_valid(home) == wait_valid(home, "other.example.org") != wait_valid(parents)
     wait_warned(home, "The home parents says: There is no certificate for *.example.org")
     wait_warned(home, "this home has no credentials")
+
+
+def test_a_third_home_passes_challenges_on_between_two_that_have_no_link(internet):
+    internet.start_pebble()
+    hub = internet.add_vps("hub", configuration=https())
+    # Only port 80 leads to the first of these, so they can't reach each other.
+    home, parents = internet.add_home("home", forward=(80,)), internet.add_home("parents", cgnat=True)
+    internet.dns.set(NAME, "A", home.public_address)
+    internet.start()
+    for joiner in (home, parents):
+        internet.link(hub, joiner)
+    hub.bramble("config", "set", "https.names", f'["{NAME}"]')
+    assert len({wait_valid(place) for place in (hub, home, parents)}) == 3
+
+
+def test_homes_behind_a_shared_tunnel_answer_each_others_challenges(internet):
+    pebble = internet.start_pebble()
+    Cloudflare(internet)
+    home, parents = internet.add_home("home", configuration=https()), internet.add_home("parents", cgnat=True)
+    internet.start()
+    with systemd(home, parents):
+        home.bramble("tunnel", "add", "cloudflare", typed=token())
+        internet.link(home, parents)
+        for place in (home, parents):
+            wait_connected(place)
+        home.bramble("config", "set", "https.names", f'["{NAME}"]')
+        assert wait_valid(home) != wait_valid(parents) and pebble.orders() == 2

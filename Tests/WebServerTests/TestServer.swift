@@ -141,6 +141,14 @@ final class Client: Sendable {
         try await threads.runIfActive(work)
     }
 
+    /// Connects as the link from another home does.
+    init(linkedTo server: RunningServer) throws {
+        var sockets: [Int32] = [-1, -1]
+        guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &sockets) == 0 else { throw Unexpected() }
+        server.serveLinkedHome(on: sockets[0])
+        socket = sockets[1]
+    }
+
     /// Connects to 127.0.0.1. A `stranger` comes from 127.0.0.2, as from another machine.
     init(port: UInt16, receiveBuffer: Int32? = nil, stranger: Bool = false) throws {
         socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
