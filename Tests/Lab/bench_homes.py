@@ -102,27 +102,32 @@ def start_rsync(home: Home) -> None:
     home.wait_until(lambda: subprocess.run(listing, capture_output=True, check=False).returncode == 0, "rsync listens")
 
 
+def changes(title: str, home: Home, parents: Home, folder: str, plan: Plan) -> list[Row]:
+    """Changes one page of a site that both homes have."""
+    ours, theirs = [], []
+    for change in range(plan.changes):
+        # rsync overlooks a change that keeps the size within one second.
+        ours.append(1000 * time_bramble(home, parents, folder, title + "." * change, 0.005))
+        theirs.append(1000 * time_rsync(home, parents, folder))
+        say(f"{title}: {ours[-1]:.0f} ms, rsync {theirs[-1]:.0f} ms")
+    return table.median_and_max(title, [ours, theirs], 1000, 1000)
+
+
 def copies(home: Home, parents: Home, plan: Plan) -> list[Row]:
-    """A first copy, and then changes of one page in that site."""
-    folder = f"{home.directory}/public"
-    make_site(folder, plan.megabytes * MEGABYTE // FILE_SIZE, FILE_SIZE)
+    """Changes in a small site, the first copy of a large one, and changes in that."""
+    small, large = f"{home.directory}/small", f"{home.directory}/large"
+    files = plan.megabytes * MEGABYTE // FILE_SIZE
     start_rsync(parents)
-    ours, theirs = time_bramble(home, parents, folder, "1", 0.1), time_rsync(home, parents, folder)
+    make_site(small, 20, FILE_SIZE)
+    time_bramble(home, parents, small, "small", 0.1)
+    time_rsync(home, parents, small)
+    rows = changes("one changed page of 20", home, parents, small, plan)
+    make_site(large, files, FILE_SIZE)
+    ours, theirs = time_bramble(home, parents, large, "large", 0.1), time_rsync(home, parents, large)
     say(f"first copy: {ours:.1f} s, rsync {theirs:.1f} s")
     title = f"first copy of {plan.megabytes} MB over {MBITS} Mbit/s"
-    rows = [Row(title, "s", [Figure(ours), Figure(theirs)], 1.1 * theirs)]
-    for title, site in ((f"one changed page of {plan.megabytes} MB", folder), ("one changed page", f"{folder}-small")):
-        if site != folder:
-            make_site(site, 100, FILE_SIZE)
-            time_bramble(home, parents, site, "small", 0.1)
-            time_rsync(home, parents, site)
-        times: list[list[float]] = [[], []]
-        for change in range(plan.changes):
-            times[0].append(1000 * time_bramble(home, parents, site, f"{title} {'.' * change}", 0.005))
-            times[1].append(1000 * time_rsync(home, parents, site))
-            say(f"{title}: {times[0][-1]:.0f} ms, rsync {times[1][-1]:.0f} ms")
-        rows += table.median_and_max(title, times, 1000, 1000)
-    return rows
+    rows += changes(f"one changed page of {files}", home, parents, large, plan)
+    return [*rows, Row(title, "s", [Figure(ours), Figure(theirs)], 1.1 * theirs)]
 
 
 def files_of(*homes: Home) -> dict[Path, tuple[int, int]]:

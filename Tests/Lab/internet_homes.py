@@ -78,7 +78,7 @@ class BaseHome(Lab):
             os.makedirs(os.path.dirname(os.path.join(folder, name)), exist_ok=True)
             with open(os.path.join(folder, name), "wb") as file:
                 file.write(content.encode() if isinstance(content, str) else content)
-        self.bramble("publish", folder)
+        self.bramble("publish", folder, "--force")
 
     def worker(self) -> HomeNode:
         """The node that does the home's outside work: the one that `status` names, or else the lowest ID."""

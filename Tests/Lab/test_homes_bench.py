@@ -20,7 +20,7 @@ def test_the_benchmark_runs_and_writes_its_rows(tmp_path):
     copy = rows["first copy of 2 MB over 20 Mbit/s"]
     # Neither can be faster than the line.
     assert copy["ours"] > 0.7 and copy["peer"] > 0.7
-    assert rows["one changed page, max"]["ours"] > 25
+    assert rows["one changed page of 20, max"]["ours"] > 25
     assert rows["home cut off, until the record is changed, max"]["ours"] > 1
     assert rows["idle link, traffic"]["wanted"] == 10
     assert rows["idle link with DNS failover, traffic"]["ours"] > 0
