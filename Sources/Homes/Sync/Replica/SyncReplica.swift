@@ -63,7 +63,20 @@ public struct SyncReplica: Sendable {
             guard update.key.isSite || update.key.isSuperseded else { return false }
             return registers[site]?.isChanging == true || update.key.isSuperseded && changing.contains(site)
         }
+        // A connector brings visitors, who must not get the site that this home had before.
+        if lacksSite(of: incoming) {
+            plan.updates.removeAll { $0.key.setting?.parts.first == "tunnel" && $0.basis.value == nil }
+        }
         return plan
+    }
+
+    /// Whether the other home has a site of which this one doesn't yet serve any shared release.
+    private func lacksSite(of incoming: [SyncKey: SyncEntry]) -> Bool {
+        incoming.contains { key, theirs in
+            guard key.isSite, theirs.value != nil, key.host.flatMap(AppSite.app) == nil else { return false }
+            guard let register = registers[key], entries[key]?.stamp.isShared == true else { return true }
+            return register.isChanging || register.isIncomplete(key)
+        }
     }
 
     private func update(_ key: SyncKey, merging theirs: SyncEntry) -> SyncUpdate? {
