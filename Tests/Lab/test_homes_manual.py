@@ -61,6 +61,8 @@ def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
             status, output = mother.join(block("homes.md", "sudo bramble home join -"), code)
         assert status == 0, output
         parents.line.shape(delay=0.025, mbits=4)
+        internet.wait_until(lambda: parents.public_address in edge.connectors(), "the Pi takes visitors", PATIENCE)
+        assert parents.http().body == b"first"
         wait_served(internet, URL, "first", home, parents)
         tunnels.wait_connected(parents)
         for reader in (me, mother):
@@ -107,6 +109,7 @@ def test_a_pi_stands_by_for_a_vps_and_route_53_switches(internet):
         internet.wait_until(lambda: "pi" in pi.json("dns")["names"][0]["standby"], "the Pi is a standby", PATIENCE)
         assert "standby" in on_pi.paste(block("homes.md", "check --outside"))
 
+        orders = pebble.orders()
         internet.cut_between(vps, pi)
         internet.stays_true(lambda: provider.records(NAME) == [vps.public_address], "the name stays", 40)
         internet.restore()
@@ -128,7 +131,7 @@ def test_a_pi_stands_by_for_a_vps_and_route_53_switches(internet):
         internet.wait_until(lambda: provider.records(NAME) == [vps.public_address], "the name returns", PATIENCE)
         internet.dns.flush_cache()
         wait_served(internet, URL, "second", vps)
-        assert pebble.orders() == 2
+        assert pebble.orders() == orders
 
 
 def test_a_cdn_falls_back_on_a_cloud_server_that_only_follows(internet):
