@@ -37,8 +37,8 @@ final class ObjectDownload: Sendable {
     private static let tickInterval = Duration.milliseconds(500)
     /// How often a loop without work looks for pieces that were queued again.
     private static let pollInterval = Duration.milliseconds(25)
-    /// Complete objects are made durable this often, so that a restart loses little.
-    private static let commitInterval = Duration.seconds(5)
+    /// Complete objects are made durable this often, so that a restart loses little and the last commit is short.
+    private static let commitInterval = Duration.seconds(2)
     /// How long partial files are kept while no home has the release.
     private static let maxWaitForSources = Duration.seconds(3600)
     /// After this many mismatches, the homes are taken to have different compression libraries.
