@@ -87,6 +87,8 @@ def test_only_the_headers_that_cloudflare_overwrites_are_believed(internet, tmp_
             seen = app_sees(internet, f"{scheme}://{SITE}/guestbook/", *FORGING)
             assert (seen["x-real-ip"], seen["cf-connecting-ip"]) == (visitor.address, visitor.address)
             assert (seen["x-forwarded-proto"], seen["x-forwarded-host"]) == (scheme, SITE)
+            assert seen["x-forwarded-for"] == visitor.address
+            assert seen["forwarded"] == f'for={visitor.address};host="{SITE}";proto={scheme}'
             assert not re.search("forged|192.0.2.66", str(seen)), seen
 
         assert visitor.get(f"https://{SITE}{STATUS}").status == 403 and home.http(STATUS).status == 200

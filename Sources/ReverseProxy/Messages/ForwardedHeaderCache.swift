@@ -55,12 +55,14 @@ package struct ForwardedHeaderCache {
             // A connector passes these lists on from the visitor.
             isTrusted && client.connector == nil ? RequestHeaderFilter.joinedValues(name, head, in: bytes) : nil
         }
-        let address = client.address?.description ?? "unknown"
+        // A connector isn't listed as a hop: an app that trusts one proxy would take its visitors for local ones.
+        let isConnector = client.connector != nil
+        let address = ((isConnector ? client.forwardedAddress : nil) ?? client.address)?.description ?? "unknown"
         let scheme = (isTrusted ? client.forwardedScheme : nil) ?? (client.isSecure ? "https" : "http")
         let defaultPort = scheme == "https" ? "443" : "80"
         // A proxy that sets one of these headers may pass the other through from the client unchecked.
         let chain = trustedValue("x-forwarded-for")
-        let originalAddress = isTrusted ? client.forwardedAddress?.description : nil
+        let originalAddress = isTrusted && !isConnector ? client.forwardedAddress?.description : nil
         let publicHost = (isTrusted ? client.forwardedHost : nil) ?? host
         let earlierElements =
             (chain == nil ? trustedValue("forwarded") : nil) ?? originalAddress.map { "for=" + quoted($0) }
