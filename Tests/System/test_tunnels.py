@@ -50,6 +50,14 @@ def test_a_connector_is_sandboxed_and_ends_with_a_killed_daemon(installed):
     installed.lab.wait_until(lambda: connector.run("echo up") == "up", "it runs again")
 
 
+def test_a_connector_runs_again_when_the_package_is_back(installed, deb):
+    connector = add(installed)
+    installed.run("env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-q", "-y", "remove", "bramble", check=True)
+    assert connector.run("echo up") == ""
+    installed.install(deb)
+    installed.lab.wait_until(lambda: connector.run("echo up") == "up", "it runs again")
+
+
 def test_a_connector_ends_with_a_hung_or_stopped_daemon_and_with_its_tunnel(installed):
     connector = add(installed)
     installed.hit(signal.SIGSTOP)
