@@ -8,6 +8,7 @@ program.
 """
 
 import argparse
+import contextlib
 import os
 import subprocess
 import sys
@@ -134,8 +135,15 @@ def files_of(*homes: Home) -> dict[Path, tuple[int, int]]:
     """The time and size of all that the nodes keep on their cards, including their logs."""
     paths = []
     for node in (node for home in homes for node in home.nodes):
-        paths += [Path(node.log_path), Path(node.config_path), *Path(node.data_path).rglob("*")]
-    return {path: (status.st_mtime_ns, status.st_size) for path in paths for status in [path.lstat()]}
+        paths += [Path(node.log_path), Path(node.config_path), Path(node.data_path)]
+        paths += Path(node.data_path).rglob("*")
+    files = {}
+    for path in paths:
+        # A temporary file may be gone already. Its folder's time shows that write.
+        with contextlib.suppress(FileNotFoundError):
+            status = path.lstat()
+            files[path] = (status.st_mtime_ns, status.st_size)
+    return files
 
 
 def idle(title: str, home: Home, parents: Home, plan: Plan, megabytes: float | None) -> list[Row]:
