@@ -118,7 +118,9 @@ def test_homes_that_both_dial_keep_one_link_and_follow_new_addresses_without_dns
     parents.bramble("home", "address", "--address", parents.public_address)
     internet.wait_until(lambda: entries(home.nodes[0])["parents"]["addresses"], "the address arrives")
     for step, place in enumerate((home, parents)):
+        old = set(connections(home) + connections(parents))
         internet.change_address(place)
+        internet.wait_until(lambda old=old: set(connections(home) + connections(parents)) - old, "one dials", 120)
         home.bramble("home", "rename", f"home-{step}")
         internet.wait_until(lambda step=step: f"home-{step}" in entries(parents.nodes[0]), "the link is back", 120)
     internet.wait_until(lambda: len(connections(home) + connections(parents)) == 1, "there is one link")
