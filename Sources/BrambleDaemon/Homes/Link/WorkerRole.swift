@@ -11,6 +11,8 @@ struct WorkerRole: Sendable {
 
     /// How long the worker may be unable to serve before another node replaces it. Longer than a restart.
     private static let takeoverDelay = Duration.seconds(20)
+    /// How long a new worker waits at most for the shared records to be the same on all nodes.
+    private static let recordsTimeout = Duration.seconds(3)
 
     /// Runs `body` whenever this node becomes the worker, and cancels it when the node loses that role. Returns when the
     /// task is cancelled.
@@ -19,8 +21,20 @@ struct WorkerRole: Sendable {
     func whileWorker(_ body: @escaping @Sendable () async -> Void) async {
         await withDiscardingTaskGroup { group in
             group.addTask { await daemonState.worker.run(forEach: Self.claimDelay) { await claim(after: $0) } }
-            await daemonState.worker.run(forEach: { $0.isWorker ? true : nil }) { _ in await body() }
+            await daemonState.worker.run(forEach: { $0.isWorker ? true : nil }) { _ in
+                if await waitForRecords() { await body() }
+            }
         }
+    }
+
+    /// A former worker that restarts still has its old claim, until the records of its peers arrive. Returns false if
+    /// the task was cancelled meanwhile.
+    private func waitForRecords() async -> Bool {
+        let deadline = ContinuousClock.now + Self.recordsTimeout
+        while daemonState.snapshot.node?.hasUnsyncedPeers == true, ContinuousClock.now < deadline {
+            guard await sleepUnlessCancelled(.milliseconds(50)) else { return false }
+        }
+        return await sleepUnlessCancelled(.milliseconds(50))
     }
 
     /// Returns when this node should claim the role; nil if it shouldn't.
