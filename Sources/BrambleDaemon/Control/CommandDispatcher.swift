@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import Homes
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
@@ -75,7 +76,8 @@ final class CommandDispatcher {
         case .removeRelease(let release, let host): return releases.removeRelease(release, of: host, at: now)
         case .removeSite(let host): return HostCommands(driver: driver).removeSite(of: host, at: now)
         case .newToken(let name, let digest):
-            return updateRecords(at: now) { TokenCommands.add(name, digest: digest, to: &$0) }
+            let home = daemonState.homeLinks.homes?.own.id
+            return updateRecords(at: now) { TokenCommands.add(name, digest: digest, home: home, to: &$0) }
         case .tokens: return TokenCommands.list(driver.node.records)
         case .revokeToken(let name): return updateRecords(at: now) { TokenCommands.revoke(name, in: &$0) }
         case .route53Failover: return .failure("the node thread doesn't handle DNS")

@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Glibc
+internal import Homes
 internal import LinuxPlatform
 internal import Releases
 internal import Settings
@@ -9,7 +10,7 @@ internal import Wire
 /// The commands that manage the tokens with which programs publish.
 enum TokenCommands {
     /// Adds a token, given its SHA-256 digest.
-    static func add(_ name: String, digest: String, to replica: inout RecordReplica) -> ControlReply {
+    static func add(_ name: String, digest: String, home: HomeID?, to replica: inout RecordReplica) -> ControlReply {
         guard !replica.records.tokens.contains(where: { $0.name == name }) else {
             return .failure(
                 "there is a token with the name \(name) already. Choose another name, or revoke that one first with `bramble "
@@ -19,7 +20,7 @@ enum TokenCommands {
         guard let hash = ObjectID(digest.lowercased())?.bytes,
             let token = UploadToken(name: name, time: time, digest: hash)
         else { return .failure("the \"digest\" must be a SHA-256 in hexadecimal digits") }
-        guard replica.add(token) else {
+        guard replica.add(token, home: home?.value) else {
             return .failure("there are too many tokens. `bramble token list` shows them. Revoke some that nobody uses")
         }
         return .success()

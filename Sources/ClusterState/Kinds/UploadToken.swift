@@ -50,17 +50,17 @@ extension UploadToken: RecordValue {
 
 extension RecordKey<UploadToken> {
     /// Returns the key of a token's slot.
-    public static func slot(_ slot: Int) -> Self { Self("\(slot)") }
+    public static func slot(_ slot: UInt64) -> Self { Self("\(slot)") }
 }
 
 extension SharedRecords {
     /// The slots that were ever written, each with its token and the number of writes.
-    public var tokenSlots: [(slot: UInt8, token: UploadToken?, writeCount: UInt64)] {
+    public var tokenSlots: [(slot: UInt64, token: UploadToken?, writeCount: UInt64)] {
         (values(of: UploadToken.kind).map(\.name) + tombstoneNames(of: UploadToken.kind)).compactMap { name in
-            guard let slot = UInt8(name.dropFirst(UploadToken.kind.count + 1)), let version = version(of: name) else {
+            guard let slot = UInt64(name.dropFirst(UploadToken.kind.count + 1)), let version = version(of: name) else {
                 return nil
             }
-            return (slot, self[RecordKey<UploadToken>.slot(Int(slot))], version.count)
+            return (slot, self[RecordKey<UploadToken>.slot(slot)], version.count)
         }
     }
 
@@ -74,14 +74,26 @@ extension SharedRecords {
 
 extension RecordReplica {
     /// Adds an upload token on every node. Returns false if there are too many.
-    public mutating func add(_ token: UploadToken) -> Bool {
-        // The search starts at a slot derived from the digest, so tokens from both sides of a partition rarely collide.
-        let first = Int(token.digest[0]) << 8 | Int(token.digest[1])
-        let slots = (0..<UploadToken.slotCount).lazy.map {
-            RecordKey<UploadToken>.slot((first + $0) % UploadToken.slotCount)
+    /// - Parameter home: The ID of this home, if it has one. Homes may be apart for months, so each of their nodes has
+    ///   slots of its own, in which no other node puts a token.
+    public mutating func add(_ token: UploadToken, home: UInt64? = nil) -> Bool {
+        guard records.tokens.count < UploadToken.slotCount else { return false }
+        let count = UInt64(UploadToken.slotCount)
+        let slots: [UInt64]
+        if let home {
+            var owner = ByteWriter()
+            for part in [home, node.high, node.low] { owner.writeInteger(part) }
+            // The lowest free slot is used, because each slot leaves a tombstone in all homes.
+            let first = (Checksum64.of(owner.bytes) | 1 << 63) & ~0xFF
+            slots = Array(first..<(first + count))
+        } else {
+            // The search starts at a slot derived from the digest, so tokens from both sides of a partition rarely collide.
+            let first = UInt64(token.digest[0]) << 8 | UInt64(token.digest[1])
+            slots = (0..<count).map { (first + $0) % count }
         }
-        guard let slot = slots.first(where: { records[$0] == nil }) else { return false }
-        return write(token, to: slot)
+        let keys = slots.lazy.map(RecordKey<UploadToken>.slot)
+        guard let key = keys.first(where: { records[$0] == nil }) else { return false }
+        return write(token, to: key)
     }
 
     /// Revokes all tokens with this name on every node; a partition may have produced two. Returns false if there is

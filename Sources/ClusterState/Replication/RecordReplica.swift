@@ -13,7 +13,7 @@ public struct RecordReplica: Sendable {
     /// The fingerprint of the cluster key. It becomes the lineage's origin when the first record is written.
     public var keyFingerprint: UInt64
 
-    private let node: NodeID
+    let node: NodeID
     private var peers: [NodeID: RecordPeer] = [:]
     private var outbox: [(batch: RecordBatch, peer: NodeID)] = []
     /// The tombstones, and the digest of the records that they were collected from.

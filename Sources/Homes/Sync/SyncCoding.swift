@@ -18,7 +18,10 @@ extension ByteWriter {
             writeInteger(UInt8(1))
             writeInteger(UInt8(clamping: setting.parts.count))
             for part in setting.parts { writeLongString(part) }
-        case .token(let slot): writeBytes([2, slot])
+        case .token(let slot) where slot < UploadToken.slotCount: writeBytes([2, UInt8(slot)])
+        case .token(let slot):
+            writeInteger(UInt8(5))
+            writeInteger(slot)
         case .mainSite, .hostedSite:
             writeInteger(UInt8(3))
             writeOptional(key.host) { $0.writeString($1.description) }
@@ -83,9 +86,10 @@ extension ByteReader {
             return .setting(SettingKey(parts))
         case 2:
             let slot = try readInteger(UInt8.self)
-            return slot < UploadToken.slotCount ? .token(slot) : nil
+            return slot < UploadToken.slotCount ? .token(UInt64(slot)) : nil
         case 3: return .site(try readOptionalHost())
         case 4: return .superseded(try readOptionalHost(), in: HomeID(try readInteger()))
+        case 5: return .token(try readInteger())
         default: return nil
         }
     }

@@ -18,6 +18,7 @@ extension FuzzTarget {
             (.area("/a"), .privateArea), (.area("/b"), nil), (.mainSite, release),
             (.supersededMain(HomeID(1)), release),
             (.site(HostName("blog.example.org")), release),
+            (.token(1 << 63), nil),
             (.token(3), UploadToken(name: "ci", time: 1, digest: Array(0..<32)).map(SyncValue.token)),
         ]
         return Dictionary(values.map { ($0, SyncEntry(value: $1, stamp: stamp)) }) { $1 }

@@ -28,6 +28,8 @@ private struct SyncSimulation {
     /// For each home, the settings' values and the tokens that it has now, and those that it has dropped.
     private var values: [(current: Set<String>, dropped: Set<String>)]
     private var authors: [String: HomeID] = [:]
+    /// The tokens that were added and not revoked.
+    private var validTokens = Set<String>()
 
     private static let paths = ["/a", "/b"]
     private static let hosts = [nil, HostName("blog.example.org")]
@@ -82,8 +84,13 @@ private struct SyncSimulation {
         case 6: homes[index]["protect", path, "users", "user0"] = nil
         case 7: homes[index]["site", key] = "\(counter)"
         case 8: homes[index]["site", key] = nil
-        case 9: homes[index].addToken("\(counter)")
-        case 10: if let name = homes[index].tokens.first { homes[index].revokeToken(name) }
+        case 9:
+            homes[index].addToken("\(counter)")
+            validTokens.insert("\(counter)")
+        case 10:
+            guard let name = homes[index].tokens.first else { break }
+            homes[index].revokeToken(name)
+            validTokens.remove(name)
         default: if let host { homes[index].change { $0.removeSite(of: host, at: .zero) ?? [] } }
         }
         let home = homes[index]
@@ -127,7 +134,7 @@ private struct SyncSimulation {
         #expect(rounds < 20, "the homes keep sending each other changes")
         for home in homes {
             #expect(home.served == homes[0].served)
-            #expect(home.tokens == homes[0].tokens)
+            #expect(home.tokens == validTokens.sorted())
             // A follower may keep a path private that it had to restore, and says so.
             #expect(home.isFollower || home.replica.unsharedPrivatePaths.isEmpty)
             #expect(

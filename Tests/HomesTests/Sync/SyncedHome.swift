@@ -98,7 +98,8 @@ struct SyncedHome {
         guard let token = UploadToken(name: name, time: 0, digest: ObjectID(hashing: Array(name.utf8)).bytes) else {
             return
         }
-        change { $0.updateRecords(at: .zero) { _ = $0.add(token) } }
+        let home = id.value
+        change { $0.updateRecords(at: .zero) { _ = $0.add(token, home: home) } }
     }
 
     mutating func revokeToken(_ name: String) {

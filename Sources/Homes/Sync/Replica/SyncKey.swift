@@ -8,7 +8,7 @@ public enum SyncKey: Hashable, Comparable, Sendable {
     /// A setting.
     case setting(SettingKey)
     /// The publishing token in a slot.
-    case token(UInt8)
+    case token(UInt64)
     /// The current release of the main site.
     case mainSite
     /// The current release of a hosted site, or an app's program.
@@ -53,6 +53,9 @@ public enum SyncKey: Hashable, Comparable, Sendable {
 
     /// Whether a value wins over a concurrent removal, which would open pages or delete a release.
     var isAddWins: Bool { isSite || setting?.isProtectedArea == true }
+
+    /// Whether the key names a token's slot.
+    var isToken: Bool { if case .token = self { true } else { false } }
 }
 
 /// The value of a register.

@@ -82,7 +82,7 @@ public struct SyncReplica: Sendable {
     private func update(_ key: SyncKey, merging theirs: SyncEntry) -> SyncUpdate? {
         let own = entries[key] ?? SyncEntry(value: nil, stamp: .unshared)
         let isIncomplete = registers[key]?.isIncomplete(key) == true
-        guard let merged = own.merging(theirs, isAddWins: key.isAddWins) else {
+        guard let merged = own.merging(theirs, of: key) else {
             let canResume = isIncomplete && own.value.fingerprint == theirs.value.fingerprint
             return canResume ? SyncUpdate(key, own, basis: registers[key]) : nil
         }

@@ -57,7 +57,10 @@ public struct SyncEntry: Hashable, Sendable {
     /// Returns the entry that replaces this one after a merge; nil if this one stays.
     ///
     /// Of two concurrent entries, only the losing side merges. So that side always finds out that it has lost.
-    func merging(_ other: SyncEntry, isAddWins: Bool) -> SyncEntry? {
+    func merging(_ other: SyncEntry, of key: SyncKey) -> SyncEntry? {
+        // A revocation only removes a token that it has seen, and not the next one in the same slot.
+        let (added, removal) = value == nil ? (other, self) : (self, other)
+        let isAddWins = key.isAddWins || key.isToken && !removal.stamp.includesWrite(of: added.stamp)
         func rank(_ entry: SyncEntry) -> (Int, UInt64, HomeID, UInt64) {
             (isAddWins && entry.value != nil ? 1 : 0, entry.stamp.counter, entry.stamp.home, entry.value.fingerprint)
         }

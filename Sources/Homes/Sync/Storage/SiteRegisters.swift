@@ -81,7 +81,7 @@ public struct SiteRegisters: Sendable {
             for record in companions + [record] { replica.write(record, to: ReceiptRecord.recordKey(record.key)) }
             guard update.changesValue, case .token(let slot) = update.key else { return }
             let token: UploadToken? = if case .token(let token) = update.entry.value { token } else { nil }
-            replica.write(token, to: .slot(Int(slot)))
+            replica.write(token, to: .slot(slot))
         }
         guard update.changesValue else { return actions }
         guard let release = update.entry.value?.release else {
