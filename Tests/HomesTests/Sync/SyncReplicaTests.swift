@@ -216,6 +216,20 @@ struct SyncReplicaTests {
         #expect(first.served[.mainSite] == release(2) && second.served == first.served)
     }
 
+    @Test("a home that was given a new cluster key loses none of its later changes")
+    mutating func newClusterKey() {
+        for number in 0..<20 {
+            first["site", "fallback"] = "old \(number)"
+            exchange()
+        }
+        second.replaceClusterKey()
+        for number in 0..<10 {
+            second["site", "fallback"] = "new \(number)"
+            exchange()
+            #expect(first["site", "fallback"] == "new \(number)" && second.settings == first.settings)
+        }
+    }
+
     @Test("receipts aren't in the history")
     mutating func history() {
         first["site", "listings"] = "true"

@@ -76,6 +76,13 @@ struct SyncedHome {
         store.shared.write(edits.filter { values[$0.key] != $0.value }, stamp: stamp)
     }
 
+    /// Keeps the settings but restarts their change numbers, as a cluster does that is given a new key.
+    mutating func replaceClusterKey() {
+        let edits = store.values.map { SettingEdit($0.key, to: $0.value) }
+        store = SettingsStore()
+        write(edits)
+    }
+
     mutating func protect(_ path: String, user: String = "ann", hash: String = "1") {
         write([
             SettingEdit(SettingKey(["protect", path]), to: "{}"),

@@ -60,8 +60,8 @@ public struct SettingRegisters: Sendable {
         var reader = ByteReader(
             stride(from: 1, to: digits.count, by: 2).map { digits[$0 - 1] << 4 | digits[$0] })
         guard var receipt = try? reader.readSyncReceipt(of: .setting(key)) else { return nil }
-        // The number of the change wasn't known when the receipt was encoded.
-        receipt.revision = max(receipt.revision, revision(of: Self.receiptKey(key)))
+        // The number of the change wasn't known when the receipt was encoded. With a new cluster key, numbers restart.
+        receipt.revision = revision(of: Self.receiptKey(key))
         return receipt
     }
 
