@@ -55,6 +55,8 @@ struct HomeSyncService: Service {
                     logger.warning("the home \(home.name) has sent settings or releases that can't be read")
                     session.close()
                 }
+                // Each state may cause a write and a log message, which a follower must not repeat at will.
+                if home.followsOnly { _ = await sleepUnlessCancelled(.seconds(1)) }
             }
             group.cancelAll()
         }
