@@ -6,6 +6,7 @@ import time
 import pytest
 from cluster_settings import PEAR, PLUM, config, get, refusal, status_at
 from internet_homes import BaseHome
+from links import entries
 from node import Node
 from test_older_releases import start_on_small_disk
 from test_releases import releases, write
@@ -158,6 +159,10 @@ def test_a_follower_changes_nothing_and_gets_no_credentials_through_a_third_home
     home.publish({"index.html": "second"})
     wait_page(cloud, "second")
     node = cloud.nodes[0]
+    internet.wait_until(lambda: entries(node)["home"].get("through") == "vps", "the third home is named")
+    internet.wait_until(
+        lambda: entries(node)["home"].get("release") == entries(home.nodes[0])["home"]["release"], "its release shows"
+    )
     assert get(vps.nodes[0], "https.eab_key_id") == "account" and "account" not in config(node, "show")
 
     assert "only follows" in refusal(node, "set", "site.listings", "true")

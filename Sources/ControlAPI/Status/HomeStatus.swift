@@ -18,6 +18,8 @@ public struct HomeStatus: Codable, Hashable, Sendable {
     public var sinceSeconds: UInt64?
     /// Why the link is down, in full sentences.
     public var problem: String?
+    /// While the link is down: the name of a home that has links to both, and passes changes on.
+    public var through: String?
     /// The release that the home last reported.
     public var release: String?
     /// For this home: the name of the node that keeps the links.
@@ -32,7 +34,7 @@ public struct HomeStatus: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case name, id, reachable, addresses, since, problem, release, worker, removed
+        case name, id, reachable, addresses, since, problem, through, release, worker, removed
         case isSelf = "is_self"
         case followsOnly = "follow_only"
         case sinceSeconds = "since_seconds"

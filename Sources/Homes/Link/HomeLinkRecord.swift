@@ -49,15 +49,23 @@ public struct HomeRelease: RecordValue {
 
     /// How `status` names the release, in at most 255 bytes.
     public let label: String
+    /// The home that has reported it and passes changes on, if there is no direct link.
+    public let relay: HomeID?
 
     /// Creates a record.
-    public init(label: String) { self.label = label }
+    public init(label: String, relay: HomeID? = nil) { (self.label, self.relay) = (label, relay) }
 
     /// Decodes a record.
-    public init(from reader: inout ByteReader) throws(DecodeError) { label = try reader.readString() }
+    public init(from reader: inout ByteReader) throws(DecodeError) {
+        label = try reader.readString()
+        relay = reader.readableBytes == 0 ? nil : HomeID(try reader.readInteger())
+    }
 
     /// Encodes the record.
-    public func write(to writer: inout ByteWriter) { writer.writeString(label) }
+    public func write(to writer: inout ByteWriter) {
+        writer.writeString(label)
+        if let relay { writer.writeInteger(relay.value) }
+    }
 }
 
 extension RecordKey<HomeLinkRecord> {

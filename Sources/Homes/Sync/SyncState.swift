@@ -10,6 +10,8 @@ public struct SyncState: Hashable, Sendable {
     public var release: String
     /// What the home can't take from the others, in at most 255 bytes; empty if there is nothing.
     public var problem: String
+    /// The `release` of each home that this one has a link to, for the homes that have none to it.
+    public var linkedReleases: [HomeID: String] = [:]
 
     /// The maximum number of entries.
     static let maxEntryCount = 8192
@@ -44,6 +46,12 @@ public struct SyncState: Hashable, Sendable {
                 writer.writeBytes(fields.bytes)
             }
         }
+        let linked = linkedReleases.sorted { $0.key < $1.key }.prefix(HomeList.maxCount)
+        writer.writeInteger(UInt8(linked.count))
+        for (home, release) in linked {
+            writer.writeInteger(home.value)
+            writer.writeString(release)
+        }
         return writer.bytes
     }
 
@@ -53,7 +61,13 @@ public struct SyncState: Hashable, Sendable {
         guard try reader.readInteger(UInt8.self) == messageType else { return nil }
         let (release, problem) = (try reader.readString(), try reader.readString())
         let entries = try reader.readOptional { (reader) throws(DecodeError) in try readEntries(from: &reader) }
-        return SyncState(entries: entries, release: release, problem: problem)
+        var state = SyncState(entries: entries, release: release, problem: problem)
+        let count = try reader.readInteger(UInt8.self)
+        for _ in 0..<min(Int(count), HomeList.maxCount) {
+            let home = HomeID(try reader.readInteger())
+            state.linkedReleases[home] = try reader.readString()
+        }
+        return state
     }
 
     private static func readEntries(from reader: inout ByteReader) throws(DecodeError) -> [SyncKey: SyncEntry] {

@@ -23,8 +23,10 @@ public struct HomeTable: Sendable {
     var lines: [String] {
         var table = TextTable(header: ["  home", "state", "for", "release", "address"])
         for home in report.homes {
-            let style: StyledText.Style = home.isSelf ? .plain : home.reachable ? .success : .warning
-            let linkState = home.isSelf ? "this home" : home.reachable ? "reachable" : "unreachable"
+            let style: StyledText.Style =
+                home.isSelf || home.through != nil ? .plain : home.reachable ? .success : .warning
+            let withoutLink = home.through.map { "through \(TerminalText.escape($0))" } ?? "unreachable"
+            let linkState = home.isSelf ? "this home" : home.reachable ? "reachable" : withoutLink
             let state =
                 home.removed == true ? "removed, serves alone" : linkState + (home.followsOnly ? ", follows" : "")
             let cells = [

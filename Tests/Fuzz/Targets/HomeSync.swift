@@ -26,7 +26,9 @@ extension FuzzTarget {
 
     /// Any state that decodes can be taken in a few steps, and what the home sends afterwards decodes too.
     static let syncState = FuzzTarget("sync-state", maxLength: 4000) {
-        [SyncState(entries: sampleSyncEntries, release: "7").encoded, SyncState(entries: nil, problem: "full").encoded]
+        var refusing = SyncState(entries: nil, problem: "full")
+        refusing.linkedReleases = [HomeID(4): "8"]
+        return [SyncState(entries: sampleSyncEntries, release: "7").encoded, refusing.encoded]
     } check: { bytes throws(Violation) in
         guard let state = try? SyncState.decode(bytes) else { return }
         try require((try? SyncState.decode(state.encoded))?.encoded == state.encoded, "encoding changes a state")

@@ -230,6 +230,13 @@ struct SyncReplicaTests {
         }
     }
 
+    @Test("a state carries the releases of the sender's other links")
+    func linkedReleases() throws {
+        var state = SyncState(entries: nil, release: "7")
+        state.linkedReleases = [HomeID(3): "5", HomeID(4): ""]
+        #expect(try SyncState.decode(state.encoded) == state)
+    }
+
     @Test("receipts aren't in the history")
     mutating func history() {
         first["site", "listings"] = "true"

@@ -27,7 +27,8 @@ struct HomeStatusBuilder {
         let homes = HomeStatusBuilder(StoredHomes(snapshot.node?.settings.values ?? [:]), snapshot, at: now).homes
         guard !homes.isEmpty else { return }
         report.homes = homes
-        report.warnings += homes.filter { !$0.reachable && $0.sinceSeconds ?? 0 >= warningDelay }.map { home in
+        let cutOff = homes.filter { !$0.reachable && $0.through == nil }
+        report.warnings += cutOff.filter { $0.sinceSeconds ?? 0 >= warningDelay }.map { home in
             "The home \(home.name) can't be reached, so changes don't get there. \(home.problem.map { $0 + " " } ?? "")"
                 + "This home serves on, and they catch up when the link is back."
         }
@@ -40,7 +41,9 @@ struct HomeStatusBuilder {
             var status = HomeStatus(
                 name: home.name, id: "\(home.id)", isSelf: isSelf, reachable: isSelf || link?.isReachable == true,
                 followsOnly: home.followsOnly, addresses: home.addresses.map(\.description))
-            status.release = home.isRemoved ? nil : node.records[.release(of: home.id)]?.label
+            let release = home.isRemoved ? nil : node.records[.release(of: home.id)]
+            status.release = release?.label.isEmpty == false ? release?.label : nil
+            if !status.reachable, let relay = release?.relay { status.through = linked.other(relay)?.name }
             if isSelf {
                 status.removed = home.isRemoved ? true : nil
                 status.worker = stored.linkID == nil ? nil : node.workerStatus.worker.flatMap { node.memberNames[$0] }

@@ -102,21 +102,35 @@ actor SyncWorker {
         var problems = SyncMessages.problems(
             failures: failures.messages, plans: offers.map { ($0.home, $0.plan) }, local: local)
         let summary = failures.messages.isEmpty && local.rejectedPrograms.isEmpty ? "" : problems.first ?? ""
-        peers.outgoing.publish(SyncState(entries: entries, release: release, problem: summary))
+        var outgoing = SyncState(entries: entries, release: release, problem: summary)
+        outgoing.linkedReleases = connected.mapValues(\.state.release)
+        peers.outgoing.publish(outgoing)
 
-        var releases = [home: release]
+        show(release, of: home, in: local)
         for other in homes.others {
-            guard let state = connected[other.id]?.state else { continue }
-            releases[other.id] = state.release
-            if !state.problem.isEmpty { problems.append(SyncMessages.problem(state.problem, of: other)) }
-        }
-        for (id, release) in releases {
-            let label = TerminalText.escape(String(release.unicodeScalars.prefix(SyncMessages.maxLabelLength)))
-            stores.write(label.isEmpty ? nil : HomeRelease(label: label), to: .release(of: id), in: local)
+            if let state = connected[other.id]?.state {
+                show(state.release, of: other.id, in: local)
+                if !state.problem.isEmpty { problems.append(SyncMessages.problem(state.problem, of: other)) }
+                continue
+            }
+            let relay = offers.first { connected[$0.home.id]?.state.linkedReleases[other.id] != nil }?.home.id
+            if let relay, let relayed = connected[relay]?.state.linkedReleases[other.id] {
+                show(relayed, of: other.id, relay: relay, in: local)
+            } else if let last = local.site.records[.release(of: other.id)], last.relay != nil {
+                stores.write(
+                    last.label.isEmpty ? nil : HomeRelease(label: last.label), to: .release(of: other.id), in: local)
+            }
         }
         stores.write(problems.isEmpty ? nil : SyncProblems(problems), to: SyncProblems.key, in: local)
         for problem in problems where !loggedProblems.contains(problem) { logger.warning("\(problem)") }
         loggedProblems = problems
+    }
+
+    /// Shows a home's release to the other nodes.
+    private func show(_ release: String, of home: HomeID, relay: HomeID? = nil, in local: SyncStores.Snapshot) {
+        let label = TerminalText.escape(String(release.unicodeScalars.prefix(SyncMessages.maxLabelLength)))
+        let record = label.isEmpty && relay == nil ? nil : HomeRelease(label: label, relay: relay)
+        stores.write(record, to: .release(of: home), in: local)
     }
 
     // MARK: - Storing
