@@ -95,7 +95,8 @@ def start_rsync(home: Home) -> None:
     """Starts rsync's daemon on the leader's machine. It ends with the lab."""
     path, settings = Path(home.directory, "rsynced"), Path(home.directory, "rsyncd.conf")
     path.mkdir()
-    settings.write_text(RSYNC.format(path=path), encoding="utf-8")
+    # Looking up the client's name would add seconds to rsync's times.
+    settings.write_text("reverse lookup = no\nforward lookup = no\n" + RSYNC.format(path=path), encoding="utf-8")
     command = ["rsync", "--daemon", "--no-detach", f"--config={settings}"]
     subprocess.Popen(inside(home.wait_formed().namespace, *command), stdin=subprocess.DEVNULL)
     home.router.forward(80, 443, RSYNC_PORT)
