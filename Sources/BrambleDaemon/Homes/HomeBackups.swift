@@ -15,6 +15,7 @@ final class HomeBackups: Service {
     private let links: HomeLinks
     /// The streams of each link that is up.
     private let multiplexers = Mutex<[HomeID: StreamMultiplexer]>([:])
+    private let limit = StreamLimit()
 
     /// Connects the proxy, the exchange and the links. `serve` passes a connected socket to the web server.
     init(apps: AppRegistry, exchange: Exchange, daemonState: DaemonState, serve: @escaping @Sendable (Int32) -> Bool) {
@@ -39,7 +40,7 @@ final class HomeBackups: Service {
 
     /// Runs the streams of one link until it ends.
     private func relay(to home: Home, over session: any LinkSession, _ server: StreamMultiplexer.Server) async {
-        let multiplexer = StreamMultiplexer(server: server) { try? await session.send($0, on: .backup) }
+        let multiplexer = StreamMultiplexer(server: server, limit: limit) { try? await session.send($0, on: .backup) }
         multiplexers.withLock { $0[home.id] = multiplexer }
         await multiplexer.run { try? await session.receive(on: .backup) }
         multiplexers.withLock { $0[home.id] = nil }

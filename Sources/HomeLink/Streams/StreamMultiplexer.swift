@@ -21,7 +21,7 @@ public final class StreamMultiplexer: Sendable {
     /// Receives the socket of a new stream, which it must close, or the reason why there is none.
     typealias Completion = @Sendable (Result<Int32, TunnelError>) -> Void
 
-    /// The max number of streams that each home may have open. With the window, it bounds the memory.
+    /// The max number of streams that each home may have open, within the ``StreamLimit`` of all homes.
     static let maxStreams = 256
 
     private struct Key: Hashable {
@@ -37,13 +37,14 @@ public final class StreamMultiplexer: Sendable {
 
     private let state = Mutex(State())
     private let server: Server
+    private let limit: StreamLimit
     private let send: @Sendable ([UInt8]) async -> Void
     /// The work of each new stream, which ``run(receiving:)`` executes.
     private let jobs = AsyncStream.makeStream(of: (@Sendable () async -> Void).self)
 
     /// Creates a multiplexer. `send` sends one frame, in order, and waits while the link is congested.
-    public init(server: Server, send: @escaping @Sendable ([UInt8]) async -> Void) {
-        (self.server, self.send) = (server, send)
+    public init(server: Server, limit: StreamLimit, send: @escaping @Sendable ([UInt8]) async -> Void) {
+        (self.server, self.limit, self.send) = (server, limit, send)
     }
 
     /// Handles the frames that `nextFrame` returns. When it returns nil, all streams end.
@@ -87,7 +88,8 @@ public final class StreamMultiplexer: Sendable {
             await send(StreamFrame(number: key.number, isFromOpener: key.isOwn, $0).encoded)
         }
         let isAdmitted = state.withLock { state in
-            guard state.streams.keys.count(where: { $0.isOwn == key.isOwn }) < Self.maxStreams else { return false }
+            let count = state.streams.keys.count { $0.isOwn == key.isOwn }
+            guard count < Self.maxStreams, limit.acquire() else { return false }
             state.streams[key] = stream
             return true
         }
@@ -95,10 +97,16 @@ public final class StreamMultiplexer: Sendable {
         let result = jobs.continuation.yield {
             await body(stream)
             await stream.send(.close)
-            self.state.withLock { $0.streams[key] = nil }
+            self.remove(key)
         }
         if case .enqueued = result { return true }
+        remove(key)
         return false
+    }
+
+    private func remove(_ key: Key) {
+        state.withLock { $0.streams[key] = nil }
+        limit.release()
     }
 
     private func serve(_ stream: LinkStream, to app: String) async {

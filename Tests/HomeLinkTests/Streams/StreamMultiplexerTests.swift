@@ -12,17 +12,18 @@ private final class Line: Sendable {
     let toFar = AsyncStream.makeStream(of: [UInt8].self)
     private let served = AsyncStream.makeStream(of: Int32.self)
 
-    init() {
+    init(farLimit: StreamLimit) {
         let server = StreamMultiplexer.Server(accepts: { $0 == "a" }) { [sockets = served.continuation] in
             sockets.yield($0)
             return true
         }
-        near = StreamMultiplexer(server: server) { [queue = toFar.continuation] in queue.yield($0) }
-        far = StreamMultiplexer(server: server) { [queue = toNear.continuation] in queue.yield($0) }
+        near = StreamMultiplexer(server: server, limit: StreamLimit()) { [queue = toFar.continuation] in queue.yield($0)
+        }
+        far = StreamMultiplexer(server: server, limit: farLimit) { [queue = toNear.continuation] in queue.yield($0) }
     }
 
-    static func with(_ body: (Line) async throws -> Void) async throws {
-        let line = Line()
+    static func with(farLimit: StreamLimit = StreamLimit(), _ body: (Line) async throws -> Void) async throws {
+        let line = Line(farLimit: farLimit)
         async let near: Void = line.near.run { await line.toNear.stream.first { _ in true } }
         async let far: Void = line.far.run { await line.toFar.stream.first { _ in true } }
         try await body(line)
@@ -84,6 +85,21 @@ struct StreamMultiplexerTests {
     func refusal() async throws {
         try await Line.with { line in
             await #expect(throws: TunnelError.refused) { _ = try await line.open("b") }
+        }
+    }
+
+    @Test("all links share one limit, and a link that ends gives its streams back")
+    func totalLimit() async throws {
+        let limit = StreamLimit(maxStreams: 1)
+        try await Line.with(farLimit: limit) { other in
+            var sockets: [Int32] = []
+            try await Line.with(farLimit: limit) { line in
+                let first = try await line.open("a")
+                sockets = [first.client, first.server]
+                await #expect(throws: TunnelError.refused) { _ = try await other.open("a") }
+            }
+            let second = try await other.open("a")
+            for socket in sockets + [second.client, second.server] { close(socket) }
         }
     }
 
