@@ -4,7 +4,7 @@ public enum HeaderField {
     private static let reserved: Set<String> = [
         "accept-ranges", "age", "alt-svc", "connection", "content-length", "content-range", "date",
         "etag", "keep-alive", "last-modified", "location", "server", "te", "trailer", "transfer-encoding", "upgrade",
-        "www-authenticate", "x-release", "x-served-by", "x-served-from",
+        "www-authenticate", "x-release", "x-served-by",
     ]
 
     /// Fields with a single value, for which a later block overrides an earlier one. Values of other fields are joined.

@@ -21,7 +21,7 @@ def test_every_response_names_the_home_once_it_has_a_name(internet):
     Program(home.nodes[0])
     home.start(sections=SETTINGS)
     internet.wait_until(lambda: well(home.nodes[0]) and served_from(home, "/") == [], "it serves, without the header")
-    assert served_from(home, "/guestbook/?from=forged") == []
+    assert served_from(home, "/guestbook/?from=forged") == ["forged"]
 
     for name in ("attic", "cellar"):
         home.bramble("home", "rename", name)

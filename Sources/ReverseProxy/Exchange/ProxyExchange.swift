@@ -242,6 +242,7 @@ extension ProxyExchange {
     func didReceiveHead(_ head: UpstreamResponseHead) {
         (progress.hasResponseStarted, lastActivity, progress.isUpgraded) = (true, .now(), head.status == 101)
         upstream?.meter.recordResponse(head.status, after: lastActivity - arrivalTime)
+        let head = head.hasServedFrom && registry.hasHomeName ? head.withoutServedFrom : head
         downstream?.writeResponseHead(request.isPasswordProtected ? head.withPrivateCaching : head, of: self)
     }
 

@@ -16,6 +16,8 @@ internal import SiteRules
     var keepAliveTimeout: Int?
     /// The protocol named in the `Upgrade` header.
     package var upgrade: String?
+    /// Whether the upstream has sent `X-Served-From`.
+    fileprivate(set) var hasServedFrom = false
 
     /// `line` is the part of the status line after the version. `length` is the size of the whole head.
     fileprivate init(_ status: UInt16, _ line: Range<Int>, of bytes: Span<UInt8>, length: Int) {
@@ -40,6 +42,13 @@ internal import SiteRules
         var head = self
         head.removeFields(where: HeaderField.controlsCaching)
         head.lines.writeStaticString("Cache-Control: private, no-cache\r\n")
+        return head
+    }
+
+    /// This head without the upstream's `X-Served-From`, for a server that adds its own.
+    var withoutServedFrom: UpstreamResponseHead {
+        var head = self
+        head.removeFields { $0.lowercased() == "x-served-from" }
         return head
     }
 
@@ -158,7 +167,7 @@ struct UpstreamResponseParser {
             head.keepAliveTimeout = Self.parseKeepAliveTimeout(bytes.text(value))
             return true
         case 11 where bytes.matchesIgnoringCase(name, "x-served-by"): return true
-        case 13 where bytes.matchesIgnoringCase(name, "x-served-from"): return true
+        case 13 where bytes.matchesIgnoringCase(name, "x-served-from"): head.hasServedFrom = true
         case 14 where bytes.matchesIgnoringCase(name, "content-length"):
             return framing.parseContentLength(value, in: bytes)
         case 16 where bytes.matchesIgnoringCase(name, "proxy-connection"): return true

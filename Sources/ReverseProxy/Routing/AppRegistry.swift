@@ -85,6 +85,9 @@ public final class AppRegistry: Sendable {
     /// Sets the name of this home. A backup with that name is ignored here, and lets linked homes use the app.
     public func setHomeName(_ name: String?) { update { $0.homeName = name } }
 
+    /// Whether this home has a name, which the web server then sends in `X-Served-From`.
+    var hasHomeName: Bool { contents.withLock { $0.homeName != nil } }
+
     /// Whether the app is a backup for linked homes, and has a healthy upstream.
     public func canServeOtherHomes(_ name: String) -> Bool {
         table.app(named: name)?.route.servesOtherHomes == true && canServe(name)

@@ -51,11 +51,18 @@ struct UpstreamResponseTests {
         let head = try #require(
             Self.parse(
                 "HTTP/1.1 418 I'm a teapot\nServer: tea\nDate: now\nKeep-Alive: timeout=7, max=9\nConnection: keep-alive\n"
-                    + "Set-Cookie: a=b\nset-cookie: c=d\nX-Served-By: me\nx-served-FROM: here\nContent-Length: 2\n\n"))
+                    + "Set-Cookie: a=b\nset-cookie: c=d\nX-Served-By: me\nContent-Length: 2\n\n"))
         #expect(head.status == 418 && head.keepAliveTimeout == 7)
         let fields = "Server: tea\r\nSet-Cookie: a=b\r\nset-cookie: c=d\r\nContent-Length: 2\r\n"
         #expect(String(buffer: head.headerLines) == fields)
         #expect(String(buffer: head.lines) == "HTTP/1.1 418 I'm a teapot\r\n" + fields)
+    }
+
+    @Test("an app's X-Served-From is kept, and can be removed")
+    func servedFrom() throws {
+        let head = try #require(Self.parse("HTTP/1.1 204 None\r\nA: 1\r\nx-served-FROM: here\r\nB: 2\r\n\r\n"))
+        #expect(head.hasServedFrom && String(buffer: head.headerLines) == "A: 1\r\nx-served-FROM: here\r\nB: 2\r\n")
+        #expect(String(buffer: head.withoutServedFrom.headerLines) == "A: 1\r\nB: 2\r\n")
     }
 
     @Test("lines are the same however they were written, without those that Connection lists")
