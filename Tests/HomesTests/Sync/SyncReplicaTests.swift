@@ -165,6 +165,18 @@ struct SyncReplicaTests {
         #expect(first.privatePaths == ["/drafts"] && first.settings == second.settings)
     }
 
+    @Test("a joining home adds neither the setting nor the program of its own tunnel")
+    mutating func joiningWithTunnel() throws {
+        let program = try #require(AppSite.host(ofTunnel: "cloudflare"))
+        first.publish(1)
+        second.publish(2, at: program)
+        second["tunnel", "cloudflare"] = "{}"
+        second.hasJoined = true
+        exchange()
+        #expect(first.served == [.mainSite: release(1)])
+        #expect(first["tunnel", "cloudflare"] == nil && second["tunnel", "cloudflare"] == nil)
+    }
+
     @Test("a follower sends nothing, and its local changes are undone")
     mutating func follower() {
         second.isFollower = true

@@ -60,11 +60,11 @@ struct UnsharedValues {
         return receipt.stamp == update.entry.stamp && update.basis.revision <= receipt.revision
     }
 
-    /// The sites and programs that the other home lacks, with their settings.
+    /// The sites and apps that the other home lacks, with their settings. Tunnels aren't added.
     private var addedKeys: Set<SyncKey> {
         func isMissing(_ key: SyncKey) -> Bool { replica.entries[key]?.value != nil && incoming[key]?.value == nil }
         guard !replica.isFollower else { return [] }
-        let sites = replica.entries.keys.filter { $0.isSite && isMissing($0) }
+        let sites = replica.entries.keys.filter { $0.isSite && isMissing($0) && $0.host.flatMap(AppSite.tunnel) == nil }
         let settings = sites.compactMap(\.host).map { host in
             SyncKey.setting(SettingKey(AppSite.app(of: host).map { ["app", $0] } ?? ["sites", "\(host)"]))
         }
