@@ -8,18 +8,23 @@ struct SettingsCheck {
     let store: SettingsStore
     let running: Configuration
 
-    /// Returns why the edits can't work here; nil if nothing is known against them.
-    func problem(with edits: [SettingEdit]) -> String? {
-        let (current, edited) = (store.orderedValues, Set(edits.map(\.key)))
+    /// Returns the configuration that the edits would lead to.
+    func resolved(with edits: [SettingEdit]) -> ResolvedConfiguration {
+        let edited = Set(edits.map(\.key))
         let values =
-            current.filter { !edited.contains($0.key) }
+            store.orderedValues.filter { !edited.contains($0.key) }
             + edits.compactMap { edit in
                 edit.value.map { (key: edit.key, value: $0) }
             }
-        let next = ResolvedConfiguration(file: file, values: values)
+        return ResolvedConfiguration(file: file, values: values)
+    }
+
+    /// Returns why the edits can't work here; nil if nothing is known against them.
+    func problem(with edits: [SettingEdit]) -> String? {
+        let (next, edited) = (resolved(with: edits), Set(edits.map(\.key)))
         if !next.skipped.isEmpty {
             // What is skipped already must not block unrelated changes.
-            let known = ResolvedConfiguration(file: file, values: current).skipped.map(\.key)
+            let known = ResolvedConfiguration(file: file, values: store.orderedValues).skipped.map(\.key)
             if let new = next.skipped.first(where: { edited.contains($0.key) || !known.contains($0.key) }) {
                 return new.reason
             }

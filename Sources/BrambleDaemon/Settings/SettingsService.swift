@@ -61,15 +61,21 @@ actor SettingsService: Service {
     /// Checks a change on all live nodes, puts it in force there, and returns how that ended.
     func submit(_ proposal: SettingsProposal) async -> ProposalOutcome {
         guard waiting != nil else { return .interrupted }
-        if proposal.author == nil, let reason = FollowerRule(daemonState)?.refusal(of: proposal.edits, in: store) {
-            return .refused(reason: reason)
-        }
+        if proposal.author == nil, let reason = refusal(of: proposal.edits) { return .refused(reason: reason) }
         lastProposalID += 1
         let id = lastProposalID
         return await withCheckedContinuation { continuation in
             waiting?[id] = continuation
             mailbox.post(.updateSettings { replica, _ in replica.propose(proposal, id: id) })
         }
+    }
+
+    /// Returns why a change from this home is refused before the nodes check it; nil if it isn't.
+    private func refusal(of edits: [SettingEdit]) -> String? {
+        if let reason = FollowerRule(daemonState)?.refusal(of: edits, in: store) { return reason }
+        guard let rule = HomeBackupRule(daemonState.snapshot.node?.members ?? []) else { return nil }
+        let next = SettingsCheck(file: file, store: store, running: running).resolved(with: edits)
+        return rule.refusal(changing: running.apps, to: next.configuration.apps)
     }
 
     /// Puts the node's own settings from a valid file in force.

@@ -45,7 +45,7 @@ enum StatusBuilder {
             webServerProblems.compactMap { $0 } + snapshot.homeCertificateWarnings + snapshot.siteSettingsWarnings
         warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
         warnings += snapshot.settingsWarnings + snapshot.sharedFileWarnings + SettingsWarnings.clusterWarnings(node)
-        warnings += SyncProblems.warnings(node)
+        warnings += SyncProblems.warnings(node) + (HomeBackupRule(node.members)?.warnings(configuration.apps) ?? [])
         warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
         warnings += snapshot.internet.warnings
         warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)
