@@ -4,12 +4,18 @@ internal import Glibc
 internal import Settings
 
 /// Keeps the group `bramble` from getting an SSH key onto the cards, where it would log in as root, and from
-/// sending the secrets that it can't read to another home.
+/// sending the secrets that it can't read to another home or server.
 enum RootOnlyRule {
     /// Returns why this user may not make these edits; nil if they may.
     static func refusal(of edits: [SettingEdit], by userID: UInt32?) -> String? {
-        guard userID != 0, edits.contains(where: \.key.isSSHKey) else { return nil }
-        return "Nothing was changed, because only root may change the SSH keys. Use sudo."
+        guard userID != 0 else { return nil }
+        if edits.contains(where: \.key.isSSHKey) {
+            return "Nothing was changed, because only root may change the SSH keys. Use sudo."
+        }
+        // The daemon's own user can read the secrets anyway.
+        guard userID != geteuid(), edits.contains(where: \.key.selectsDNSServer) else { return nil }
+        return "Nothing was changed. dns.provider and dns.server decide who gets dns.secret, so only root may change "
+            + "them. Use sudo."
     }
 
     /// Returns why this user may not send this request; nil if they may.

@@ -1,0 +1,14 @@
+import ClusterState
+import Glibc
+import Testing
+
+@testable import BrambleDaemon
+
+struct DNSSecretRuleTests {
+    @Test("only root decides which server gets the DNS secret", arguments: ["provider", "server", "names", "secret"])
+    func server(key: String) {
+        let edits = [SettingEdit(SettingKey(["dns", key]), to: nil)]
+        #expect(RootOnlyRule.refusal(of: edits, by: 0) == nil)
+        #expect((RootOnlyRule.refusal(of: edits, by: geteuid() + 1) != nil) == ["provider", "server"].contains(key))
+    }
+}
