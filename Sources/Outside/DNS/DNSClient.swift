@@ -17,7 +17,7 @@ public struct DNSZone: Hashable, Sendable {
     public let servers: [[SocketAddress]]
 }
 
-/// Asks name servers directly, over UDP with fallback to TCP. It has no cache, and no thread between queries.
+/// Asks name servers directly, over UDP with fallback to TCP. It has no cache.
 public struct DNSClient: Sendable {
     private static let maxServersPerZone = 8
 

@@ -8,7 +8,7 @@ internal import Synchronization
 
 /// An HTTP client with time and size limits. It follows no redirects, so credentials reach only the given host.
 ///
-/// Its thread starts with the first request, and ends with its connections when the client is released.
+/// Its connections end when it is released.
 public final class OutsideHTTPClient: OutsideHTTPTransport {
     private let userAgent: String
     private let trustRootsFile: String?
@@ -25,8 +25,7 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
 
     deinit {
         guard let client = started.withLock({ $0 }) else { return }
-        let group = client.eventLoopGroup
-        client.shutdown { _ in group.shutdownGracefully { _ in } }
+        client.shutdown { _ in }
     }
 
     /// Sends `request`, and returns the response whatever its status.
@@ -53,7 +52,7 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
                 tls.trustRoots = .file(trustRootsFile)
                 configuration.tlsConfiguration = tls
             }
-            let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+            let group = OutsideThread.eventLoops
             let client = HTTPClient(eventLoopGroupProvider: .shared(group), configuration: configuration)
             started = client
             return client

@@ -23,7 +23,7 @@ struct DirectHTTPRequest: Sendable {
     /// The max size of the response body, in bytes; nil to leave the body unread.
     var maxResponseSize: Int?
 
-    /// Sends the request, on a thread that lives for that long. Follows no redirect.
+    /// Sends the request. Follows no redirect.
     func send() async -> Result<OutsideHTTPResponse, any Error> {
         var configuration = HTTPClient.Configuration()
         configuration.redirectConfiguration = .disallow
@@ -38,10 +38,10 @@ struct DirectHTTPRequest: Sendable {
         case .verifiedHTTPS(let trustRootsFile): if let trustRootsFile { tls.trustRoots = .file(trustRootsFile) }
         }
         configuration.tlsConfiguration = tls
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let group = OutsideThread.eventLoops
         let client = HTTPClient(eventLoopGroupProvider: .shared(group), configuration: configuration)
         // Not awaited: the shutdown waits for a pending connect, and a cancelled caller must not.
-        defer { client.shutdown { _ in group.shutdownGracefully { _ in } } }
+        defer { client.shutdown { _ in } }
         return await Timeout.run(timeout) { try await execute(on: client) }
     }
 

@@ -17,10 +17,7 @@ struct DatagramExchange: Sendable {
 
     /// Returns the first value that `parse` makes of a datagram; nil if there is none in time, or the socket fails.
     func run<Value: Sendable>(_ parse: @escaping @Sendable ([UInt8]) -> Value?) async -> Value? {
-        let threads = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let result = await Timeout.run(timeout) { try await exchange(on: threads, parse) }
-        try? await threads.shutdownGracefully()
-        return try? result.get()
+        try? await Timeout.run(timeout) { try await exchange(on: OutsideThread.eventLoops, parse) }.get()
     }
 
     private func exchange<Value: Sendable>(

@@ -8,11 +8,12 @@ public enum HostResolver {
     /// The addresses of `host`, which may itself be an address, in the system's order; empty if it has none.
     public static func addresses(of host: String) async -> [IPAddress] {
         if let address = IPAddress(host) { return [address] }
-        let thread = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let thread = NIOThreadPool(numberOfThreads: 1)
+        thread.start()
         defer { thread.shutdownGracefully { _ in } }
         // `getaddrinfo` can't be cancelled. Reading from a stream can, so a cancelled caller doesn't wait for it.
         let (results, continuation) = AsyncStream.makeStream(of: [IPAddress].self)
-        thread.next().execute { continuation.yield(resolve(host)) }
+        thread.submit { continuation.yield($0 == .active ? resolve(host) : []) }
         for await addresses in results { return addresses }
         return []
     }

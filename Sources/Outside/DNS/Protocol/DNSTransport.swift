@@ -3,7 +3,7 @@ internal import NIOCore
 internal import NIOPosix
 internal import Wire
 
-/// Sends one DNS message and receives its response, on a thread that lives for that long.
+/// Sends one DNS message and receives its response.
 enum DNSTransport {
     /// A decoded response and its bytes.
     struct Response: Sendable {
@@ -27,7 +27,7 @@ enum DNSTransport {
         guard let bytes = try? DNSMessageEncoder.encode(request) else {
             throw DNSQueryError("the name isn't valid, or the request is too large")
         }
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let group = OutsideThread.eventLoops
         let result = await Timeout.run(timeout) {
             let address = try NIOCore.SocketAddress(ipAddress: server.ip.description, port: Int(server.port))
             if !usesTCP {
@@ -36,7 +36,6 @@ enum DNSTransport {
             }
             return try await overTCP(bytes, of: request, to: address, on: group, timeout: timeout)
         }
-        try? await group.shutdownGracefully()
         switch result {
         case .success(let response): return response
         case .failure(let error as IOError):
@@ -76,17 +75,18 @@ enum DNSTransport {
         _ bytes: [UInt8], of request: DNSMessage, to address: NIOCore.SocketAddress, on group: any EventLoopGroup,
         timeout: Duration
     ) async throws -> Response {
-        // Awaiting the connection would ignore cancellation; awaiting a stream doesn't. The socket closes with `group`.
+        // Awaiting the connection would ignore cancellation; awaiting a stream doesn't.
         let (frames, continuation) = AsyncThrowingStream.makeStream(of: ByteBuffer.self)
         let framed = ByteBuffer(bytes: [UInt8(bytes.count >> 8), UInt8(bytes.count & 0xFF)] + bytes)
-        ClientBootstrap(group: group).connectTimeout(TimeAmount(timeout))
+        let connection = ClientBootstrap(group: group).connectTimeout(TimeAmount(timeout))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(FrameReader(continuation))
                 }
             }
-            .connect(to: address).flatMap { $0.writeAndFlush(framed) }
-            .whenFailure { continuation.finish(throwing: $0) }
+            .connect(to: address)
+        defer { connection.whenSuccess { $0.close(promise: nil) } }
+        connection.flatMap { $0.writeAndFlush(framed) }.whenFailure { continuation.finish(throwing: $0) }
         for try await frame in frames {
             let response = try Response(Array(frame.readableBytesView))
             guard response.message.isResponse(to: request) else { throw DecodeError.badValue }
