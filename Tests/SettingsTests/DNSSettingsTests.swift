@@ -37,6 +37,8 @@ struct DNSSettingsTests {
             "server = 'https://example.org/?token=1'", "server = 'https://'", "secret = \"a\\nb\"",
             "secret = '<secret>'", "home_names = { a = '*.example.org' }",
             "provider = 'duckdns'\nnames = ['a.example.org']\nhome_names = { a = 'a.example.org' }",
+            "provider = 'duckdns'\nnames = ['a.duckdns.org']\nhome_names = { b = 'b.a.duckdns.org' }",
+            "provider = 'duckdns'\nhome_names = { b = 'b.a.duckdns.org', c = 'c.a.duckdns.org' }",
             "names = [\((0...16).map { "'n\($0).example.org'" }.joined(separator: ","))]",
         ])
     func invalid(lines: String) { #expect(parse(lines).isRejected) }

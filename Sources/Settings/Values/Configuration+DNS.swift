@@ -80,7 +80,20 @@ extension Configuration.DNS {
             let problem = SettingProblem(
                 "has \(name), which is in names, too", advice: "Give each home a name of its own.")
             reader.report("dns.home_names", nil, problem)
+        } else if let domain = sharedDuckDNSDomain {
+            let problem = SettingProblem(
+                "uses \(domain) for more than one home, but DuckDNS gives all names of a domain the same address",
+                advice: "Give each home a DuckDNS domain of its own.")
+            reader.report("dns.home_names", nil, problem)
         }
+    }
+
+    /// A domain at DuckDNS that has the name of a home, and also a shared name or that of another home.
+    private var sharedDuckDNSDomain: String? {
+        guard provider == .duckdns else { return nil }
+        func domain(of name: String) -> String { name.split(separator: ".").suffix(3).joined(separator: ".") }
+        var used = Set(names.map(domain))
+        return homeNames.values.sorted().map(domain).first { !used.insert($0).inserted }
     }
 
     /// The key whose value has the format of another provider.
