@@ -118,4 +118,13 @@ struct CloudflareProviderTests {
         dump(DNSCredentials.cloudflare(token: "hunter2"), to: &text)
         #expect(!(text + String(reflecting: DNSCredentials.duckDNS(token: "hunter2"))).contains("hunter2"))
     }
+
+    @Test(
+        "a batch that is refused with an unknown code is a conflict if the record has changed",
+        arguments: [("theirs", "conflict"), ("old", "refused")])
+    func unknownRefusal(value: String, kind: String) async {
+        let http = ScriptedHTTP([Self.zone, Self.texts("old"), Self.failure(1004, status: 400), Self.texts(value)])
+        #expect(
+            await providerError { try await provider(http).apply([change(["ours"], expected: ["old"])]) }?.kind == kind)
+    }
 }

@@ -26,8 +26,26 @@ struct CloudflareProvider: DNSProvider {
                 batch.add(change, records: records, ttl: change.ttl(atLeast: capabilities.minTTL))
             }
             guard !batch.isEmpty else { continue }
-            let created = try await api.run(batch, in: zone).posts ?? []
+            let created = try await run(batch, for: changes, in: zone).posts ?? []
             try await readBack(changes.filter { $0.expected != nil }, created: Set(created.compactMap(\.id)), in: zone)
+        }
+    }
+
+    /// Runs `batch`. Cloudflare doesn't document its error for a record that a concurrent batch has deleted, so any
+    /// refusal is a `conflict` if the records no longer have the expected values.
+    private func run(
+        _ batch: CloudflareBatch, for changes: [DNSChange], in zone: String
+    ) async throws(DNSProviderError) -> CloudflareBatch {
+        do {
+            return try await api.run(batch, in: zone)
+        } catch {
+            guard case .refused = error else { throw error }
+            let guarded = changes.filter { $0.expected != nil }
+            let current = try await records(for: guarded, in: zone)
+            for change in guarded {
+                try change.checkExpected(against: Self.records(of: change, in: current).map(\.value))
+            }
+            throw error
         }
     }
 
