@@ -220,4 +220,16 @@ struct FailoverTests {
         world.run(seconds: 80)
         #expect(world.owner == 0 && warnings(world, 0) == "")
     }
+
+    @Test("without a witness, an update that keeps failing is a warning, and is repeated once a minute")
+    func bestEffortFailures() {
+        let world = settled(hasWitness: false) { $0.settings.names = [FailoverWorld.name] }
+        world.provider.failsWrites = true
+        world.homes[0].isOnline = false
+        world.run(seconds: 600)
+        #expect((5...13).contains(world.provider.failedWriteCount) && warnings(world, 1).contains("can't update"))
+        world.provider.failsWrites = false
+        world.run(seconds: 80)
+        #expect(world.owner == 1 && !warnings(world, 1).contains("can't update"))
+    }
 }

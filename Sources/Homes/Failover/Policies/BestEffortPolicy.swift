@@ -12,6 +12,8 @@ struct BestEffortPolicy: FailoverPolicy {
     private static let stagger = Duration.seconds(30)
     /// The time between two updates of a name. deSEC allows two in two minutes.
     private static let updateInterval = Duration.seconds(60)
+    /// How often a failed update is repeated without waiting for `updateInterval`.
+    private static let maxQuickRetries = 2
     /// How long name servers may still have the old address after an update.
     private static let propagationTime = Duration.seconds(120)
     /// Providers block clients that repeat an update without need.
@@ -20,6 +22,8 @@ struct BestEffortPolicy: FailoverPolicy {
     /// The shared names, and then the home's own one.
     private var states: [NameState]
     private var updatedAt: [String: Instant] = [:]
+    /// The number of failed updates in a row for each name, and the time and reason of the last one.
+    private var failures: [String: (count: Int, at: Instant, reason: String)] = [:]
     /// The address that the first name had when it was last looked at.
     private var seenAddress: IPAddress??
     private var ownedSince: Instant?
@@ -121,6 +125,11 @@ struct BestEffortPolicy: FailoverPolicy {
         guard state.addressReading.at != nil, state.conflict(view.settings) == nil, state.mayWrite(at: view.now) else {
             return
         }
+        if let failure = failures[state.name], failure.count > Self.maxQuickRetries,
+            !view.hasElapsed(Self.updateInterval, since: failure.at)
+        {
+            return
+        }
         let current = AddressPair(state.addresses.filter(view.settings.writes))
         var wanted =
             isTakeover
@@ -141,7 +150,10 @@ struct BestEffortPolicy: FailoverPolicy {
     mutating func apply(_ result: ProviderResult, of call: ProviderCall, in view: HomeView) {
         guard let index = states.firstIndex(where: { $0.name == call.name }) else { return }
         var result = result
-        if case .write = call, result == .done { updatedAt[call.name] = view.now }
+        if case .write = call, result == .done { (updatedAt[call.name], failures[call.name]) = (view.now, nil) }
+        if case .write = call, case .failed(let reason) = result {
+            failures[call.name] = ((failures[call.name]?.count ?? 0) + 1, view.now, reason)
+        }
         if case .addresses = result, let at = updatedAt[call.name], !view.hasElapsed(Self.propagationTime, since: at) {
             result = .addresses(states[index].addresses)
         }
@@ -161,7 +173,13 @@ struct BestEffortPolicy: FailoverPolicy {
                 other != home && state.name != view.settings.ownName
                     && (other == view.settings.own ? isReachable : view.reports[other]?.report.isEligible) == true
             }
-            return NameStatus(state, home: home, standby: standby, settings: view.settings)
+            var status = NameStatus(state, home: home, standby: standby, settings: view.settings)
+            if let failure = failures[state.name], failure.count > Self.maxQuickRetries,
+                !view.hasElapsed(Self.updateInterval * 2, since: failure.at)
+            {
+                status.conflict = status.conflict ?? .refused(failure.reason)
+            }
+            return status
         }
     }
 }

@@ -17,6 +17,9 @@ struct SimulatedProvider {
     var hasWitness = true
     /// The share of calls that fail, half of them after they took effect.
     var errorRate = 0.0
+    /// Whether all writes fail, while reads work.
+    var failsWrites = false
+    private(set) var failedWriteCount = 0
     /// Until when every call is throttled.
     var throttledUntil = Instant.zero
     /// The time of each HTTP request.
@@ -37,6 +40,10 @@ struct SimulatedProvider {
         if now < throttledUntil { return .throttled(retryAfter: now.duration(to: throttledUntil)) }
         guard tokens >= 1 else { return .throttled(retryAfter: .seconds(1)) }
         tokens -= 1
+        if failsWrites, case .write = call {
+            failedWriteCount += 1
+            return .failed("the answer is unknown")
+        }
         let luck = Double.random(in: 0..<1, using: &random)
         if luck < errorRate / 2 { return .failed("the provider is down") }
         let result = apply(call, at: now)
