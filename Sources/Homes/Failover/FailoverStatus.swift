@@ -90,6 +90,11 @@ public struct FailoverStatus: Hashable, Sendable {
                     + "over, as it isn't known that visitors can reach this home. " + check)
         }
         warnings += names.compactMap(\.problem)
+        if let home = names.flatMap(\.route53Homes).first(where: { !view.settings.homes.contains($0) }) {
+            warnings.append(
+                "Route 53 can still send visitors to \(view.settings.name(of: home)), which is no longer linked. "
+                    + "Run `bramble dns route53 setup` again, or `bramble dns route53 remove`.")
+        }
         for status in names {
             guard let address = status.foreignAddresses.first else { continue }
             warnings.append(

@@ -232,4 +232,18 @@ struct FailoverTests {
         world.run(seconds: 80)
         #expect(world.owner == 1 && !warnings(world, 1).contains("can't update"))
     }
+
+    @Test("a removed home that is still in Route 53's own failover is a warning")
+    func route53Removal() throws {
+        let world = settled { $0.settings.names = [FailoverWorld.name] }
+        var record = try #require(world.provider.names[name]?.owner)
+        record.route53 = world.homes.map { .init($0.id, addresses: AddressPair([$0.ipv4])) }
+        world.provider.names[name] = .init(texts: [record.text])
+        let ids = world.homes.map(\.id)
+        world.adjustSettings = { _, settings in (settings.homes, settings.removed) = ([ids[0]], [ids[1]]) }
+        (world.homes[0].workers, world.homes[1].workers) = ([], [])
+        world.startWorker(in: 0)
+        world.run(seconds: 20)
+        #expect(warnings(world, 0).contains("no longer linked"))
+    }
 }
