@@ -65,7 +65,9 @@ struct UPnPRouter: Router {
                 if isCorrect { return }
                 throw .portTaken(by: entry.client)
             }
-            if isCorrect, entry.remainingSeconds == 0 || entry.remainingSeconds > Self.leaseSeconds / 2 { return }
+            // Some routers report the lease that was asked for, however little of it is left.
+            let isRecent = entry.remainingSeconds > Self.leaseSeconds / 2 && entry.remainingSeconds != Self.leaseSeconds
+            if isCorrect, entry.remainingSeconds == 0 || isRecent { return }
             if !isCorrect {
                 do {
                     try await delete(mapping)

@@ -80,7 +80,9 @@ struct UPnPRouterTests {
         #expect(fake.entry.withLock { $0?.contains(XMLTree("NewInternalClient", "192.168.1.250")) } == true)
     }
 
-    @Test("a lease is renewed after half of its time", arguments: [(301, 0), (300, 1), (0, 0)])
+    @Test(
+        "a lease is renewed after half of its time, or if it doesn't count down",
+        arguments: [(600, 1), (301, 0), (300, 1), (0, 0)])
     func renewal(remaining: Int, writes: Int) async throws {
         let fake = FakeRouter(client: "192.168.1.250", description: "Bramble before", lease: remaining)
         try await client(of: fake).add(mapping, owner: "ours")
