@@ -1,8 +1,7 @@
 /// DNS at Cloudflare. Its API has no conditional writes, so expected values are compared first and read back after.
 struct CloudflareProvider: DNSProvider {
     let api: CloudflareAPI
-    let capabilities = DNSProviderCapabilities(
-        txt: .full, atomicity: .readBack, minTTL: 60, minRequestInterval: CloudflareAPI.requestInterval)
+    let capabilities = DNSProviderCapabilities(txt: .full, minTTL: 60)
 
     func recordSets(named name: String, types: [DNSRecordType]) async throws(DNSProviderError) -> [DNSRecordSet] {
         let name = DNSName.normalized(name)

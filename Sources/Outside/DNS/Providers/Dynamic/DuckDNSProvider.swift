@@ -2,10 +2,8 @@
 struct DuckDNSProvider: DNSProvider {
     private static let zone = "duckdns.org"
 
-    /// DuckDNS states no rate limit. Its TTL is fixed.
-    let capabilities = DNSProviderCapabilities(
-        txt: .singleValue, atomicity: .unchecked, minTTL: 60, minRequestInterval: .seconds(1),
-        minUpdateInterval: .seconds(60))
+    /// DuckDNS's TTL is fixed.
+    let capabilities = DNSProviderCapabilities(txt: .singleValue, minTTL: 60)
     private let token: String
     private let endpoint: String
     private let http: any OutsideHTTPTransport
@@ -14,13 +12,13 @@ struct DuckDNSProvider: DNSProvider {
 
     init(
         token: String, endpoint: String?, http: any OutsideHTTPTransport, reader: any RecordSetReader,
-        interval: Duration? = nil
+        interval: Duration = .seconds(1)
     ) {
         self.token = token
         self.endpoint = URLEncoding.base(endpoint ?? "https://www.duckdns.org")
         self.http = http
         self.reader = reader
-        pacer = RequestPacer(interval: interval ?? capabilities.minRequestInterval)
+        pacer = RequestPacer(interval: interval)
     }
 
     func recordSets(named name: String, types: [DNSRecordType]) async throws(DNSProviderError) -> [DNSRecordSet] {

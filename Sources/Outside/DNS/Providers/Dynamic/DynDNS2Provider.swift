@@ -3,10 +3,7 @@ internal import Synchronization
 
 /// DNS at a service that speaks dyndns2, such as Dyn, No-IP or deSEC: one A and one AAAA value for a host.
 final class DynDNS2Provider: DNSProvider {
-    /// deSEC allows two updates in two minutes.
-    let capabilities = DNSProviderCapabilities(
-        txt: .unsupported, atomicity: .unchecked, canDeleteAddresses: false, minTTL: 60,
-        minRequestInterval: .seconds(1), minUpdateInterval: .seconds(60))
+    let capabilities = DNSProviderCapabilities(txt: .unsupported, minTTL: 60)
     private let authorization: String
     private let url: String
     private let http: any OutsideHTTPTransport
@@ -17,14 +14,14 @@ final class DynDNS2Provider: DNSProvider {
 
     init(
         username: String, password: String, endpoint: String?, http: any OutsideHTTPTransport,
-        reader: any RecordSetReader, interval: Duration? = nil
+        reader: any RecordSetReader, interval: Duration = .seconds(1)
     ) {
         authorization = "Basic " + Data("\(username):\(password)".utf8).base64EncodedString()
         let base = URLEncoding.base(endpoint ?? "https://members.dyndns.org")
         url = URLEncoding.authorityAndPath(of: base).path.isEmpty ? base + "/nic/update" : base
         self.http = http
         self.reader = reader
-        pacer = RequestPacer(interval: interval ?? capabilities.minRequestInterval)
+        pacer = RequestPacer(interval: interval)
     }
 
     func recordSets(named name: String, types: [DNSRecordType]) async throws(DNSProviderError) -> [DNSRecordSet] {

@@ -6,7 +6,7 @@ internal import Wire
 struct RFC2136Provider: DNSProvider {
     private static let timeout = Duration.seconds(5)
 
-    let capabilities = DNSProviderCapabilities(txt: .full, atomicity: .compareAndSwap, minTTL: 1)
+    let capabilities = DNSProviderCapabilities(txt: .full, minTTL: 1)
     private let server: String
     private let key: TSIGKey?
     private let zones = ZoneCache<String>(missingZoneAdvice: "Check that the name server is the zone's primary")

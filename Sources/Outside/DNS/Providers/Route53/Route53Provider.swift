@@ -3,8 +3,7 @@ internal import Synchronization
 /// DNS at Amazon Route 53. A batch deletes the record sets as they were read and creates the new ones, which makes it a
 /// compare-and-swap.
 final class Route53Provider: DNSProvider {
-    let capabilities = DNSProviderCapabilities(
-        txt: .full, atomicity: .compareAndSwap, minTTL: 1, minRequestInterval: Route53Connection.requestInterval)
+    let capabilities = DNSProviderCapabilities(txt: .full, minTTL: 1)
     private let api: Route53API
     /// The ID of the last change in each zone, until it is known to be in sync.
     private let pendingChanges = Mutex<[String: String]>([:])
