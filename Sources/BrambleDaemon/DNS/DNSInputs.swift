@@ -7,9 +7,6 @@ internal import Wire
 
 /// Everything that the DNS work depends on. It starts anew when any of this changes.
 struct DNSInputs: Equatable, Sendable {
-    /// The name of a home that no command has named.
-    private static let defaultHomeName = "home"
-
     let dns: Configuration.DNS
     /// Whether the site is served over HTTPS.
     let hasHTTPS: Bool
@@ -26,7 +23,8 @@ struct DNSInputs: Equatable, Sendable {
     /// Whether there are names to keep current.
     var hasWork: Bool { dns.hasProvider && (!dns.names.isEmpty || ownName != nil) }
 
-    private var ownName: String? { dns.homeNames[homes?.own.name ?? Self.defaultHomeName] }
+    /// This home's name in `dns.home_names`.
+    var ownName: String? { dns.homeNames[homes?.own.name ?? HomeEditor.defaultName] }
 
     /// This home and the others that have the credentials, preferred one first.
     private var orderedHomes: [Home] {
@@ -37,11 +35,12 @@ struct DNSInputs: Equatable, Sendable {
         return (homes.others.filter(\.getsCredentials) + [homes.own]).sorted { rank($0) < rank($1) }
     }
 
-    /// The warning about names in the settings that no home has.
+    /// The warning about names in the settings that no home has. A single home may list homes that are yet to join,
+    /// unless that leaves it without any name.
     var unknownHomesWarning: String? {
-        let known = homes.map { ($0.others + [$0.own]).map(\.name) } ?? [Self.defaultHomeName]
+        let known = homes.map { ($0.others + [$0.own]).map(\.name) } ?? [HomeEditor.defaultName]
         let unknown = Set(dns.homes + dns.homeNames.keys).subtracting(known).sorted()
-        guard !unknown.isEmpty, homes?.others.isEmpty == false else { return nil }
+        guard !unknown.isEmpty, homes?.others.isEmpty == false || !hasWork else { return nil }
         return
             "[dns] names \(HumanFormat.list(unknown)), but there is no such home. `bramble home list` shows their names."
     }
@@ -55,7 +54,7 @@ struct DNSInputs: Equatable, Sendable {
         let own = homes?.own.id ?? recorded.min() ?? HomeID(node.session.node.high)
         let ordered = orderedHomes
         var settings = FailoverSettings(own: own, homes: ordered.isEmpty ? [own] : ordered.map(\.id), names: dns.names)
-        settings.homeNames[own] = Self.defaultHomeName
+        settings.homeNames[own] = HomeEditor.defaultName
         for home in (homes?.list.all ?? []) + ordered { settings.homeNames[home.id] = home.name }
         settings.formerIDs = Set(recorded + node.members.map { HomeID($0.id.high) })
         settings.removed = Set((homes?.list.all ?? []).filter(\.isRemoved).map(\.id))

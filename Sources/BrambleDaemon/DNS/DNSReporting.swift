@@ -34,12 +34,18 @@ enum DNSReporting {
     private static let maxAddressCount = 4
 
     /// Returns the report on any node; nil without a provider.
-    static func report(_ dns: Configuration.DNS, _ node: NodeSnapshot) -> DNSReport? {
+    static func report(_ configuration: Configuration, _ node: NodeSnapshot) -> DNSReport? {
+        let dns = configuration.dns
         guard dns.hasProvider else { return nil }
+        let inputs = DNSInputs(configuration, homes: StoredHomes(node.settings.values).linked)
+        // No worker runs, so the shared record is out of date.
+        guard inputs.hasWork else {
+            return DNSReport(provider: dns.provider.rawValue, warnings: [inputs.unknownHomesWarning].compactMap { $0 })
+        }
         let isCurrent = { (name: DNSReport.Name) in
             dns.names.contains(name.name) || dns.homeNames.values.contains(name.name)
         }
-        // The record stays when the work ends.
+        // The record may be from earlier settings.
         guard let report = node.records[SharedDNSReport.key]?.report, report.provider == dns.provider.rawValue,
             report.names.allSatisfy(isCurrent)
         else { return DNSReport(provider: dns.provider.rawValue, names: dns.names.map(unreadName)) }

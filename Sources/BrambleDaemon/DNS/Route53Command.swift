@@ -27,7 +27,8 @@ struct Route53Command {
                 throw Refusal(reason: "This node is starting. Try again.")
             }
             let settings = inputs.failoverSettings(on: node)
-            let members = isOn ? try Self.members(settings, DNSReporting.report(inputs.dns, node)) : []
+            let report = DNSReporting.report(daemonState.snapshot.configuration, node)
+            let members = isOn ? try Self.members(settings, report) : []
             for name in inputs.dns.names {
                 let old = try await Self.read(name, calls, settings).record
                 if isOn {

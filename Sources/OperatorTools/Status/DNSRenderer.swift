@@ -18,6 +18,7 @@ public struct DNSRenderer: Sendable {
             }
             return wrapped(name.name, .bold) + rows.flatMap(row)
         }
+        if blocks.isEmpty { blocks = [wrapped("This home has no names to keep up to date.", .plain)] }
         let homes = report.homes.map { home in
             "\(home.name) (\(home.addresses.isEmpty ? "address unknown" : home.addresses.joined(separator: ", ")))"
         }

@@ -24,4 +24,10 @@ struct DNSRendererTests {
         #expect(renderer.text.contains("! A CNAME.") && !renderer.text.utf8.contains(0x1B))
         #expect(renderer.summary == "a.org and b.org point to parents (192.0.2.7); c.org points to no known address")
     }
+
+    @Test("it says so if the home has no names")
+    func noNames() {
+        let renderer = DNSRenderer(DNSReport(provider: "duckdns"), terminal: TerminalInfo(width: 100, hasColour: false))
+        #expect(renderer.text == "This home has no names to keep up to date.\n\nprovider: duckdns\n")
+    }
 }

@@ -34,10 +34,7 @@ struct HomeCommands {
         case .invite: return try await invite(request, addresses: addresses)
         case .join: return try await join(InvitationCode(request.code ?? ""), addresses: addresses)
         case .remove: return try await remove(name ?? "")
-        case .rename:
-            let newName = request.newName ?? ""
-            try await context.store.change { try $0.rename(name, to: newName) }
-            return .success("\(name ?? "This home") is now called \(newName).")
+        case .rename: return try await rename(name, to: request.newName ?? "")
         case .setAddresses:
             try await context.store.change { try $0.setAddresses(of: name, to: addresses) }
             let list = HumanFormat.list(addresses.map(\.description))
@@ -74,6 +71,16 @@ struct HomeCommands {
         return .success(
             "This home has joined \(code.inviterName), and is called \(code.name). \(state) `bramble home list` shows more."
         )
+    }
+
+    private func rename(_ name: String?, to newName: String) async throws(HomeProblem) -> ControlReply {
+        let oldName = name ?? context.links.homes?.own.name ?? HomeEditor.defaultName
+        try await context.store.change { try $0.rename(name, to: newName) }
+        let dns = context.daemonState.snapshot.configuration.dns
+        let isInSettings = oldName != newName && (dns.homes.contains(oldName) || dns.homeNames[oldName] != nil)
+        let advice =
+            " [dns] still has the old name, which no longer applies. Change it with `sudo bramble config edit`."
+        return .success("\(name ?? "This home") is now called \(newName)." + (isInSettings ? advice : ""))
     }
 
     private func remove(_ name: String) async throws(HomeProblem) -> ControlReply {

@@ -53,7 +53,7 @@ enum StatusBuilder {
         warnings += AppStatusBuilder.warnings(apps ?? [])
         let tunnels = TunnelStatusBuilder.status(snapshot, of: node)
         warnings += TunnelStatusBuilder.warnings(tunnels ?? [])
-        let dns = DNSReporting.report(configuration.dns, node)
+        let dns = DNSReporting.report(configuration, node)
         warnings += dns?.warnings ?? []
         let services = SharingReporting.services(snapshot, node)
         warnings += SharingReporting.warnings(services, node, node.sharing == nil ? snapshot.sharingProblem : nil)
