@@ -21,11 +21,13 @@ struct OutsideFactFinder: Sendable {
     init(name: HostName?, daemonState: DaemonState, monitor: PublicAddressMonitor) {
         (snapshot, links, self.monitor) = (daemonState.snapshot, daemonState.homeLinks, monitor)
         let configuration = snapshot.configuration
+        let ownName = DNSInputs(configuration, homes: links.homes).ownName.flatMap { HostName($0) }
         // Wildcards aren't host names.
         let names =
             (configuration.dns.names + configuration.https.names).compactMap { HostName($0) }
             + configuration.hosts.map(\.host)
-        self.name = name ?? names.first { $0.description.contains(".") && !$0.description.hasSuffix(".local") }
+        let publicName = names.first { $0.description.contains(".") && !$0.description.hasSuffix(".local") }
+        self.name = name ?? publicName ?? ownName
     }
 
     private var configuration: Configuration { snapshot.configuration }
