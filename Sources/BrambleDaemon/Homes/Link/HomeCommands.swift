@@ -100,7 +100,11 @@ struct HomeCommands {
             case (false, false): "\(name) is removed. It can't be reached now, and is told when it connects."
             }
         let advice = " It keeps what it has, so change the passwords and credentials that it shouldn't use any more."
-        return .success(text + (isOwn ? "" : advice))
+        let hasTunnel = home.getsCredentials && !context.daemonState.snapshot.configuration.tunnels.isEmpty
+        let tunnelAdvice =
+            " \(name) still gets visitors through the tunnel, but no new releases. To stop that, run "
+            + "`bramble tunnel remove` in that home, or give the tunnel a new token."
+        return .success(text + (isOwn ? "" : advice) + (hasTunnel ? tunnelAdvice : ""))
     }
 
     private func waitUntil(_ condition: () -> Bool) async -> Bool {
