@@ -237,9 +237,9 @@ struct SettingReader {
         if let nearest = SpellingSuggester.closestMatch(key, among: table.keys) {
             return SettingProblem(message, advice: "Did you mean \(nearest)?")
         }
-        // Skip misleading suggestions: a host's `directory` isn't the main site's, and a service's `name` isn't the
-        // node's.
-        if !table.hasNamedSubtables, !table.header.hasPrefix("[[") || key != "name",
+        // Skip misleading suggestions: a host's `directory` isn't the main site's, a service's `name` isn't the
+        // node's, and a DNS provider's `token` isn't a tunnel's.
+        if !table.hasNamedSubtables, key != "token", !table.header.hasPrefix("[[") || key != "name",
             let owningSection = knownSections.first(where: { $0.keys.contains(key) })?.header
         {
             return SettingProblem(message, advice: "It belongs under \(owningSection).")

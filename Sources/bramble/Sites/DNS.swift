@@ -39,7 +39,8 @@ struct DNS: ParsableCommand {
             guard let report = try options.client.requireStatus().dns else {
                 Output.writeDiagnostic(
                     "bramble: no DNS provider is in use. Set provider, secret and names under [dns], with "
-                        + "`sudo bramble config edit`.")
+                        + "`sudo bramble config edit`. route53 also needs key_id, and rfc2136 and dyndns2 need key_id and "
+                        + "server.")
                 throw ExitCode(1)
             }
             let renderer = DNSRenderer(report, terminal: .detect(descriptor: STDOUT_FILENO))

@@ -46,16 +46,25 @@ struct HomeJoiner {
                 refusals += 1
                 problem = .other(
                     "The server at \(code.addresses[0]) doesn't know this code. It has expired or was withdrawn, or "
-                        + "the address is wrong. Make a new one with `bramble home invite`.")
+                        + "the address is wrong. Make a new one in the other home, with `bramble home invite`.")
             case .failure(let failure):
                 problem = .other(
-                    "Nothing was changed, because \(code.inviterName) can't be reached. \(failure.description) "
-                        + "The code still works.")
+                    "Nothing was changed, because the other home can't be reached. \(failure.description) "
+                        + unreachableAdvice)
             }
             round += 1
             guard refusals < Self.maxRefusals, MonotonicClock.now() < deadline else { break }
         } while await sleepUnlessCancelled(.seconds(1))
         return context.links.joinProblem.value ?? problem
+    }
+
+    private var unreachableAdvice: String {
+        let isPrivate = code.addresses.allSatisfy { $0.ip?.isPublic == false }
+        let cause =
+            isPrivate
+            ? "That address only works inside its own network." : "`bramble check --outside` there may show why."
+        return
+            "\(cause) If the address is wrong, run `bramble home invite` there again. Otherwise the code still works."
     }
 
     /// Waits until the worker has joined on a connection from the inviter.

@@ -6,7 +6,8 @@ struct CloudflareAPI: Sendable {
     static let requestInterval = Duration.milliseconds(250)
     private static let maxPages = 20
 
-    let zones = ZoneCache<String>(missingZoneAdvice: "Check that the token may read the zone at Cloudflare")
+    let zones = ZoneCache<String>(
+        missingZoneAdvice: "Check the spelling, and that the token may read the zone at Cloudflare")
     private let token: String
     private let endpoint: String
     private let http: any OutsideHTTPTransport
