@@ -56,11 +56,12 @@ public struct WorkerClaim: RecordValue {
 }
 
 extension NodeSnapshot {
-    /// Which node does the outside work. An open pairing window doesn't interrupt it.
+    /// Which node does the outside work. An open pairing window doesn't interrupt it. A node that lacks settings
+    /// does none, because it may have missed the removal of a home.
     public var workerStatus: WorkerStatus {
         WorkerStatus(
             members: members, claim: records[WorkerClaim.key]?.node,
-            node: siteAccess == .awaitingPeers ? nil : session.node)
+            node: [.awaitingPeers, .settingsBehind].contains(siteAccess) ? nil : session.node)
     }
 
     /// Returns the number of nodes ahead of this one for work that one node does for all; nil while this node is

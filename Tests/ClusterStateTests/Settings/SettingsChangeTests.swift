@@ -81,6 +81,18 @@ struct SettingsChangeTests {
         #expect(network.holds == [nil, nil, nil] && network.values[2] == [areaKey: "{}"])
     }
 
+    @Test("a node that can't get a change of the homes is behind, although the history lacks that change")
+    mutating func missedHiddenChange() {
+        network.hosts[2].side = 1
+        network.set(SettingKey(SettingKey.homesPrefix + ["key"]), to: String(repeating: "0", count: 600), on: 0)
+        (network.hosts[2].side, network.hosts[2].losesLongMessages) = (0, true)
+        network.run(for: .seconds(3))
+        #expect(network.holds == [nil, nil, .behind])
+        network.hosts[2].losesLongMessages = false
+        network.run(for: .seconds(3))
+        #expect(network.holds == [nil, nil, nil] && network.values[2] == network.values[0])
+    }
+
     @Test("an edit of the file is in force at the start, and spreads once the disk has room")
     mutating func startupEdit() {
         let baseline = FileBaseline([portKey: "81"])

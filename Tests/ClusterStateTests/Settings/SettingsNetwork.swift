@@ -14,6 +14,8 @@ struct SettingsNetwork {
         /// Hosts hear each other while they are on the same side.
         var side = 0
         var isDiskFull = false
+        /// Whether the host gets only short messages, and so no settings.
+        var losesLongMessages = false
         /// The value that this host's check objects to.
         var refuses: String?
         /// The value that fails this host's verification.
@@ -94,6 +96,7 @@ struct SettingsNetwork {
             }
             hosts[index].replica.setMembers(members + legacyMembers, at: now)
             for message in arriving where message.to == index {
+                if hosts[index].losesLongMessages, message.bytes.count > 500 { continue }
                 try? hosts[index].replica.receive(message.bytes[...], from: message.from, at: now)
             }
             if !hosts[index].tasks.isEmpty { execute(hosts[index].tasks.removeFirst(), on: index) }

@@ -123,7 +123,7 @@ extension SettingsReplica {
             }
             let isAhead =
                 !isCommitted && isCompatible(peers[index])
-                && (status.number > store.shared.number || journal.retryAt != nil)
+                && (status.number > store.shared.highestNumber || journal.retryAt != nil)
             peers[index].aheadSince = isAhead ? peers[index].aheadSince ?? now : nil
         }
     }
@@ -166,12 +166,13 @@ extension SettingsReplica {
 
     private mutating func sendStatuses(at now: Instant) {
         let offerSeniority = store.offer.map { $0.kind.isPassive ? 0 : seniority ?? 0 } ?? 0
+        let number = store.shared.highestNumber
         for index in peers.indices {
             var status = peers[index].outgoing
             status.receiver = peers[index].member.session.salt
             status.release = store.hasUnsharedProtection ? ReleaseMark() : release
             (status.lineage, status.revision) = (store.lineage, journal.revision)
-            (status.digest, status.number) = (journal.committed.blob.digest, store.shared.number)
+            (status.digest, status.number) = (journal.committed.blob.digest, number)
             (status.seniority, status.restart) = (offerSeniority, restarts.state)
             status.proposal = coordinator.blob?.digest ?? 0
             peers[index].outgoing = status

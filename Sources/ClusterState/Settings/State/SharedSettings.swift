@@ -49,11 +49,14 @@ public struct SharedSettings: Hashable, Sendable {
     /// Creates the state of a cluster that has never set anything.
     public init() {}
 
-    /// The highest change number.
+    /// The highest change number in the history.
     public var number: UInt64 { history.first?.stamp.number ?? 0 }
 
-    /// The number for a new change. One that only wrote hidden keys has used a number, but isn't in the history.
-    var nextNumber: UInt64 { registers.values.reduce(number) { max($0, $1.stamp.number) } + 1 }
+    /// The highest change number. A change that only wrote hidden keys has a number, but isn't in the history.
+    var highestNumber: UInt64 { registers.values.reduce(number) { max($0, $1.stamp.number) } }
+
+    /// The number for a new change.
+    var nextNumber: UInt64 { highestNumber + 1 }
 
     /// The settings that have ever been set, in no order.
     public var writtenKeys: some Sequence<SettingKey> { registers.keys }
