@@ -81,13 +81,19 @@ public struct HomeEditor: Sendable {
         if let others = stored.linked?.others, !others.isEmpty { throw .alreadyLinked(with: others.map(\.name)) }
         let earlier = stored.pendingJoin.flatMap { $0.secret == code.secret ? $0.identity : nil }
         let join = PendingJoin(
-            identity: earlier ?? spareIdentity, secret: code.secret, inviterKey: code.inviterKey, addresses: addresses)
+            identity: earlier ?? spareIdentity, secret: code.secret, inviterKey: code.inviterKey, addresses: addresses,
+            isWaiting: code.addresses.isEmpty)
         stored.pendingJoin = join
         return join
     }
 
     /// Forgets a join that has failed.
     public mutating func cancelJoin(_ join: PendingJoin) { if stored.pendingJoin == join { stored.pendingJoin = nil } }
+
+    /// Stops accepting the code of a join. Its identity stays for another attempt.
+    public mutating func suspendJoin(_ join: PendingJoin) {
+        if stored.pendingJoin == join { stored.pendingJoin?.isWaiting = false }
+    }
 
     /// On the inviting side, uses up an invitation and adds the home. Returns the entries of both homes.
     ///

@@ -62,6 +62,8 @@ public struct PendingJoin: Hashable, Sendable {
     public let inviterKey: [UInt8]
     /// The addresses of this home.
     public let addresses: [HomeAddress]
+    /// Whether a command waits for the inviter to dial. Only then does this home accept the code on a connection.
+    var isWaiting: Bool
 }
 
 extension ByteWriter {
@@ -78,6 +80,7 @@ extension ByteWriter {
     mutating func writePendingJoin(_ join: PendingJoin) {
         writeBytes(join.identity.privateKey + join.secret.bytes + join.inviterKey)
         writeAddresses(join.addresses)
+        writeInteger(UInt8(join.isWaiting ? 1 : 0))
     }
 }
 
@@ -104,6 +107,6 @@ extension ByteReader {
     mutating func readPendingJoin() throws(DecodeError) -> PendingJoin {
         PendingJoin(
             identity: try readIdentity(), secret: try readSecret(), inviterKey: try readPublicKey(),
-            addresses: try readAddresses())
+            addresses: try readAddresses(), isWaiting: (try? readInteger(UInt8.self)) == 1)
     }
 }

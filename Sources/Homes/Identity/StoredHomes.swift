@@ -48,10 +48,13 @@ public struct StoredHomes: Hashable, Sendable {
     /// The invitations that no home has used yet.
     public var openInvitations: [Invitation] { invitations.filter { $0.usedBy == nil } }
 
+    /// The join that the inviter may complete by dialing this home.
+    public var waitingJoin: PendingJoin? { pendingJoin?.isWaiting == true ? pendingJoin : nil }
+
     /// The ID under which this home takes part in links; nil if no other home has a reason to connect.
     public var linkID: HomeID? {
         if let linked, !linked.peers.isEmpty || !openInvitations.isEmpty { return linked.own.id }
-        return pendingJoin?.identity.id
+        return waitingJoin?.identity.id
     }
 
     /// Returns the edits that turn `old` into this state.

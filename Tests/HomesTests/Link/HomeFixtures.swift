@@ -22,9 +22,11 @@ struct EditedHome {
         return value
     }
 
-    mutating func invite(_ name: String, role: Home.Role = .full) throws -> InvitationCode {
+    mutating func invite(_ name: String, role: Home.Role = .full, at guest: [HomeAddress] = []) throws -> InvitationCode
+    {
         let secret = InvitationSecret([seed, editCount] + [UInt8](repeating: 9, count: 14))
-        let invitation = Invitation(secret: secret, name: name, role: role, createdAt: 0, lifetime: 60)
+        let invitation = Invitation(
+            secret: secret, name: name, role: role, guestAddresses: guest, createdAt: 0, lifetime: 60)
         return try edit { try $0.invite(invitation, addresses: [try #require(HomeAddress("home.example.org"))]) }
     }
 

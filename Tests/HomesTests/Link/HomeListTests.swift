@@ -115,6 +115,23 @@ struct HomeListTests {
         }
     }
 
+    @Test("a home accepts a code only while it waits for the inviter, and keeps its key", arguments: [true, false])
+    func interruptedJoin(inviterDials: Bool) throws {
+        var (home, parents) = (EditedHome(1), EditedHome(2))
+        let code = try home.invite("parents", at: inviterDials ? [try #require(HomeAddress("a.example"))] : [])
+        let join = try parents.edit { try $0.beginJoin(code, addresses: []) }
+        #expect(parents.stored.waitingJoin == (inviterDials ? join : nil))
+        #expect(StoredHomes(SettingValues().applying(parents.stored.edits(from: StoredHomes()))) == parents.stored)
+        let list = try home.edit { try $0.admit(join.identity.publicKey, addresses: [], with: code.secret) }
+        try parents.edit { $0.suspendJoin(join) }
+        #expect(parents.stored.waitingJoin == nil && parents.stored.linkID == nil)
+        if inviterDials {
+            #expect(throws: HomeProblem.self) { try parents.edit { try $0.completeJoin(join, with: list) } }
+        }
+        try parents.join(&home, with: code)
+        #expect(try parents.linked.identity == join.identity)
+    }
+
     @Test("the state survives the settings, and a removal survives a concurrent edit of its entry")
     func storage() throws {
         var home = EditedHome(1)

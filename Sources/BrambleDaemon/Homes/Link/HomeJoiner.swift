@@ -26,7 +26,7 @@ struct HomeJoiner {
         // If the inviter may have stored this home's key, another attempt needs the same one.
         var needsKey = isRetry || context.links.joinProblem.value != nil
         if case .refused = problem { needsKey = false }
-        if !needsKey { try? await context.store.change { $0.cancelJoin(join) } }
+        try? await context.store.change { [needsKey] in needsKey ? $0.suspendJoin(join) : $0.cancelJoin(join) }
         throw problem
     }
 

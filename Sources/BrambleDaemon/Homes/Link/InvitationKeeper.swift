@@ -1,12 +1,14 @@
 internal import HomeLink
 internal import Homes
 
-/// On the worker, deletes invitations when they expire, and dials the invited homes that can't dial this one.
+/// On the worker, ends invitations and joins when they expire, and dials the invited homes that can't dial this one.
 struct InvitationKeeper {
     private let context: LinkContext
 
     private static let expiryInterval = Duration.seconds(2)
     private static let dialInterval = Duration.seconds(5)
+    /// Longer than `bramble home join` waits. It only passes if the command's node has stopped.
+    private static let joinTimeout = Duration.seconds(90)
 
     init(_ context: LinkContext) { self.context = context }
 
@@ -15,6 +17,7 @@ struct InvitationKeeper {
         let stored = context.links.stored
         await withDiscardingTaskGroup { group in
             group.addTask { await stored.run(forEach: { $0.invitations.isEmpty ? nil : true }) { _ in await expire() } }
+            group.addTask { await stored.run(forEach: \.waitingJoin) { await expire($0) } }
             await stored.run(forEach: { guests(in: $0).isEmpty ? nil : true }) { _ in await dialGuests() }
         }
     }
@@ -27,6 +30,10 @@ struct InvitationKeeper {
             }
             try? await context.store.change { $0.removeInvitations { links.refusal(of: $0) == .expired } }
         } while await sleepUnlessCancelled(Self.expiryInterval)
+    }
+
+    private func expire(_ join: PendingJoin) async {
+        while await sleepUnlessCancelled(Self.joinTimeout) { try? await context.store.change { $0.suspendJoin(join) } }
     }
 
     /// The invitations whose home this one dials. A used one stays until its link is up, in case the answer was lost.

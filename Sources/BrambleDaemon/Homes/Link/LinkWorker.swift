@@ -52,7 +52,7 @@ final class LinkWorker: Sendable {
                 linked.identity.linkKey(with: $0.publicKey)
             }
         case .invitation(let id):
-            return (stored.invitations.map(\.secret) + [stored.pendingJoin?.secret]).first { $0?.id == id }??.linkKey
+            return (stored.invitations.map(\.secret) + [stored.waitingJoin?.secret]).first { $0?.id == id }??.linkKey
         }
     }
 
@@ -67,7 +67,7 @@ final class LinkWorker: Sendable {
             let stored = context.links.stored.value
             if let invitation = stored.invitations.first(where: { $0.secret.id == id }) {
                 await JoinExchange(context, connection).admit(with: invitation)
-            } else if let join = stored.pendingJoin, join.secret.id == id {
+            } else if let join = stored.waitingJoin, join.secret.id == id {
                 context.links.joinProblem.publish(await JoinExchange(context, connection).join(join))
             }
         }
