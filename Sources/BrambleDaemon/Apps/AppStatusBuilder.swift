@@ -18,6 +18,8 @@ struct AppsSnapshot: Sendable {
     var programs: [NodeID: [ProgramReport]] = [:]
     /// The other linked homes, which a backup may name.
     var homes: [Home] = []
+    /// Whether this home only follows, so that the others refuse its requests.
+    var isFollowing = false
 }
 
 /// Builds the app section of the status report, and its warnings.
@@ -46,7 +48,7 @@ enum AppStatusBuilder {
             }
             let backups = app.backups.enumerated().map { index, backup in
                 let problem =
-                    linkProblem(of: backup.target, apps.homes, node) ?? backup.problem.map(backup.target.message)
+                    linkProblem(of: backup.target, apps, node) ?? backup.problem.map(backup.target.message)
                 var status = AppStatus.Upstream(
                     node: "", name: "\(backup.target)", state: problem == nil ? .backup : .down, sinceSeconds: 0,
                     problem: problem)
@@ -79,9 +81,10 @@ enum AppStatusBuilder {
     }
 
     /// Why a backup in another home can't be reached; nil if it can, or if it is a server.
-    private static func linkProblem(of backup: AppBackup, _ homes: [Home], _ node: NodeSnapshot) -> String? {
+    private static func linkProblem(of backup: AppBackup, _ apps: AppsSnapshot, _ node: NodeSnapshot) -> String? {
         guard case .home(let name) = backup else { return nil }
-        guard let home = homes.first(where: { $0.name == name }) else { return "no linked home has this name" }
+        guard !apps.isFollowing else { return "a home that only follows can't use another one as backup" }
+        guard let home = apps.homes.first(where: { $0.name == name }) else { return "no linked home has this name" }
         return node.records[.link(to: home.id)]?.isReachable == true ? nil : backup.message(for: .nodeUnreachable)
     }
 

@@ -24,8 +24,12 @@ final class HomeBackups: Service {
             guard let self, let home = links.homes?.other(named: name) else { return nil }
             return multiplexers.withLock { $0[home.id] }
         }
-        let server = StreamMultiplexer.Server(accepts: { apps.canServeOtherHomes($0) }, serve: serve)
-        links.onSession { [weak self] in await self?.relay(to: $0, over: $1, server) }
+        links.onSession { [weak self] home, session in
+            // A request can change an app's data, and the app believes the client address in it.
+            let server = StreamMultiplexer.Server(
+                accepts: { !home.followsOnly && apps.canServeOtherHomes($0) }, serve: serve)
+            await self?.relay(to: home, over: session, server)
+        }
     }
 
     /// Tells the proxy and the status the names of the homes whenever they change.
@@ -33,7 +37,10 @@ final class HomeBackups: Service {
         await cancelWhenGracefulShutdown { [self] in
             for await stored in links.stored.values() {
                 apps.setHomeName(stored.linked?.own.name)
-                daemonState.update { $0.apps.homes = stored.linked?.others ?? [] }
+                daemonState.update {
+                    $0.apps.homes = stored.linked?.others ?? []
+                    $0.apps.isFollowing = stored.linked?.isFollowing == true
+                }
             }
         }
     }
