@@ -249,6 +249,23 @@ struct SyncReplicaTests {
         #expect(try SyncState.decode(state.encoded) == state)
     }
 
+    @Test("after each new cluster key, a change made while apart wins, and an old value doesn't", arguments: [0, 1])
+    mutating func changeAfterNewKey(receivedCount: Int) {
+        for _ in 0..<receivedCount { first["site", "fallback"] = "received" }
+        exchange()
+        for number in 0..<20 { second["site", "fallback"] = "old \(number)" }
+        second["site", "listings"] = "old"
+        exchange()
+        for value in ["new", "newer"] {
+            second.replaceClusterKey()
+            second["site", "fallback"] = value
+            first["site", "listings"] = value
+            exchange()
+            #expect(first["site", "fallback"] == value && second["site", "listings"] == value)
+            #expect(second.settings == first.settings)
+        }
+    }
+
     @Test("receipts aren't in the history")
     mutating func history() {
         first["site", "listings"] = "true"

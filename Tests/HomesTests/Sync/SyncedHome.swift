@@ -38,7 +38,8 @@ struct SyncedHome {
         let settings = SettingRegisters(store)
         return SyncReplica(
             home: id, isFollower: isFollower, isJoining: hasJoined && !settings.hasFinishedJoining(as: id),
-            registers: settings.registers { !$0.isReceipt }.merging(SiteRegisters(site).registers) { $1 })
+            registers: settings.registers { !$0.isReceipt && !$0.isHomeEntry }
+                .merging(SiteRegisters(site).registers) { $1 })
     }
 
     /// The entries as another home decodes them.
@@ -46,7 +47,7 @@ struct SyncedHome {
         (try? SyncState.decode(SyncState(entries: replica.sharedEntries).encoded))?.entries
     }
 
-    var settings: SettingValues { store.values.filter { !$0.key.isReceipt } }
+    var settings: SettingValues { store.values.filter { !$0.key.isReceipt && !$0.key.isHomeEntry } }
     var privatePaths: Set<String> { Set(settings.keys.filter(\.isProtection).map { $0.parts[1] }) }
     var tokens: [String] { site.records.tokens.map(\.name) }
 
@@ -78,9 +79,10 @@ struct SyncedHome {
 
     /// Keeps the settings but restarts their change numbers, as a cluster does that is given a new key.
     mutating func replaceClusterKey() {
-        let edits = store.values.map { SettingEdit($0.key, to: $0.value) }
-        store = SettingsStore()
-        write(edits)
+        var random = SeededGenerator(seed: id.value)
+        write([SettingEdit(SettingKey(SettingKey.homesPrefix + ["key"]), to: "1")])
+        store.leaveCluster(as: .newKey, bringsPeers: false)
+        store.resolveOffer(author: "", seniority: 0, using: &random)
     }
 
     mutating func protect(_ path: String, user: String = "ann", hash: String = "1") {

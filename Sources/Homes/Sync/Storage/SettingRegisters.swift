@@ -8,12 +8,15 @@ internal import Wire
 public struct SettingRegisters: Sendable {
     private let store: SettingsStore
     private let values: SettingValues
+    private let numberOffset: UInt64
 
     /// Has the ID of the home that has last finished joining. A home gets a new ID each time it joins.
     private static let joinedKey = SettingKey(SettingKey.receiptPrefix)
 
     /// Reads the settings in force.
-    public init(_ store: SettingsStore) { (self.store, values) = (store, store.values) }
+    public init(_ store: SettingsStore) {
+        (self.store, values, numberOffset) = (store, store.values, store.numberOffset)
+    }
 
     /// Whether the home with this ID has marked what it had before it joined.
     public func hasFinishedJoining(as home: HomeID) -> Bool { values[Self.joinedKey] == Self.joinedValue(home) }
@@ -48,9 +51,12 @@ public struct SettingRegisters: Sendable {
         }
     }
 
-    /// An automatic undo has the number of the change that it undoes, and counts as the step after it.
+    /// An automatic undo has the number of the change that it undoes, and counts as the step after it. Changes after a
+    /// new cluster key continue the former numbers. Values that were only carried over must not look like new changes.
     private func revision(of key: SettingKey) -> UInt64 {
-        store.shared.stamp(of: key).map { 2 * $0.number + ($0.source == .automaticUndo ? 1 : 0) } ?? 0
+        guard let stamp = store.shared.stamp(of: key) else { return 0 }
+        let number = stamp.number + (stamp.source == .firstFile ? 0 : numberOffset)
+        return 2 * number + (stamp.source == .automaticUndo ? 1 : 0)
     }
 
     private func receipt(of key: SettingKey) -> SyncReceipt? {
