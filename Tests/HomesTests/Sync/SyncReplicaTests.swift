@@ -266,6 +266,16 @@ struct SyncReplicaTests {
         }
     }
 
+    @Test("a home that has joined is joining until its first sync, and the first home never is")
+    mutating func joiningEnds() {
+        let own = Home(publicKey: [2], name: "parents", position: 1)
+        second = SyncedHome(own.id.value, hasJoined: true)
+        #expect(SettingRegisters(second.store).isJoining(own))
+        #expect(!SettingRegisters(first.store).isJoining(Home(publicKey: [1], name: "home")))
+        exchange()
+        #expect(!SettingRegisters(second.store).isJoining(own))
+    }
+
     @Test("receipts aren't in the history")
     mutating func history() {
         first["site", "listings"] = "true"

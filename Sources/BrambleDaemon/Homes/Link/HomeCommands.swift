@@ -11,7 +11,7 @@ internal import Settings
 struct HomeCommands {
     private let context: LinkContext
 
-    /// How long a command waits for the link to come up, or for a removal to be confirmed.
+    /// How long a command waits for the link to come up, for the first sync, or for a removal to be confirmed.
     private static let confirmationTimeout = Duration.seconds(10)
 
     init(_ context: LinkContext) { self.context = context }
@@ -48,6 +48,12 @@ struct HomeCommands {
         guard (1...HomeRequest.maxLifetime).contains(lifetime) else {
             throw .other("A code can be valid for 1 s to 7 days.")
         }
+        guard await waitUntil({ !isJoining }) else {
+            throw .other(
+                "Nothing was changed, because this home hasn't yet got the settings of the home that it joined. Try again "
+                    + "when `bramble home list` shows that one as reachable. If it is gone for good, first leave: run "
+                    + "`bramble home remove` with this home's own name.")
+        }
         let role: Home.Role =
             request.followsOnly != true
             ? .full : request.sharesCredentials == true ? .followerWithCredentials : .follower
@@ -60,6 +66,14 @@ struct HomeCommands {
         var reply = ControlReply.success()
         reply.invitationCode = code.text
         return reply
+    }
+
+    /// Whether this home would have nothing to give to a home that it invites.
+    private var isJoining: Bool {
+        guard let own = context.links.homes?.own, !own.isRemoved, !own.followsOnly,
+            let settings = context.daemonState.snapshot.node?.settings
+        else { return false }
+        return SettingRegisters(settings).isJoining(own)
     }
 
     private func join(_ code: InvitationCode, addresses: [HomeAddress]) async throws(HomeProblem) -> ControlReply {

@@ -39,7 +39,7 @@ struct SyncStores: Sendable {
         let (settings, sites) = (SettingRegisters(store), SiteRegisters(site))
         let replica = SyncReplica(
             home: homes.own.id, isFollower: homes.own.followsOnly,
-            isJoining: homes.own.hasJoined && !settings.hasFinishedJoining(as: homes.own.id),
+            isJoining: settings.isJoining(homes.own),
             registers: settings.registers(where: homes.own.shares).merging(sites.registers) { $1 })
         return Snapshot(replica: replica, site: site, rejectedPrograms: sites.rejectedPrograms)
     }

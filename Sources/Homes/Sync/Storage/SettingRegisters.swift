@@ -21,6 +21,9 @@ public struct SettingRegisters: Sendable {
     /// Whether the home with this ID has marked what it had before it joined.
     public func hasFinishedJoining(as home: HomeID) -> Bool { values[Self.joinedKey] == Self.joinedValue(home) }
 
+    /// Whether this home, whose entry is given, still waits for its first sync. It gives nothing to others until then.
+    public func isJoining(_ own: Home) -> Bool { own.hasJoined && !hasFinishedJoining(as: own.id) }
+
     /// Returns the edit that ends the joining.
     public static func finishJoining(as home: HomeID) -> SettingEdit { SettingEdit(joinedKey, to: joinedValue(home)) }
 
