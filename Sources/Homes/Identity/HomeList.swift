@@ -30,6 +30,12 @@ public struct HomeList: Hashable, Sendable {
         return homes
     }
 
+    /// The linked homes that were given the name of an earlier one. A code that is used on both sides of a split cluster
+    /// causes that.
+    public var duplicates: [(givenName: String, home: Home)] {
+        active.compactMap { home in entries[home.id].flatMap { $0.name == home.name ? nil : ($0.name, home) } }
+    }
+
     /// The entry of a home, linked or removed.
     public subscript(id: HomeID) -> Home? { active.first { $0.id == id } ?? entries[id] }
 

@@ -132,6 +132,22 @@ struct HomeListTests {
         #expect(try parents.linked.identity == join.identity)
     }
 
+    @Test("a code that is used on both sides of a split is noticed, until one of the homes is removed")
+    func codeUsedTwice() throws {
+        var (home, parents, thief) = (EditedHome(1), EditedHome(2), EditedHome(3))
+        let code = try home.invite("parents")
+        let before = home.stored
+        var otherSide = home
+        try parents.join(&home, with: code)
+        try thief.join(&otherSide, with: code)
+        #expect(try home.linked.list.duplicates.isEmpty)
+        let values = SettingValues().applying(home.stored.edits(from: StoredHomes()))
+        home.stored = StoredHomes(values.applying(otherSide.stored.edits(from: before)))
+        #expect(try home.linked.list.duplicates.map(\.givenName) == ["parents"])
+        try home.edit { try $0.remove("parents") }
+        #expect(try home.linked.list.duplicates.isEmpty && home.otherNames == ["parents"])
+    }
+
     @Test("the state survives the settings, and a removal survives a concurrent edit of its entry")
     func storage() throws {
         var home = EditedHome(1)

@@ -24,13 +24,20 @@ struct HomeStatusBuilder {
 
     /// Adds the homes and their warnings to a status report.
     static func addHomes(of snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
-        let homes = HomeStatusBuilder(StoredHomes(snapshot.node?.settings.values ?? [:]), snapshot, at: now).homes
+        let stored = StoredHomes(snapshot.node?.settings.values ?? [:])
+        let homes = HomeStatusBuilder(stored, snapshot, at: now).homes
         guard !homes.isEmpty else { return }
         report.homes = homes
         let cutOff = homes.filter { !$0.reachable && $0.through == nil }
         report.warnings += cutOff.filter { $0.sinceSeconds ?? 0 >= warningDelay }.map { home in
             "The home \(home.name) can't be reached, so changes don't get there. \(home.problem.map { $0 + " " } ?? "")"
                 + "This home serves on, and they catch up when the link is back."
+        }
+        guard let linked = stored.linked, !linked.own.isRemoved else { return }
+        report.warnings += linked.list.duplicates.map { name, home in
+            "The homes \(name) and \(home.name) were given the same name. One code may have been used twice, while the "
+                + "inviting nodes couldn't reach each other. Both homes are linked. Remove the one that you don't know "
+                + "with `bramble home remove`, or rename one with `bramble home rename`."
         }
     }
 
