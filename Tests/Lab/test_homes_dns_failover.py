@@ -99,6 +99,8 @@ def test_a_home_that_is_online_gives_way_if_its_port_is_closed_or_it_is_drained(
 def test_a_home_behind_cgnat_never_takes_the_names(internet):
     home, parents = two_homes(internet, at_knot(internet, homes=["parents", "home"], fail_back="1s"), cgnat=True)
     internet.wait_until(lambda: [name.get("home") for name in report(parents)["names"]] == ["home"] * 2, "it knows")
+    internet.wait_until(lambda: all(warns(each, "No standby can") for each in (home, parents)), "both warn", 240)
+    assert parents.running[0].run("dns").returncode == 1
     internet.cut(home)
     internet.wait_until(lambda: warns(parents, "doesn't take them over"), "it says so", PATIENCE)
     internet.stays_true(lambda: points_to(internet, home), "the names stay", 20)

@@ -71,6 +71,16 @@ enum DNSReporting {
             warnings: status.warnings + [inputs.unknownHomesWarning].compactMap { $0 })
     }
 
+    /// Returns the warning that no other home could take the shared names; nil if one could, or if there is none.
+    static func standbyWarning(_ report: DNSReport, _ settings: FailoverSettings) -> String? {
+        let shared = report.names.filter { settings.names.contains($0.name) && $0.problem == nil }
+        guard !settings.isAlone, let owner = shared.compactMap(\.home).first, shared.allSatisfy(\.standby.isEmpty)
+        else { return nil }
+        let others = HumanFormat.list(report.homes.map(\.name).filter { $0 != owner }, "or")
+        return "No standby can take over the DNS names if \(owner) fails, because \(others) can't be reached from "
+            + "outside. Forward ports 80 and 443 in the router there. Behind CGNAT, use a tunnel instead."
+    }
+
     private static func unreadName(_ name: String) -> DNSReport.Name {
         DNSReport.Name(name: name, home: nil, addresses: [], why: "no home has written it yet")
     }

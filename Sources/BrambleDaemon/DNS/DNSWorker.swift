@@ -23,6 +23,8 @@ final class DNSWorker: Sendable {
     private static let reportInterval = Duration.seconds(2)
     /// How often the shared report is compared, in case a second worker has overwritten it.
     private static let reportCheckInterval = Duration.seconds(60)
+    /// How long the names may have no standby without a warning. A new standby is probed and listed within this time.
+    private static let standbyGracePeriod = Duration.seconds(90)
 
     private let inputs: DNSInputs
     private let settings: FailoverSettings
@@ -109,9 +111,15 @@ final class DNSWorker: Sendable {
 
     private func publishReports() async {
         var last: (report: DNSReport, at: Instant)?
+        var noStandbySince: Instant?
         while await sleepUnlessCancelled(Self.reportInterval) {
-            let report = DNSReporting.report(machine.withLock { $0.status }, settings, inputs)
+            var report = DNSReporting.report(machine.withLock { $0.status }, settings, inputs)
             let now = MonotonicClock.now()
+            let standbyWarning = DNSReporting.standbyWarning(report, settings)
+            noStandbySince = standbyWarning == nil ? nil : noStandbySince ?? now
+            if let standbyWarning, let noStandbySince, noStandbySince.duration(to: now) >= Self.standbyGracePeriod {
+                report.warnings.append(standbyWarning)
+            }
             if let last, last.report == report, last.at.duration(to: now) < Self.reportCheckInterval { continue }
             for warning in report.warnings where last?.report.warnings.contains(warning) != true {
                 context.logger.warning("\(warning)")
