@@ -34,11 +34,24 @@ struct Bramble: AsyncParsableCommand {
             if let problem = SettingsArguments.usageProblem(in: arguments, subcommands: Config.subcommandNames) {
                 throw Output.report(ValidationError(problem), code: ExitCode.validationFailure.rawValue)
             }
-            var command = try parseAsRoot(arguments)
+            var command = try parseHidingTokens(arguments)
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
         } catch {
             JSONFailure.printIfRequested(error)
             exit(withError: error)
+        }
+    }
+
+    /// Parses the arguments. The parser's errors quote surplus ones, which after `tunnel` are likely a token.
+    private static func parseHidingTokens(_ arguments: [String]) throws -> any ParsableCommand {
+        do { return try parseAsRoot(arguments) } catch {
+            let text = message(for: error).lowercased()
+            guard arguments.first == "tunnel", text.contains("unexpected argument") || text.contains("take any value")
+            else { throw error }
+            let problem =
+                "there is an unexpected argument, so nothing was changed. A token doesn't go on the command line: "
+                + "`bramble tunnel add NAME` asks for it. See `bramble tunnel --help`."
+            throw Output.report(ValidationError(problem), code: ExitCode.validationFailure.rawValue)
         }
     }
 }

@@ -189,6 +189,8 @@ def test_a_connector_comes_back_and_status_warns_while_it_has_no_connection(inte
     home.wait_until(lambda: not any(list(Path(each.data_path, "tunnels").iterdir()) for each in home.nodes), "no files")
     assert not cloudflare.connectors() and not processes(node) and ":7390" not in listening(node)
     assert home.json("tunnel", "list") == [] and home.nodes[0].run("tunnel", "remove", "cloudflare").returncode == 1
+    done = home.nodes[0].run("tunnel", "add", "cloudflare", token("misplaced"), "--json")
+    assert "asks for it" in done.stderr and token("misplaced") not in done.stdout + done.stderr
 
 
 def test_two_homes_with_the_same_token_serve_when_the_first_is_cut_off(internet):
