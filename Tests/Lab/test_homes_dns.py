@@ -91,6 +91,8 @@ def test_the_manuals_settings_work_when_they_are_set_one_by_one(internet):
     with FakeProvider.on(internet, "cloudflare") as fake:
         printed = tomllib.loads(block("dns.md", "YOUR-API-TOKEN"))["dns"]
         names = printed.pop("names")
+        set_all(home, {"provider": printed.pop("provider")})
+        internet.wait_until(lambda: warns(home, "it lacks secret"), "the incomplete section is a warning")
         set_all(home, {"server": fake.url} | printed)
         internet.stays_true(lambda: not fake.requests(), "a provider without names isn't contacted", 3)
         set_all(home, {"names": names})

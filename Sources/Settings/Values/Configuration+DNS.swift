@@ -58,6 +58,15 @@ extension Configuration {
 
         /// Whether a provider is set with all that it needs.
         public var hasProvider: Bool { provider != .off && missingKeys.isEmpty && formatProblem == nil }
+
+        /// The warning for `status` about a section that is begun but can't be used; nil if there is none.
+        public var incompleteWarning: String? {
+            guard !hasProvider, provider != .off || !names.isEmpty || !homeNames.isEmpty else { return nil }
+            let missing = provider == .off ? ["provider"] : missingKeys
+            let cause = missing.isEmpty ? formatProblem.map { "its \($0.key) doesn't suit the provider" } : nil
+            return "[dns] isn't used, because \(cause ?? "it lacks " + missing.joined(separator: " and ")). "
+                + "Correct that with `sudo bramble config edit`."
+        }
     }
 }
 

@@ -54,7 +54,7 @@ enum StatusBuilder {
         let tunnels = TunnelStatusBuilder.status(snapshot, of: node)
         warnings += TunnelStatusBuilder.warnings(tunnels ?? [])
         let dns = DNSReporting.report(configuration, node)
-        warnings += dns?.warnings ?? []
+        warnings += dns?.warnings ?? [configuration.dns.incompleteWarning].compactMap { $0 }
         let services = SharingReporting.services(snapshot, node)
         warnings += SharingReporting.warnings(services, node, node.sharing == nil ? snapshot.sharingProblem : nil)
         var site = siteStatus(snapshot, at: now)
