@@ -48,6 +48,7 @@ def test_the_names_leave_a_home_that_is_cut_off_and_return_later(internet):
     wait_points_to(internet, parents)
     wait_served_from(internet, parents)
     internet.wait_until(lambda: "home stopped answering" in parents.running[0].run("dns").stdout, "it says why")
+    internet.wait_until(lambda: "out of date" in report(home)["names"][0]["why"], "the other one doubts", PATIENCE)
     internet.restore()
     wait_points_to(internet, home)
     wait_served_from(internet, home)

@@ -61,6 +61,11 @@ enum DNSReporting {
                 standby: name.standby.map(settings.name))
             entry.route53 = name.route53Homes.isEmpty ? nil : name.route53Homes.map(settings.name)
             entry.problem = name.problem
+            if status.isStale, name.home != nil {
+                entry.why += ". This may be out of date, because the last request to the provider failed"
+            } else if inputs.homes?.own.isRemoved == true, name.home == settings.own, name.name != settings.ownName {
+                entry.why += ". This may be out of date: if a formerly linked home takes it, that shows within 5 min"
+            }
             return entry
         }
         let homes = settings.homes.map {

@@ -54,8 +54,10 @@ public struct Failover: Sendable {
 
     /// The state for `bramble status`.
     public var status: FailoverStatus {
-        FailoverStatus(
+        var status = FailoverStatus(
             names: policy.statuses(in: view), trouble: trouble, providerProblem: pacer.problem, in: view)
+        status.isStale = pacer.errorCount > 0
+        return status
     }
 
     /// Handles an event, and returns what to do.

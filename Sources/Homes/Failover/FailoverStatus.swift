@@ -67,6 +67,8 @@ public struct FailoverStatus: Hashable, Sendable {
     public let addresses: [HomeID: AddressPair]
     /// What is wrong and what to do about it, in full sentences.
     public private(set) var warnings: [String] = []
+    /// Whether the last call to the provider has failed, so that the names may have moved unnoticed.
+    public internal(set) var isStale = false
 
     init(names: [NameStatus], trouble: Trouble?, providerProblem: String?, in view: HomeView) {
         self.names = names
