@@ -122,6 +122,7 @@ def test_what_was_published_apart_is_in_both_lists_also_with_a_new_worker(intern
     assert status_at(home.nodes[0]) == 401
     loser = next(name for name, body in published.items() if body != page(home))
     winner = home if page(home) == b"from home" else parents
+    assert any("lost against a change" in node.log() for node in (parents if winner is home else home).running)
     winner.bramble("rollback", loser[:8])
     for place in (home, parents):
         wait_page(place, published[loser].decode())

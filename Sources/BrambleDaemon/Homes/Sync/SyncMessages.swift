@@ -55,6 +55,14 @@ enum SyncMessages {
             : "release \(release.short) of \(site) lost against one that was published meanwhile. It's in the list"
     }
 
+    /// Returns the log message for a release of this home that has lost against `update`; nil if none has.
+    static func superseded(by update: SyncUpdate, from home: Home) -> String? {
+        guard let release = update.supersededRelease else { return nil }
+        let site = update.key.host.map(AppSite.displayName) ?? "the site"
+        return "release \(release.short) of \(site) lost against a change that the home \"\(home.name)\" made "
+            + "meanwhile. It stays in the list of releases, so you can roll back to it"
+    }
+
     private static func list(_ paths: [String]) -> String {
         let shown = paths.prefix(3).map { TOMLNode.quoted($0) }
         return HumanFormat.list(shown + (paths.count > 3 ? ["\(paths.count - 3) more"] : []))

@@ -201,6 +201,7 @@ actor SyncWorker {
         }
         failures.didStore(update, at: MonotonicClock.now())
         if let message = SyncMessages.stored(update, from: other) { logger.notice("\(message)") }
+        if let message = SyncMessages.superseded(by: update, from: other) { logger.warning("\(message)") }
     }
 
     private func fail(_ update: SyncUpdate, from other: Home, _ reason: String) {

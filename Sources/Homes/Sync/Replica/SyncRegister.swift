@@ -81,6 +81,9 @@ public struct SyncUpdate: Hashable, Sendable {
     /// The release that must be in the store first; nil if the update needs none.
     public var releaseToFetch: ReleaseID? { changesValue ? entry.value?.release?.edition.release : nil }
 
+    /// The release that this home serves and that loses against this concurrent update; nil if there is none.
+    public var supersededRelease: ReleaseID? { companions.first?.entry.value?.release?.edition.release }
+
     /// The update that only stores the receipt.
     public var withoutValue: SyncUpdate {
         var update = self
