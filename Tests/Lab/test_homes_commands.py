@@ -51,7 +51,7 @@ def test_used_expired_withdrawn_and_garbled_codes_are_refused(internet):
     assert "has expired or was withdrawn" in refusal(thief, "join", withdrawn, "--yes")
     assert "incomplete" in refusal(thief, "join", code[:-3], "--yes")
     assert "This home has made the code" in refusal(home, "join", code, "--yes")
-    parents.bramble("home", "join", code, "--yes")
+    parents.bramble("home", "join", "--yes", typed=code)
     home.kill_worker()
     assert "already used" in refusal(thief, "join", code, "--yes")
     assert thief.json("home", "list")["homes"] == []

@@ -69,7 +69,9 @@ extension Home {
             var request = HomeRequest(.invite, name: name, addresses: address)
             (request.theirAddresses, request.seconds) = (theirAddress, seconds)
             (request.followsOnly, request.sharesCredentials) = (followOnly, shareCredentials)
-            let code = try options.send(request).invitationCode ?? ""
+            let reply = try options.send(request)
+            let code = reply.invitationCode ?? ""
+            if let note = reply.message { Output.writeDiagnostic(note) }
             if options.json { return Output.writeLine(try JSONCoding.string(Result(name: name, code: code))) }
             Output.writeLine(code)
             Output.writeDiagnostic(
@@ -91,8 +93,8 @@ extension Home {
                   sudo bramble home join CODE --address parents.example.org
                 """)
 
-        @Argument(help: "The code, which may have line breaks. With -, it is read from the standard input.")
-        var code: [String]
+        @Argument(help: "The code, which may have line breaks. Without it, or with -, it is asked for.")
+        var code: [String] = []
 
         @Option(name: .long, help: "Where the other homes can reach this one, if they can. Up to four times.")
         var address: [String] = []
@@ -104,7 +106,7 @@ extension Home {
 
         func run() throws {
             let join: JoinRequest
-            do { join = try JoinRequest(code == ["-"] ? readCode() : code.joined()) } catch {
+            do { join = try JoinRequest(code.isEmpty || code == ["-"] ? readCode() : code.joined()) } catch {
                 throw Output.report(error)
             }
             guard yes || ConfirmationPrompt.isInteractive else {

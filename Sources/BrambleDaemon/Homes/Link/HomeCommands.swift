@@ -6,6 +6,7 @@ internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Settings
+internal import Wire
 
 /// Executes the requests of `bramble home`.
 struct HomeCommands {
@@ -65,6 +66,11 @@ struct HomeCommands {
         context.logger.notice("the home \(invitation.name) was invited")
         var reply = ControlReply.success()
         reply.invitationCode = code.text
+        if let address = (code.addresses + invitation.guestAddresses).first(where: { $0.ip?.isPublic == false }) {
+            reply.message =
+                "\(address) is a private address, so it only works within one network or VPN. For a link over the "
+                + "Internet, withdraw this code and invite again with a public address or name."
+        }
         return reply
     }
 
