@@ -21,7 +21,7 @@ public struct ValidationForecast: Sendable {
     /// - Parameter answeringHomes: The homes that answered a request for the name.
     public func obstacle(for name: String, answeringHomes: [String]) -> FailedName? {
         if let home = answeringHomes.first(where: unreachedHomes.contains) {
-            return FailedName(name, .homeUnreachable, detail: "\(name) leads to the home \(home)")
+            return FailedName(name, .homeUnreachable, detail: "\(name) leads to the home \"\(home)\"")
         }
         let hasFailed = history.failedNames.contains {
             $0.name == name && [.validationFailed, .homeUnreachable].contains($0.reason)

@@ -63,7 +63,7 @@ struct HomeCommands {
             role: role,
             guestAddresses: try Self.parse(request.theirAddresses), createdAt: SettingsProposal.now, lifetime: lifetime)
         let code = try await context.store.change { try $0.invite(invitation, addresses: addresses) }
-        context.logger.notice("the home \(invitation.name) was invited")
+        context.logger.notice("the home \"\(invitation.name)\" was invited")
         var reply = ControlReply.success()
         reply.invitationCode = code.text
         if let address = (code.addresses + invitation.guestAddresses).first(where: { $0.ip?.isPublic == false }) {
@@ -107,7 +107,7 @@ struct HomeCommands {
         guard let home = try await context.store.change({ try $0.remove(name) }) else {
             return .success("The invitation for \(name) is withdrawn.")
         }
-        context.logger.notice("the home \(name) was removed")
+        context.logger.notice("the home \"\(name)\" was removed")
         let isOwn = context.links.homes?.own.id == home.id
         let isTold = await waitUntil { context.links.homes?.list[home.id]?.membership == .removalConfirmed }
         let text =

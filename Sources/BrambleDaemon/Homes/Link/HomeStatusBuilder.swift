@@ -30,8 +30,8 @@ struct HomeStatusBuilder {
         report.homes = homes
         let cutOff = homes.filter { !$0.reachable && $0.through == nil }
         report.warnings += cutOff.filter { $0.sinceSeconds ?? 0 >= warningDelay }.map { home in
-            "The home \(home.name) can't be reached, so changes don't get there. \(home.problem.map { $0 + " " } ?? "")"
-                + "This home serves on, and they catch up when the link is back."
+            "The home \"\(home.name)\" can't be reached, so changes don't get there. "
+                + "\(home.problem.map { $0 + " " } ?? "")This home serves on, and they catch up when the link is back."
         }
         guard let linked = stored.linked, !linked.own.isRemoved else { return }
         report.warnings += linked.list.duplicates.map { name, home in

@@ -29,7 +29,7 @@ struct JoinExchange {
                 try await context.store.change {
                     try $0.admit(publicKey, addresses: addresses, with: invitation.secret)
                 })
-            context.logger.notice("the home \(invitation.name) has joined")
+            context.logger.notice("the home \"\(invitation.name)\" has joined")
         } catch {
             context.logger.notice("the invitation for \(invitation.name) was refused. \(error)")
             answer = .refused(.unavailable)

@@ -50,7 +50,7 @@ final class LinkReporter: Sendable {
             guard let name = context.links.homes?.other(home)?.name else { return }
             let time = SettingsProposal.now
             if isReachable || record?.isReachable != false {
-                context.logger.notice("the link to the home \(name) is \(isReachable ? "up" : "down")")
+                context.logger.notice("the link to the home \"\(name)\" is \(isReachable ? "up" : "down")")
             }
             update { record in
                 guard record.isReachable != isReachable || record.since == 0 else { return }
@@ -58,7 +58,7 @@ final class LinkReporter: Sendable {
             }
             guard !isReachable else { return }
             for await text in problem.values() where !text.isEmpty {
-                context.logger.notice("the home \(name) can't be reached. \(text)")
+                context.logger.notice("the home \"\(name)\" can't be reached. \(text)")
                 update { if !$0.isReachable { $0.problem = text } }
                 guard await sleepUnlessCancelled(Self.problemInterval) else { return }
             }

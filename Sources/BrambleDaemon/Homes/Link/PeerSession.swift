@@ -94,7 +94,7 @@ final class PeerSession: Sendable {
             context.logger.warning("another home has removed this one. It serves on alone")
         }
         for home in old.linked?.others ?? [] where new.list[home.id]?.isRemoved == true {
-            context.logger.notice("the home \(home.name) has left or was removed")
+            context.logger.notice("the home \"\(home.name)\" has left or was removed")
         }
     }
 

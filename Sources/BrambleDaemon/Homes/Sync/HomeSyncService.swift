@@ -52,7 +52,7 @@ struct HomeSyncService: Service {
                     let peer = SyncPeers.Peer(state: state, channel: channel)
                     peers.connected.update { $0[home.id] = peer }
                 } catch {
-                    logger.warning("the home \(home.name) has sent settings or releases that can't be read")
+                    logger.warning("the home \"\(home.name)\" has sent settings or releases that can't be read")
                     session.close()
                 }
                 // Each state may cause a write and a log message, which a follower must not repeat at will.
@@ -71,7 +71,7 @@ struct HomeSyncService: Service {
                 try await session.send(state.encoded, on: .state)
                 sent = state
             } catch .tooLarge {
-                logger.error("this home has too many settings to send them to the home \(home.name)")
+                logger.error("this home has too many settings to send them to the home \"\(home.name)\"")
             } catch {
                 return
             }

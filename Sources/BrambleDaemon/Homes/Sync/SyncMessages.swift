@@ -18,12 +18,13 @@ enum SyncMessages {
         }
         for (home, plan) in plans {
             if plan.isReleaseHeld, !failures.isEmpty {
-                problems.append("A new release from the home \(home.name) waits until this home has its private pages.")
+                problems.append(
+                    "A new release from the home \"\(home.name)\" waits until this home has its private pages.")
             }
             guard !plan.heldPaths.isEmpty else { continue }
             problems.append(
-                "The home \(home.name) has opened \(list(plan.heldPaths)). Those pages stay private here until both "
-                    + "homes serve the same releases.")
+                "The home \"\(home.name)\" has opened \(list(plan.heldPaths)). Those pages stay private here until "
+                    + "both homes serve the same releases.")
         }
         let unshared = local.replica.isJoining ? [] : local.replica.unsharedPrivatePaths
         guard !unshared.isEmpty else { return problems }
@@ -35,12 +36,12 @@ enum SyncMessages {
 
     /// Returns the warning for a problem that another home reports.
     static func problem(_ text: String, of home: Home) -> String {
-        "The home \(home.name) reports: \"\(TerminalText.escape(text))\" `bramble status` there says more."
+        "The home \"\(home.name)\" reports: \"\(TerminalText.escape(text))\" `bramble status` there says more."
     }
 
     /// Returns the log message for a path that is private again.
     static func restored(_ path: String, by home: Home) -> String {
-        "\(list([path])) is private again, because the home \(home.name) has published while it was private there"
+        "\(list([path])) is private again, because the home \"\(home.name)\" has published while it was private there"
     }
 
     /// Returns the log message for a stored token or release; nil if nothing has changed.
@@ -48,10 +49,10 @@ enum SyncMessages {
         guard update.changesValue else { return nil }
         let site = update.key.host.map(AppSite.displayName) ?? "the site"
         guard let release = update.entry.value?.release?.edition.release else {
-            return "the home \(home.name) has \(update.key.isSite ? "removed \(site)" : "changed a token")"
+            return "the home \"\(home.name)\" has \(update.key.isSite ? "removed \(site)" : "changed a token")"
         }
         return update.key.isSite
-            ? "release \(release.short) of \(site) has come from the home \(home.name)"
+            ? "release \(release.short) of \(site) has come from the home \"\(home.name)\""
             : "release \(release.short) of \(site) lost against one that was published meanwhile. It's in the list"
     }
 
