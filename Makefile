@@ -76,7 +76,7 @@ pictures: setup-lab ## the pictures in the README, of `make run` and its page
 	@$(PYTHON) -B Tests/Manual/pictures.py
 
 unit: setup ## the tests of every target, and the simulation
-	$(SWIFT) test
+	@SWIFT="$(SWIFT)" Tests/run build unit scenarios
 
 scenarios: setup ## the simulated scenarios (SEED=7: those that take a seed, with this one; SEEDS=100: with so many)
 	$(if $(SEED),SIMULATION_SEED=$(SEED)) $(if $(SEEDS),SIMULATION_SEEDS=$(SEEDS)) $(SWIFT) test --filter Simulation
