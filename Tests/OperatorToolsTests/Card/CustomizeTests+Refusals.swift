@@ -19,7 +19,7 @@ extension CustomizeTests {
 
     @Test("an image without room is left as it was, file by file")
     func noRoom() throws {
-        let image = try image(filling: 2_075_600 - CardImage.settings().utf8.count)
+        let image = try image(filling: 2_074_000 - CardImage.settings().utf8.count)
         let before = (try image.names(), try image.read("bramble.toml"))
         let keys = (0..<2000).map { "from=\"10.0.0.\($0)\" \(AuthorizedKeysTests.ed25519)\n" }.joined()
         try TestFiles.write(
