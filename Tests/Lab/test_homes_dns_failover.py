@@ -69,7 +69,7 @@ def test_homes_that_cannot_see_each_other_change_nothing_until_one_is_really_gon
 def test_new_addresses_are_followed_and_the_order_can_be_changed(internet):
     home, parents = two_homes(internet, at_knot(internet))
     own = tomllib.loads(block("dns.md", "home_names"))["dns"]
-    set_all(home, own)
+    set_all(home, {"home_names": own["home_names"]})
     wait_points_to(internet, parents, [own["home_names"]["parents"]])
     owner = owner_record(internet)["owner"]
     internet.change_address(home)
