@@ -128,7 +128,7 @@ def test_an_older_node_runs_no_connector_and_serves_no_program(internet):
         assert states(new) == {"n1": "connected", "n2": "absent"} and answering(internet) == {"n1"}
         for node in home.nodes:
             answer = home.http("/amd64.tar.gz", node.address, headers={"Host": "cloudflare.tunnel.bramble-app"})
-            assert answer.status == 404 and "tunnel" not in warnings(node)
+            assert answer.status == 404 and "bramble-app" not in warnings(node)
         assert token()[20:] not in old.log() + old.run("config", "show").stdout + old.run("config", "diff").stdout
 
 
