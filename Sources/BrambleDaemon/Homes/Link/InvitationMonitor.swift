@@ -2,7 +2,7 @@ internal import HomeLink
 internal import Homes
 
 /// On the worker, ends invitations and joins when they expire, and dials the invited homes that can't dial this one.
-struct InvitationKeeper {
+struct InvitationMonitor {
     private let context: LinkContext
 
     private static let expiryInterval = Duration.seconds(2)
