@@ -13,70 +13,26 @@ internal import UnixSignals
 internal import WebServer
 internal import Wire
 
-/// Creates and runs the daemon's services. An instance exists only once the configuration is valid and the identity and
-/// object store are open.
+/// Creates and runs the daemon's services.
 struct Bootstrap {
-    private let configuration: Configuration
-    private let readResult: Configuration.LoadResult
+    private let startup: StartupState
     private let file: ConfigurationFile
-    private let settings: StartupSettings
     private let threshold: LogThreshold
     private let logger: Logger
-    private let session: Session
-    private let keys: StartupKeys
-    private let files: NodeFiles
-    private let store: ObjectStore
 
-    /// Reads the configuration, opens the node's files and increments the boot counter.
-    ///
-    /// Nothing on disk changes if another program has the gossip port or the control socket, because fallback mode
-    /// retries this indefinitely.
     init(_ file: ConfigurationFile, threshold: LogThreshold, logger: Logger) throws(StartupError) {
-        let readResult = file.read()
-        guard let settings = StartupSettings(readResult) else { throw StartupError(readResult) }
-        let configuration = settings.resolved.configuration
-        for problem in readResult.problems {
-            logger.log(level: problem.severity == .warning ? .warning : .error, "\(problem)")
-        }
-        if readResult.isRejected { logger.error("the old settings still apply") }
-        threshold.set(configuration.log.level)
-        guard configuration.cluster.sealingKeys != nil || configuration.cluster.allowsPairing else {
-            throw StartupError(
-                "there is no cluster key in \(file.path ?? "bramble.toml"), and pairing is off, so this node can't "
-                    + "talk to other nodes. Make a key with `bramble key new`, and put the same line into [cluster] "
-                    + "on every node. Or remove `pairing = false`.",
-                retry: .onConfigChange, in: configuration, readResult: readResult)
-        }
-        self.configuration = configuration
-        self.readResult = readResult
-        (self.file, self.settings, self.threshold, self.logger) = (file, settings, threshold, logger)
-        files = NodeFiles(directory: configuration.node.dataDirectory)
-        do {
-            try Self.checkSocketsAvailable(configuration)
-            settings.saveIfNew(in: files)
-            session = try files.startSession()
-            keys = try StartupKeys(configuration, files)
-            store = try ObjectStore(directory: configuration.node.dataDirectory + "/store")
-            if let text = readResult.text, !readResult.isRejected { try files.save(configuration: text) }
-        } catch {
-            throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
-        }
-    }
-
-    /// Checks that the UDP port and the control socket are free, by binding and releasing them.
-    static func checkSocketsAvailable(_ configuration: Configuration) throws(SystemError) {
-        _ = try GossipSocket(port: configuration.cluster.port)
-        _ = try ControlServer(path: configuration.node.controlSocket)
+        startup = try StartupState(file, threshold: threshold, logger: logger)
+        (self.file, self.threshold, self.logger) = (file, threshold, logger)
     }
 
     /// Runs all services until the daemon is told to stop. They stop in reverse order, so the node thread resigns
     /// before the web server finishes its requests.
     /// - Returns: Whether the daemon has to start again, for a setting that needs a restart.
     func run() async throws -> Bool {
+        let (configuration, readResult, settings) = (startup.configuration, startup.readResult, startup.settings)
+        let (session, keys, files, store) = (startup.session, startup.keys, startup.files, startup.store)
         let daemonState = DaemonState()
-        publishConfigurationState(daemonState)
-        publishKeyState(daemonState)
-        daemonState.homeLinks.apply(settings.store)
+        startup.publish(to: daemonState, logger: logger)
         let site = ServedSite()
         let savedSiteState = files.loadSharedState()
         // Until the node has heard from its peers, it doesn't know whether its release is current.
@@ -209,8 +165,8 @@ struct Bootstrap {
             logger: logger)
         let nodeThread = NodeThread(
             NodeSetup(
-                configuration: configuration, nodeConfiguration: nodeConfiguration, session: session, files: files,
-                fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox,
+                configuration: configuration, nodeConfiguration: startup.nodeConfiguration, session: session,
+                files: files, fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox,
                 pairingSecret: keys.pairing?.identity.bytes ?? [],
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
                 mdns: mdns, internet: internet, drain: drain, site: site,
@@ -280,49 +236,10 @@ struct Bootstrap {
         return shutdown.isPlannedRestart
     }
 
-    private func publishConfigurationState(_ daemonState: DaemonState) {
-        daemonState.recordConfiguration(problems: readResult.problems, isRejected: readResult.isRejected)
-        daemonState.apply(configuration)
-    }
-
-    /// Records the configured keys in `DaemonState`, and logs if they are older than the stored key ring.
-    private func publishKeyState(_ daemonState: DaemonState) {
-        let (configuredKeys, warnings) = (configuration.cluster.sealingKeys, keys.warnings)
-        daemonState.update {
-            $0.configuredKeys = configuredKeys
-            $0.keyWarnings = warnings
-        }
-        for warning in warnings { logger.warning("\(warning)") }
-        guard let ring = keys.ring, let configuredKeys else { return }
-        switch KeyStatus.fileStatus(of: configuredKeys, in: ring) {
-        case "dropped": logger.warning("\(KeyStatus.droppedFileKeyWarning)")
-        case "behind":
-            logger.notice(
-                """
-                bramble.toml has an older cluster key than this node uses (\(ring.newest.key.fingerprint)). Replace it \
-                with the line that `sudo bramble key show` prints, so that cards made from this file keep working
-                """)
-        default: break
-        }
-    }
-
     /// A logger that hides ServiceLifecycle's routine messages, whose "services" would confuse users.
     private var lifecycleLogger: Logger {
         var filtered = logger
         filtered.logLevel = .warning
         return filtered
-    }
-
-    private var nodeConfiguration: Node.Configuration {
-        var node = Node.Configuration(
-            name: configuration.node.name, httpPort: configuration.http.port, sealingKeys: keys.sealingKeys,
-            floatingAddresses: [], seeds: configuration.cluster.peers)
-        node.live = configuration.liveSettings
-        node.settings = settings.store
-        node.keyRing = keys.ring
-        node.pairing = keys.pairing
-        node.privatePagesFingerprint = configuration.privatePagesFingerprint
-        (node.storedSiteState, node.activeRelease) = (files.loadSharedState(), try? store.active)
-        return node
     }
 }
