@@ -31,10 +31,12 @@ struct Bramble: AsyncParsableCommand {
     @concurrent private static func runCommand() async {
         do {
             let arguments = SettingsArguments.protectingValue(in: Array(CommandLine.arguments.dropFirst()))
-            if let problem = SettingsArguments.usageProblem(in: arguments, subcommands: Config.subcommandNames) {
+            if let problem = SettingsArguments.usageProblem(in: arguments, subcommands: Config.subcommandNames)
+                ?? MisplacedSecret.usageProblem(in: arguments)
+            {
                 throw Output.report(ValidationError(problem), code: ExitCode.validationFailure.rawValue)
             }
-            var command = try parseHidingTokens(arguments)
+            var command = try parseMaskingSecrets(arguments)
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
         } catch {
             JSONFailure.printIfRequested(error)
@@ -42,15 +44,12 @@ struct Bramble: AsyncParsableCommand {
         }
     }
 
-    /// Parses the arguments. The parser's errors quote surplus ones, which after `tunnel` are likely a token.
-    private static func parseHidingTokens(_ arguments: [String]) throws -> any ParsableCommand {
+    /// Parses the arguments. The parser's errors quote them, and one may be a secret.
+    private static func parseMaskingSecrets(_ arguments: [String]) throws -> any ParsableCommand {
         do { return try parseAsRoot(arguments) } catch {
-            let text = message(for: error).lowercased()
-            guard arguments.first == "tunnel", text.contains("unexpected argument") || text.contains("take any value")
+            guard exitCode(for: error) != .success,
+                let problem = MisplacedSecret.masking(message(for: error), arguments: arguments)
             else { throw error }
-            let problem =
-                "there is an unexpected argument, so nothing was changed. A token doesn't go on the command line: "
-                + "`bramble tunnel add NAME` asks for it. See `bramble tunnel --help`."
             throw Output.report(ValidationError(problem), code: ExitCode.validationFailure.rawValue)
         }
     }

@@ -1,0 +1,31 @@
+internal import Settings
+
+/// Keeps a secret that was typed on the command line out of usage errors.
+public enum MisplacedSecret {
+    /// The length from which any argument may be a token, a code or a key.
+    private static let minLength = 32
+    private static let tunnelAdvice =
+        "A token doesn't go on the command line: `bramble tunnel add NAME` asks for it. NAME is the tunnel's name, "
+        + "such as cloudflare. See `bramble tunnel --help`."
+
+    /// Returns a message if `bramble tunnel` is given a Cloudflare token. As a path or a URL, errors would show it, and
+    /// as part of a command, the settings would.
+    public static func usageProblem(in arguments: [String]) -> String? {
+        guard arguments.first == "tunnel", arguments.contains(where: { CloudflareToken.find(in: $0) != nil }) else {
+            return nil
+        }
+        return "an argument has a token, so nothing was changed. " + tunnelAdvice
+    }
+
+    /// Returns the argument parser's message without the quoted arguments that may be secrets; nil if it has none.
+    public static func masking(_ message: String, arguments: [String]) -> String? {
+        // Any word can be the token of a tunnel.
+        let isTunnel = arguments.first == "tunnel"
+        let words = arguments.flatMap { [$0] + $0.split(separator: "=", maxSplits: 1).map(String.init) }
+        let masked = words.filter { $0.count >= minLength || isTunnel && !$0.hasPrefix("--") }
+            .reduce(message) { $0.replacing("'\($1)'", with: "'…'") }
+        guard masked != message else { return nil }
+        let advice = isTunnel ? tunnelAdvice : "A long argument isn't shown, because it may be a secret. See --help."
+        return masked + (masked.hasSuffix(".") || masked.hasSuffix("?") ? " " : ". ") + advice
+    }
+}
