@@ -104,7 +104,7 @@ public enum Action: Sendable {
     /// Replace the list of app programs that a node runs.
     case recordPrograms([ProgramReport], of: NodeID)
     /// Record the state of a peer's tunnel connectors.
-    case recordConnectors([ConnectorReport], of: NodeID)
+    case recordConnectors(ConnectorMessage, of: NodeID)
     /// Replace the list of floating addresses.
     case setFloatingAddresses([FloatingAddress])
     /// Show this signal on the status lights.

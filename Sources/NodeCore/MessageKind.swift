@@ -41,7 +41,7 @@ enum MessageKind {
     static let appTraffic: UInt8 = 0x71
     /// The app programs that a node runs, decoded by `ProgramReport`.
     static let programs: UInt8 = 0x72
-    /// The state of a node's tunnel connectors, decoded by `ConnectorReport`.
+    /// The state of a node's tunnel connectors, decoded by `ConnectorMessage`.
     static let connectors: UInt8 = 0x73
 }
 

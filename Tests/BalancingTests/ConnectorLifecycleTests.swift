@@ -127,10 +127,21 @@ struct ConnectorLifecycleTests {
     @Test("a report keeps its wire format, and what a newer version adds is ignored")
     func wireFormat() throws {
         let report = ConnectorReport(tunnel: "cf", state: .failed, update: .inProgress, needsAttention: true)
-        let bytes = ConnectorReport.encodeMessage(of: [report])
-        #expect(bytes.first == 1 && bytes.suffix(5) == [0x63, 0x66, 4, 2, 1])
-        #expect(try ConnectorReport.decode((bytes + [9, 9])[...]) == [report])
-        let newer = try ConnectorReport.decode(Array(bytes.dropLast(3) + [99, 99, 2])[...])
-        #expect(newer == [ConnectorReport(tunnel: "cf", state: .connecting)])
+        let message = ConnectorMessage(reports: [report], addresses: [.v4(0x0A00_0001)])
+        let bytes: [UInt8] = [1, 2, 0x63, 0x66, 4, 2, 1, 1, 4, 10, 0, 0, 1]
+        #expect(message.bytes == bytes)
+        #expect(try ConnectorMessage(decoding: (bytes + [9, 9])[...]) == message)
+        #expect(try ConnectorMessage(decoding: bytes.prefix(7)) == ConnectorMessage(reports: [report]))
+        let newer = try ConnectorMessage(decoding: Array(bytes.prefix(4) + [99, 99, 2])[...])
+        #expect(newer.reports == [ConnectorReport(tunnel: "cf", state: .connecting)])
+    }
+
+    @Test("the largest message fits into a datagram")
+    func largestMessage() {
+        let name = String(repeating: "a", count: ConnectorReport.maxNameLength)
+        let message = ConnectorMessage(
+            reports: Array(repeating: ConnectorReport(tunnel: name, state: .failed), count: 300),
+            addresses: Array(repeating: .v6(1, 2), count: 300))
+        #expect(message.bytes.count < SealedLink.maxPayloadSize)
     }
 }

@@ -57,34 +57,4 @@ public struct ConnectorReport: Hashable, Sendable {
     public func blocksRestart(of receiver: NodeID, from sender: NodeID) -> Bool {
         update == .inProgress || update == .waiting && sender < receiver
     }
-
-    /// Encodes up to ``maxPerMessage`` reports. The message is the node's complete list.
-    public static func encodeMessage(of reports: [ConnectorReport]) -> [UInt8] {
-        let reports = reports.prefix(maxPerMessage)
-        var writer = ByteWriter(capacity: 128)
-        writer.writeInteger(UInt8(reports.count))
-        for report in reports {
-            writer.writeString(report.tunnel)
-            writer.writeInteger(report.state.rawValue)
-            writer.writeInteger(report.update.rawValue)
-            writer.writeInteger(UInt8(report.needsAttention ? 1 : 0))
-        }
-        return writer.bytes
-    }
-
-    /// Decodes a message. It ignores what a newer version may add: more reports, other states and trailing bytes.
-    public static func decode(_ bytes: ArraySlice<UInt8>) throws(DecodeError) -> [ConnectorReport] {
-        var reader = ByteReader(bytes)
-        var reports: [ConnectorReport] = []
-        for _ in 0..<min(Int(try reader.readInteger(UInt8.self)), maxPerMessage) {
-            let tunnel = try reader.readString()
-            guard tunnel.utf8.count <= maxNameLength else { throw .badValue }
-            reports.append(
-                ConnectorReport(
-                    tunnel: tunnel, state: State(rawValue: try reader.readInteger()) ?? .connecting,
-                    update: Update(rawValue: try reader.readInteger()) ?? .idle,
-                    needsAttention: try reader.readInteger(UInt8.self) & 1 != 0))
-        }
-        return reports
-    }
 }

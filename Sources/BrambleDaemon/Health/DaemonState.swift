@@ -88,6 +88,8 @@ final class DaemonState: Sendable {
         var hasAppOutage = false
         /// The clients that may see the status over HTTP.
         var trustedClients = TrustedClients()
+        /// The addresses of all network interfaces.
+        var interfaceAddresses: [IPAddress] = []
         /// Current warnings about the network interfaces.
         var networkWarnings: [String] = []
         /// Why this node takes no part in load sharing and serves a floating address only as its holder; nil if it

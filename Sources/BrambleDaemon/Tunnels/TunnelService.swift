@@ -20,6 +20,8 @@ final class TunnelService: Service {
         /// The release of each tunnel's program that this node has.
         var releases: [String: ReleaseID] = [:]
         var peers = ExpiringStates<NodeID, (node: NodeID, reports: [ConnectorReport])>(lifetime: .seconds(4))
+        /// Kept longer, because a connector may still run when its node's messages no longer arrive.
+        var peerAddresses = ExpiringStates<NodeID, [IPAddress]>(lifetime: .seconds(3600))
     }
 
     private let store: ObjectStore
@@ -54,8 +56,11 @@ final class TunnelService: Service {
     }
 
     /// Records the connectors of another node.
-    func receive(_ reports: [ConnectorReport], of node: NodeID, at now: Instant) {
-        state.withLock { $0.peers.update((node, reports), for: node, at: now) }
+    func receive(_ message: ConnectorMessage, of node: NodeID, at now: Instant) {
+        state.withLock {
+            $0.peers.update((node, message.reports), for: node, at: now)
+            $0.peerAddresses.update(message.addresses, for: node, at: now)
+        }
     }
 
     /// On a graceful shutdown, returns when all connectors have stopped.
@@ -74,7 +79,7 @@ final class TunnelService: Service {
     private func runConnectors(installed: [String], in dataDirectory: String) async {
         var runners: [String: ConnectorRunner] = [:]
         var names = installed
-        var sent: (reports: [ConnectorReport], at: Instant) = ([], .zero)
+        var sent: (message: ConnectorMessage, at: Instant) = (ConnectorMessage(), .zero)
         var stopDeadline: Instant?
         while !Task.isCancelled {
             let (snapshot, now) = (daemonState.snapshot, MonotonicClock.now())
@@ -86,7 +91,7 @@ final class TunnelService: Service {
             names = []
             if runners.isEmpty { break }
             // Before any connector starts.
-            let hosts = snapshot.nodeAddresses
+            let hosts = snapshot.nodeAddresses.union(peerAddresses(at: now))
             if hosts != snapshot.trustedClients.connectorHosts { setConnectorHosts(hosts) }
             if Task.isShuttingDownGracefully, stopDeadline == nil {
                 let limit = ConnectorLifecycle.maxStopDuration(drainTimeout: configuration.http.drainTimeout)
@@ -94,9 +99,10 @@ final class TunnelService: Service {
             }
             let reports = advance(runners, snapshot, isStopping: stopDeadline != nil, at: now)
             runners = runners.filter { !$0.value.isRemoved }
-            if reports != sent.reports || sent.at.duration(to: now) >= Self.resendInterval {
-                sent = (reports, now)
-                mailbox.post(.connectorReports(reports))
+            let message = ConnectorMessage(reports: reports, addresses: snapshot.sourceAddresses)
+            if message != sent.message || sent.at.duration(to: now) >= Self.resendInterval {
+                sent = (message, now)
+                mailbox.post(.connectors(message))
             }
             if let stopDeadline, stopDeadline <= now || !runners.values.contains(where: \.isRunning) { return }
             try? await Task.sleep(for: Self.interval)
@@ -142,6 +148,13 @@ final class TunnelService: Service {
         return isStopping ? .drain : .run
     }
 
+    private func peerAddresses(at now: Instant) -> [IPAddress] {
+        state.withLock { state in
+            state.peerAddresses.removeExpired(at: now)
+            return state.peerAddresses.all.flatMap(\.value)
+        }
+    }
+
     private func setConnectorHosts(_ addresses: Set<IPAddress>?) {
         daemonState.update { $0.trustedClients.connectorHosts = addresses }
     }
@@ -154,10 +167,15 @@ extension TunnelService: SettingsSubscriber {
 }
 
 extension DaemonState.Snapshot {
-    /// The addresses from which a program on one of the nodes may connect to this node.
+    /// This node's addresses. Link-local ones come last, because each container on a machine adds one.
+    fileprivate var sourceAddresses: [IPAddress] {
+        interfaceAddresses.filter { !$0.isLinkLocal } + interfaceAddresses.filter(\.isLinkLocal)
+    }
+
+    /// The nodes' addresses that this node knows without a `ConnectorMessage`.
     fileprivate var nodeAddresses: Set<IPAddress> {
-        guard let node else { return [] }
+        guard let node else { return Set(interfaceAddresses) }
         let members = node.members.filter { $0.state.isPresent }.compactMap(\.address?.ip)
-        return Set(members + node.floatingAddresses.map(\.address.ip) + [shareAddress].compactMap { $0 })
+        return Set(interfaceAddresses + members + node.floatingAddresses.map(\.address.ip))
     }
 }

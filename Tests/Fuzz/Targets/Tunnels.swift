@@ -1,17 +1,18 @@
 import Balancing
 import LinuxPlatform
 import Settings
+import Wire
 
 /// Targets for what tunnels read: the reports of peers, a pasted token, and the start of a downloaded program.
 extension FuzzTarget {
     /// A peer's reports must keep their limits, and survive a round trip.
     static let connectorReports = FuzzTarget("connector-reports", maxLength: 1200) {
-        [ConnectorReport.encodeMessage(of: [ConnectorReport(tunnel: "vps", state: .failed, update: .waiting)])]
+        let report = ConnectorReport(tunnel: "vps", state: .failed, update: .waiting)
+        return [ConnectorMessage(reports: [report], addresses: [.v4(0x0A00_0001), .v6(1, 2)]).bytes]
     } check: { bytes throws(Violation) in
-        guard let reports = try? ConnectorReport.decode(bytes[...]) else { return }
-        try require(reports.count <= ConnectorReport.maxPerMessage, "\(reports.count) reports")
-        let decoded = try? ConnectorReport.decode(ConnectorReport.encodeMessage(of: reports)[...])
-        try require(decoded == reports, "\(reports) changes")
+        guard let message = try? ConnectorMessage(decoding: bytes[...]) else { return }
+        try require(message.bytes.count <= SealedLink.maxPayloadSize, "\(message) is too long")
+        try require((try? ConnectorMessage(decoding: message.bytes[...])) == message, "\(message) changes")
     }
 
     /// A token that is found is one word that is found again, and only an ELF file has a processor.

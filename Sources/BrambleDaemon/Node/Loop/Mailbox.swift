@@ -61,7 +61,7 @@ final class Mailbox: Sendable {
         /// The app programs that this node runs.
         case programReports([ProgramReport])
         /// The state of this node's tunnel connectors.
-        case connectorReports([ConnectorReport])
+        case connectors(ConnectorMessage)
         /// The last hour's traffic from this node to the apps' upstreams.
         case trafficReports([UpstreamTraffic])
         /// Whether this node can't download releases from any other node.

@@ -48,7 +48,7 @@ extension NodeLoop: ActionExecutor {
             setup.apps.receive(reports, of: node, at: ReleasePort.address(forGossip: address))
         case .removeUpstreams(let node): setup.apps.removeNode(node)
         case .recordPrograms(let programs, let node): setup.apps.receive(programs, of: node)
-        case .recordConnectors(let reports, let node): setup.tunnels.receive(reports, of: node, at: now)
+        case .recordConnectors(let message, let node): setup.tunnels.receive(message, of: node, at: now)
         case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)
         case .setFloatingAddresses: handleFloatingAddressChange(at: now)
         case .showSignal(let signal): lights.show(signal, at: now)

@@ -46,7 +46,7 @@ extension NodeLoop {
             driver.perform(driver.node.setPrivatePagesFingerprint(fingerprint, at: now))
         case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))
         case .programReports(let programs): driver.perform(driver.node.reportPrograms(programs, at: now))
-        case .connectorReports(let reports): driver.perform(driver.node.reportConnectors(reports))
+        case .connectors(let message): driver.perform(driver.node.reportConnectors(message))
         case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
         case .setReleasesUnreachable(let areUnreachable):
             driver.perform(driver.node.setReleaseSourcesUnreachable(areUnreachable, at: now))
@@ -112,7 +112,8 @@ extension NodeLoop {
     /// Updates everything that depends on the current interfaces.
     private func reconcileNetwork(at now: Instant) {
         let networks = TrustedClients.networks(of: network.interfaces)
-        setup.daemonState.update { $0.trustedClients.networks = networks }
+        let ownAddresses = network.interfaces.flatMap(\.addresses).map(\.ip)
+        setup.daemonState.update { ($0.trustedClients.networks, $0.interfaceAddresses) = (networks, ownAddresses) }
         addresses.updateOrphanedAddresses(at: now)
         handover.releaseLostAddresses()
         gossip.update(
