@@ -7,7 +7,8 @@ internal import Settings
 actor HomeStore {
     private let settings: SettingsService
     private let daemonState: DaemonState
-    private var lastChange: Task<Void, Never>?
+    /// The changes that wait for the running one, in order; nil while none is running.
+    private var queue: [CheckedContinuation<Void, Never>]?
 
     /// How often a change looks, every 100 ms, whether the node has the settings of its peers.
     private static let catchUpAttempts = 150
@@ -32,12 +33,9 @@ actor HomeStore {
         -> Value
     {
         try await waitUntilCurrent()
-        let change = Task { [lastChange] in
-            await lastChange?.value
-            return try await commit(edit)
-        }
-        lastChange = Task { _ = await change.result }
-        do { return try await change.value } catch { throw error as? HomeProblem ?? .other("\(error)") }
+        if queue == nil { queue = [] } else { await withCheckedContinuation { queue?.append($0) } }
+        defer { if queue?.isEmpty == false { queue?.removeFirst().resume() } else { queue = nil } }
+        do { return try await commit(edit) } catch { throw error as? HomeProblem ?? .other("\(error)") }
     }
 
     private func commit<Value: Sendable>(_ edit: @Sendable (inout HomeEditor) throws -> Value) async throws -> Value {
