@@ -13,6 +13,8 @@ struct ChunkReader: Sendable {
     private var remaining: ArraySlice<Int>
     /// The indices of the chunks that this node is still fetching itself.
     private var pending: [Int] = []
+    /// Whether this pass is over chunks that were pending before.
+    private var isRetry = false
     /// How many bytes of the first remaining chunk have been read.
     private var chunkOffset: UInt32 = 0
     /// The total number of object bytes read.
@@ -31,7 +33,7 @@ struct ChunkReader: Sendable {
 
     /// Starts another pass over the chunks that had not arrived yet.
     mutating func retryPending() {
-        remaining = pending[...]
+        (remaining, isRetry) = (pending[...], true)
         pending = []
     }
 
@@ -78,7 +80,8 @@ struct ChunkReader: Sendable {
         frames.writeWithUnsafeMutableBytes(minimumWritableBytes: count) { writable in
             let target = UnsafeMutableRawBufferPointer(rebasing: writable[..<count])
             let offset = chunk.offset + UInt64(chunkOffset)
-            result = (try? store.read(chunk.object, size: chunk.size, at: offset, into: target)) ?? .missing
+            let read = try? store.read(chunk.object, size: chunk.size, at: offset, into: target, wasPending: isRetry)
+            result = read ?? .missing
             return result == .success ? count : 0
         }
         return result

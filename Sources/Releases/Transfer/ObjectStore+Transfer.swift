@@ -94,9 +94,10 @@ extension ObjectStore {
     /// Fills `buffer` with a byte range of an object that is stored or has just been received.
     ///
     /// The bytes are not verified against the hash. An object whose size differs from `size` is corrupt and reported as
-    /// missing.
+    /// missing. `wasPending` saves a poll the disk access while a transfer still waits for the range.
     public func read(
-        _ id: ObjectID, size: UInt64, at offset: UInt64, into buffer: UnsafeMutableRawBufferPointer
+        _ id: ObjectID, size: UInt64, at offset: UInt64, into buffer: UnsafeMutableRawBufferPointer,
+        wasPending: Bool = false
     ) throws(StoreError) -> ReadResult {
         var (name, isPending, isStored) = (Self.relativePath(of: id), false, false)
         let end = offset.addingReportingOverflow(UInt64(buffer.count))
@@ -109,15 +110,16 @@ extension ObjectStore {
             case .temporaryFile(let temporary): name = temporary
             }
         }
-        // Skip the disk access for pending data, because it is polled repeatedly.
-        if isPending, !isStored, name.hasPrefix("objects/") { return .pending }
+        // An import or an earlier transfer may have stored an object that an open transfer still waits for.
+        let isAwaited = isPending && !isStored && name.hasPrefix("objects/")
+        if isAwaited, wasPending { return .pending }
         // If the temporary file is gone, it has just been renamed into the store.
         if name.hasPrefix("tmp/"), let file = try directory.open(name) {
             return try read(file, at: offset, into: buffer) ? .success : .missing
         }
         guard let file = try directory.open(Self.relativePath(of: id)), let status = try? file.status(),
             UInt64(status.size) == size
-        else { return .missing }
+        else { return isAwaited ? .pending : .missing }
         return try read(file, at: offset, into: buffer) ? .success : .missing
     }
 
