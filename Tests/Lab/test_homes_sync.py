@@ -1,7 +1,9 @@
 """What crosses the link between homes: sites, programs, settings and tokens."""
 
+import contextlib
 import os
 import time
+from pathlib import Path
 
 import pytest
 from cluster_settings import PEAR, PLUM, config, get, refusal, status_at
@@ -60,6 +62,26 @@ def linked(internet, *options: str, nodes: int = 1) -> tuple[BaseHome, BaseHome]
     internet.link(home, parents, *options)
     wait_page(parents, "first")
     return home, parents
+
+
+def pictures(count: int) -> dict[str, bytes]:
+    """Files of 100 KB that don't compress."""
+    return {f"{number}.jpg": os.urandom(100_000) for number in range(count)}
+
+
+def hold_copy(home: BaseHome, count: int) -> None:
+    """Waits until a home's line has carried so many bytes. Then slows it down, so that a test may take its time."""
+    home.internet.wait_until(lambda: home.line.bytes() > count, "a part has crossed", 120)
+    home.line.shape(delay=0.025, mbits=0.3)
+
+
+def received(node: Node, pattern: str = "*") -> int:
+    """The bytes of the matching files anywhere in a node's data folder."""
+    total = 0
+    for path in Path(node.data_path).rglob(pattern):
+        with contextlib.suppress(FileNotFoundError):
+            total += path.stat().st_size if path.is_file() else 0
+    return total
 
 
 def modification_times(home: BaseHome) -> dict[str, int]:
@@ -213,6 +235,51 @@ def test_a_large_file_crosses_once_and_continues_after_a_break(internet):
     home.publish({"index.html": "changed", "private/index.html": "secret", "film.mp4": film})
     wait_page(parents, "changed")
     assert parents.line.bytes() - start < MB // 4
+
+
+@pytest.mark.parametrize("fault", ["the receiver dies", "the receiver restarts", "the sender dies"])
+def test_a_copy_continues_inside_a_file_when_a_worker_stops(internet, fault):
+    home, parents = internet.add_home("home", nodes=2), internet.add_home("parents", nodes=2, cgnat=True)
+    internet.start()
+    internet.link(home, parents)
+    wait_page(parents, page(home).decode())
+    place = home if "sender" in fault else parents
+    victim, film = place.worker(), os.urandom(8 * MB)
+    parents.line.shape(delay=0.025, mbits=8)
+    start = parents.line.bytes()
+    home.publish({"index.html": "film", "film.mp4": film} | pictures(10))
+    hold_copy(parents, start + 5 * MB)
+    if place is parents:
+        standby = next(node for node in parents.nodes if node is not victim)
+        internet.wait_until(lambda: received(standby) > 4 * MB, "the other node has most of that", 120)
+    victim.kill()
+    if "restarts" in fault:
+        victim.start(write=False)
+    parents.line.shape(delay=0.025, mbits=8)
+    start = parents.line.bytes()
+    wait_page(parents, "film", timeout=240)
+    assert page(parents, "/film.mp4") == film and parents.line.bytes() - start < 7 * MB
+
+
+def test_the_only_node_of_a_home_keeps_complete_files_when_it_restarts_without_a_link(internet):
+    home, parents = linked(internet)
+    node = parents.nodes[0]
+    parents.line.shape(delay=0.025, mbits=8)
+    start = parents.line.bytes()
+    home.publish({"index.html": "pictures"} | pictures(90))
+    hold_copy(parents, start + 5 * MB)
+    internet.wait_until(lambda: received(node, "objects/*/*") > 4 * MB, "most of that is stored", 120)
+    internet.cut(parents)
+    node.kill()
+    node.start(write=False)
+    internet.wait_until(node.status, "it has started")
+    # A node collects garbage three seconds after its start.
+    internet.stays_true(lambda: received(node, "objects/*/*") > 4 * MB, "the files stay", 6)
+    parents.line.shape(delay=0.025, mbits=8)
+    start = parents.line.bytes()
+    internet.restore()
+    wait_page(parents, "pictures", timeout=240)
+    assert parents.line.bytes() - start < 7 * MB
 
 
 def test_a_home_with_a_full_disk_says_so_and_delays_nobody(internet):

@@ -161,8 +161,8 @@ struct Bootstrap {
             [weak web] in web?.serveLinkedHome(on: $0) ?? false
         }
         let homeSync = HomeSyncService(
-            settings: settingsService, releaseManager: releaseManager, mailbox: mailbox, daemonState: daemonState,
-            logger: logger)
+            settings: settingsService, releaseManager: releaseManager, exchange: fetcher.exchange, mailbox: mailbox,
+            daemonState: daemonState, logger: logger)
         let nodeThread = NodeThread(
             NodeSetup(
                 configuration: configuration, nodeConfiguration: startup.nodeConfiguration, session: session,

@@ -189,6 +189,8 @@ final class ReleaseManager: Sendable {
     /// - Returns: False if the collection must be retried later, for example because an import is running.
     func collectGarbage(_ removed: [ReleaseID], evictingAtLeast count: Int = 0) -> Bool {
         guard let report = daemonState.snapshot.node?.site else { return false }
+        // A routine collection would delete the objects that an interrupted download from another home resumes with.
+        if removed.isEmpty, count == 0, daemonState.hasRunningDownloads { return false }
         let now = MonotonicClock.now()
         let (expired, pinned) = state.withLock { state in
             let expired = state.pinned.filter { $0.value.advanced(by: Self.pinTimeout) <= now }.keys

@@ -64,7 +64,9 @@ struct ReleaseDownloader: Sendable {
         for source in sources {
             if Task.isCancelled { throw .cancelled }
             do {
-                if let manifest = try await fetchManifest(of: release, from: source, known: known) { return manifest }
+                if let manifest = try await fetchManifest(of: release, from: source.address, known: known) {
+                    return manifest
+                }
                 isAbsent = true
             } catch {
                 logFailure(source, error)
@@ -74,8 +76,10 @@ struct ReleaseDownloader: Sendable {
     }
 
     /// Fetches a manifest from one source; nil if the source does not have it.
-    private func fetchManifest(of release: ReleaseID, from source: Peer, known: [ReleaseID]) async throws -> Manifest? {
-        var connection = try await pool.checkOut(to: source.address)
+    func fetchManifest(
+        of release: ReleaseID, from source: Wire.SocketAddress, known: [ReleaseID]
+    ) async throws -> Manifest? {
+        var connection = try await pool.checkOut(to: source)
         do {
             let manifest = try await connection.fetchManifest(of: release, known: known, store: store)
             pool.checkIn(connection)

@@ -49,7 +49,10 @@ struct ExchangeServer: Sendable {
     private static func manifestResponse(_ request: ManifestRequest, from store: ObjectStore) -> (
         Frames.ResponseKind, [UInt8]
     ) {
-        guard let manifest = try? store.manifestSkippingValidation(request.release) else { return (.absent, []) }
+        let incoming = store.incomingManifest(request.release)
+        guard let manifest = incoming ?? (try? store.manifestSkippingValidation(request.release)) else {
+            return (.absent, [])
+        }
         for known in request.known {
             guard let base = try? store.manifestSkippingValidation(known) else { continue }
             let delta = ManifestDelta(from: base, to: manifest).bytes

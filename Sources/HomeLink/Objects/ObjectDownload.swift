@@ -39,8 +39,6 @@ final class ObjectDownload: Sendable {
     private static let pollInterval = Duration.milliseconds(25)
     /// Complete objects are made durable this often, so that a restart loses little and the last commit is short.
     private static let commitInterval = Duration.seconds(2)
-    /// How long partial files are kept while no home has the release.
-    private static let maxWaitForSources = Duration.seconds(3600)
     /// After this many mismatches, the homes are taken to have different compression libraries.
     private static let maxMismatchCount = 4
 
@@ -68,7 +66,7 @@ final class ObjectDownload: Sendable {
                 let failures = state.withLock { state in offering.keys.compactMap { state.failedHomes[$0] } }
                 if !failures.isEmpty, failures.count == offering.count { return failures.first }
                 if !usable.isEmpty { hadSourcesAt = Self.now }
-                guard Self.now < hadSourcesAt.advanced(by: Self.maxWaitForSources) else { break }
+                guard Self.now < hadSourcesAt.advanced(by: ReleaseDownload.maxWaitForSources) else { break }
                 for home in usable.keys {
                     for _ in 0..<reserveLoops(for: home) { group.addTask { await self.requestPieces(from: home) } }
                 }

@@ -25,6 +25,8 @@ public struct ReleaseDownload: Sendable {
     private let store: ObjectStore
     private let sources: Sources
 
+    /// How long partial files are kept while no home has the release.
+    public static let maxWaitForSources = Duration.seconds(3600)
     /// How long a home has for the manifest before the next one is asked too.
     private static let fallbackDelay = Duration.seconds(2)
 

@@ -24,7 +24,7 @@ public struct FetchChunk: Hashable, Sendable {
     public var isWholeObject: Bool { UInt64(count) == size }
 
     /// Splits objects into chunks of at most `limit` bytes. An empty object is one chunk.
-    static func split(_ items: [ReleaseTransfer.MissingObject], atMost limit: UInt32) -> [FetchChunk] {
+    public static func split(_ items: [ReleaseTransfer.MissingObject], atMost limit: UInt32) -> [FetchChunk] {
         var chunks: [FetchChunk] = []
         chunks.reserveCapacity(items.count)
         for item in items {

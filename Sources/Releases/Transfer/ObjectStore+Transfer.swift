@@ -38,6 +38,11 @@ extension ObjectStore {
         }
     }
 
+    /// Returns the manifest of a release that an open transfer is receiving; nil if there is no such transfer.
+    public func incomingManifest(_ id: ReleaseID) -> Manifest? {
+        directory.transfers.withLock { $0.active.first { $0.manifest.id == id }?.manifest }
+    }
+
     /// Returns the manifest's objects that are absent or have the wrong size, deduplicated and sorted by ID.
     func missingObjects(of manifest: Manifest) throws(StoreError) -> [ReleaseTransfer.MissingObject] {
         var missing: [ReleaseTransfer.MissingObject] = []

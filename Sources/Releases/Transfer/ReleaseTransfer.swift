@@ -70,6 +70,11 @@ public final class ReleaseTransfer: Sendable {
         return state.withLock { $0.partial[index] }?.hasReceived(offset..<(offset + count)) ?? false
     }
 
+    /// Whether this byte range of one of the missing objects has yet to arrive.
+    public func lacksPart(of id: ObjectID, at offset: UInt64, count: UInt64) -> Bool {
+        status(of: id, offset..<(offset + count)) == .pending
+    }
+
     /// The number and total size of the staged objects that no commit has picked up yet.
     public var uncommitted: (objects: Int, bytes: UInt64) {
         state.withLock { ($0.uncommitted.count, $0.uncommittedBytes) }
@@ -239,7 +244,7 @@ public final class ReleaseTransfer: Sendable {
 /// A partly received object, backed by a temporary file.
 final class PartialObject: Sendable {
     private struct State {
-        var parts: [Range<UInt64>] = []
+        var parts = RangeSet<UInt64>()
         var isClosed = false
     }
 
@@ -265,18 +270,20 @@ final class PartialObject: Sendable {
         }
     }
 
-    func markReceived(_ part: Range<UInt64>) { state.withLock { $0.parts.append(part) } }
+    func markReceived(_ part: Range<UInt64>) { state.withLock { $0.parts.insert(contentsOf: part) } }
 
     /// The total size of the completed parts.
-    var receivedBytes: UInt64 { state.withLock { $0.parts.reduce(0) { $0 + UInt64($1.count) } } }
+    var receivedBytes: UInt64 { state.withLock { $0.parts.ranges.reduce(0) { $0 + UInt64($1.count) } } }
 
     /// Whether some but not all bytes have arrived and the object is still open for writes.
     func isResumable(totalSize size: UInt64) -> Bool {
         state.withLock { !$0.isClosed } && (1..<size).contains(receivedBytes)
     }
 
-    /// Whether `range` lies entirely within one received part.
-    func hasReceived(_ range: Range<UInt64>) -> Bool { state.withLock { $0.parts.contains { $0.contains(range) } } }
+    /// Whether `range` has been received entirely, in one part or several.
+    func hasReceived(_ range: Range<UInt64>) -> Bool {
+        state.withLock { $0.parts.ranges.contains { $0.contains(range) } }
+    }
 }
 
 /// A store's inbound transfers, and the data that they protect from garbage collection.

@@ -49,7 +49,8 @@ extension FuzzTarget {
     }
 
     static let syncRecords = FuzzTarget("sync-records", maxLength: 1000) {
-        var seeds = [ByteWriter()]
+        var seeds = [ByteWriter(), ByteWriter()]
+        RunningDownloads(Set([ReleaseID(bytes: Array(0..<32))].compactMap { $0 })).write(to: &seeds[1])
         SyncProblems(["full"]).write(to: &seeds[0])
         for (key, entry) in sampleSyncEntries.sorted(by: { $0.key < $1.key }) {
             var writer = ByteWriter()
@@ -60,6 +61,7 @@ extension FuzzTarget {
     } check: { bytes throws(Violation) in
         try requireRoundTrip(ReceiptRecord.self, bytes)
         try requireRoundTrip(SyncProblems.self, bytes)
+        try requireRoundTrip(RunningDownloads.self, bytes)
     }
 
     private static func requireRoundTrip<Value: RecordValue>(_: Value.Type, _ bytes: [UInt8]) throws(Violation) {

@@ -1,3 +1,4 @@
+internal import Exchange
 internal import HomeLink
 internal import Homes
 internal import Logging
@@ -6,19 +7,21 @@ internal import Wire
 
 /// Keeps this home's sites, programs, tokens and shared settings the same as in the linked homes.
 ///
-/// It does nothing until the home has a link, and then only on the worker.
+/// It does nothing until the home has a link, and then only on the worker. The other nodes mirror its downloads.
 struct HomeSyncService: Service {
     private let peers = SyncPeers()
     private let server: ObjectServer
     private let stores: SyncStores
+    private let mirror: DownloadMirror
     private let logger: Logger
 
     init(
-        settings: SettingsService, releaseManager: ReleaseManager, mailbox: Mailbox, daemonState: DaemonState,
-        logger: Logger
+        settings: SettingsService, releaseManager: ReleaseManager, exchange: Exchange, mailbox: Mailbox,
+        daemonState: DaemonState, logger: Logger
     ) {
         stores = SyncStores(
             settings: settings, releaseManager: releaseManager, mailbox: mailbox, daemonState: daemonState)
+        mirror = DownloadMirror(exchange: exchange, daemonState: daemonState)
         (server, self.logger) = (ObjectServer(releaseManager.store), logger)
         daemonState.homeLinks.onSession { [self] in await run($1, with: $0) }
     }
@@ -27,13 +30,18 @@ struct HomeSyncService: Service {
         let role = WorkerRole(daemonState: stores.daemonState, mailbox: stores.mailbox)
         await cancelWhenGracefulShutdown {
             await stores.daemonState.homeLinks.stored.run(forEach: { $0.linked.flatMap(Self.linkedID) }) { home in
-                await role.whileWorker {
-                    await SyncWorker(home, peers: peers, server: server, stores: stores, logger: logger).run()
-                    peers.outgoing.publish(nil)
-                    server.share([], bases: [])
+                await withDiscardingTaskGroup { group in
+                    group.addTask { await mirror.run() }
+                    await role.whileWorker { await work(as: home) }
                 }
             }
         }
+    }
+
+    private func work(as home: HomeID) async {
+        await SyncWorker(home, peers: peers, server: server, stores: stores, mirror: mirror, logger: logger).run()
+        peers.outgoing.publish(nil)
+        server.share([], bases: [])
     }
 
     private static func linkedID(_ homes: LinkedHomes) -> HomeID? { homes.others.isEmpty ? nil : homes.own.id }

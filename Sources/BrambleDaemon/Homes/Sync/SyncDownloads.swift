@@ -1,8 +1,10 @@
 internal import HomeLink
 internal import Homes
+internal import LinuxPlatform
 internal import Releases
 internal import Settings
 internal import Synchronization
+internal import Wire
 
 /// Runs the downloads of the releases that this home wants from the others. Each release is fetched once, from all
 /// homes that have it.
@@ -21,17 +23,41 @@ final class SyncDownloads: Sendable {
         var task: Task<Void, Never>?
         var result: Result<Manifest, DownloadError>?
         var isCancelled = false
+        /// Whether the download belongs in `RunningDownloads`.
+        var isRecorded = false
     }
 
     private let downloads = Mutex([ReleaseID: Download]())
+    /// The downloads of the previous worker that this one hasn't resumed yet, each with the time to give it up.
+    private let inherited = Mutex([ReleaseID: Instant]())
     private let releaseManager: ReleaseManager
-    private let onFinished: @Sendable () -> Void
+    private let mirror: DownloadMirror
+    private let onChange: @Sendable () -> Void
 
     /// Per home, so that a slow one doesn't use up the others' share. Two let a small change pass a large one.
     private static let maxDownloadsPerHome = 2
+    /// A shorter download isn't recorded, which saves every node two writes.
+    private static let recordDelay = Duration.seconds(1)
 
-    init(_ releaseManager: ReleaseManager, onFinished: @escaping @Sendable () -> Void) {
-        (self.releaseManager, self.onFinished) = (releaseManager, onFinished)
+    /// - Parameter onChange: Called when a download has ended, or `record` has changed.
+    init(_ releaseManager: ReleaseManager, mirror: DownloadMirror, onChange: @escaping @Sendable () -> Void) {
+        (self.releaseManager, self.mirror, self.onChange) = (releaseManager, mirror, onChange)
+    }
+
+    /// The downloads that the other nodes should mirror; nil if there are none.
+    var record: RunningDownloads? {
+        let running = downloads.withLock { $0.filter { $0.value.isRecorded && $0.value.result == nil }.keys }
+        let releases = Set(running).union(inherited.withLock { $0.keys })
+        return releases.isEmpty ? nil : RunningDownloads(releases)
+    }
+
+    /// Whether a download of the previous worker waits for a link.
+    var hasInherited: Bool { inherited.withLock { !$0.isEmpty } }
+
+    /// Takes over the record of the previous worker.
+    func inherit(_ record: RunningDownloads?) {
+        let deadline = MonotonicClock.now().advanced(by: ReleaseDownload.maxWaitForSources)
+        inherited.withLock { for release in record?.releases ?? [] { $0[release] = deadline } }
     }
 
     /// Returns the results of the downloads that have ended, and forgets them.
@@ -45,9 +71,11 @@ final class SyncDownloads: Sendable {
     /// Starts the wanted downloads, and cancels those that aren't wanted any more.
     /// - Parameter connected: The homes whose state is known. A download from any other home waits for it to come back.
     func update(_ wanted: [(release: ReleaseID, request: Request)], connected: Set<HomeID>) {
+        let (now, wantedIDs) = (MonotonicClock.now(), Set(wanted.map(\.release)))
+        inherited.withLock { $0 = $0.filter { now < $0.value && (connected.isEmpty || wantedIDs.contains($0.key)) } }
         let obsolete = downloads.withLock { downloads in
             var obsolete: [Task<Void, Never>?] = []
-            for (release, download) in downloads where !wanted.contains(where: { $0.release == release }) {
+            for (release, download) in downloads where !wantedIDs.contains(release) {
                 downloads[release]?.sources = [:]
                 guard !download.homes.isDisjoint(with: connected) else { continue }
                 downloads[release]?.isCancelled = true
@@ -61,9 +89,15 @@ final class SyncDownloads: Sendable {
                 } else if homes.contains(where: { home in
                     downloads.values.count { $0.sources[home] != nil } < Self.maxDownloadsPerHome
                 }) {
+                    let isInherited = inherited.withLock { $0.removeValue(forKey: release) != nil }
+                    let task = Task { [obsolete] in
+                        // This download continues with the files of the cancelled ones.
+                        for task in obsolete { await task?.value }
+                        if isInherited { await mirror.catchUp(with: release) }
+                        await run(release, base: request.base)
+                    }
                     downloads[release] = Download(
-                        sources: request.sources, homes: homes,
-                        task: start(release, base: request.base, after: obsolete))
+                        sources: request.sources, homes: homes, task: task, isRecorded: isInherited)
                 }
             }
             return obsolete
@@ -78,25 +112,26 @@ final class SyncDownloads: Sendable {
         for task in tasks { await task.value }
     }
 
-    /// - Parameter cancelled: The downloads to wait for, because this one continues with their files.
-    private func start(_ release: ReleaseID, base: ReleaseID?, after cancelled: [Task<Void, Never>?]) -> Task<
-        Void, Never
-    > {
+    private func run(_ release: ReleaseID, base: ReleaseID?) async {
         let download = ReleaseDownload(release, base: base, store: releaseManager.store) { [self] in
             downloads.withLock { $0[release]?.sources ?? [:] }
         }
-        return Task { [self] in
-            for task in cancelled { await task?.value }
-            let result: Result<Manifest, DownloadError>
-            do throws(DownloadError) {
-                result = .success(try await download.run { [releaseManager] in releaseManager.evictOldestRelease() })
-                releaseManager.pin(release)
-            } catch {
-                result = .failure(error)
-            }
-            downloads.withLock { $0[release]?.result = result }
-            onFinished()
+        async let _ = recordAfterDelay(release)
+        let result: Result<Manifest, DownloadError>
+        do throws(DownloadError) {
+            result = .success(try await download.run { [releaseManager] in releaseManager.evictOldestRelease() })
+            releaseManager.pin(release)
+        } catch {
+            result = .failure(error)
         }
+        downloads.withLock { $0[release]?.result = result }
+        onChange()
+    }
+
+    private func recordAfterDelay(_ release: ReleaseID) async {
+        guard await sleepUnlessCancelled(Self.recordDelay) else { return }
+        downloads.withLock { $0[release]?.isRecorded = true }
+        onChange()
     }
 }
 

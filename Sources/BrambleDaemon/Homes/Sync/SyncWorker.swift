@@ -34,11 +34,14 @@ actor SyncWorker {
     /// How soon to look again while something is outstanding that no event announces.
     private static let pollInterval = Duration.milliseconds(500)
 
-    init(_ home: HomeID, peers: SyncPeers, server: ObjectServer, stores: SyncStores, logger: Logger) {
+    init(
+        _ home: HomeID, peers: SyncPeers, server: ObjectServer, stores: SyncStores, mirror: DownloadMirror,
+        logger: Logger
+    ) {
         (self.home, self.peers, self.server, self.stores, self.logger) = (home, peers, server, stores, logger)
         let steps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         self.steps = steps
-        downloads = SyncDownloads(stores.releaseManager) { steps.continuation.yield() }
+        downloads = SyncDownloads(stores.releaseManager, mirror: mirror) { steps.continuation.yield() }
     }
 
     /// Runs until the task is cancelled.
@@ -64,6 +67,7 @@ actor SyncWorker {
         guard let homes = stores.daemonState.homeLinks.homes, homes.own.id == home,
             let local = await stores.read(homes, needsSameRecords: !hasCaughtUp)
         else { return true }
+        if !hasCaughtUp { downloads.inherit(local.site.records[RunningDownloads.key]) }
         hasCaughtUp = true
         let connected = peers.connected.value.filter { homes.other($0.key) != nil }
         let offers = homes.others.compactMap { home -> Offer? in
@@ -79,13 +83,15 @@ actor SyncWorker {
             return false
         }
         requestReleases(of: offers, local: local)
+        stores.write(downloads.record, to: RunningDownloads.key, in: local)
         // A site from the folder is only published if the other homes have none.
         if let site = local.unpublishedSite, local.replica.sharedEntries != nil, !connected.isEmpty,
             connected.allSatisfy({ $0.value.state.release.isEmpty || homes.other($0.key)?.followsOnly == true })
         {
             await stores.publishLocalSite(site)
         }
-        return !failures.isEmpty || local.site.served == nil || local.site.siteVersions.contains(where: \.isChanging)
+        return !failures.isEmpty || downloads.hasInherited || local.site.served == nil
+            || local.site.siteVersions.contains(where: \.isChanging)
     }
 
     // MARK: - Reporting
