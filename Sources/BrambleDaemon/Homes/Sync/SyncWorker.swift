@@ -31,8 +31,9 @@ actor SyncWorker {
     private var hasCaughtUp = false
     private var loggedProblems: [String] = []
 
-    /// How soon to look again while something is outstanding that no event announces.
-    private static let pollInterval = Duration.milliseconds(500)
+    /// How soon to look again while something is outstanding that no event announces. It starts short, because a
+    /// release goes to the other homes only once this node has activated it, which may change no record.
+    private static let pollInterval = (initial: Duration.milliseconds(10), max: Duration.milliseconds(500))
 
     init(
         _ home: HomeID, peers: SyncPeers, server: ObjectServer, stores: SyncStores, mirror: DownloadMirror,
@@ -46,20 +47,24 @@ actor SyncWorker {
 
     /// Runs until the task is cancelled.
     func run() async {
-        let (wake, daemonState) = (steps.continuation, stores.daemonState)
+        let (wake, daemonState, isOutstanding) = (steps.continuation, stores.daemonState, LatestValue(false))
         await withDiscardingTaskGroup { [peers] group in
             group.addTask { for await _ in peers.connected.values() { wake.yield() } }
             group.addTask { for await _ in daemonState.settingsCommits.values() { wake.yield() } }
             group.addTask { await daemonState.recordFeed.observe { _ in wake.yield() } }
-            var timer: Task<Void, Never>?
-            for await _ in steps.stream {
-                timer?.cancel()
-                guard await step() else { continue }
-                timer = Task { if await sleepUnlessCancelled(Self.pollInterval) { wake.yield() } }
-            }
-            timer?.cancel()
+            group.addTask { await isOutstanding.run(forEach: { $0 ? true : nil }) { _ in await Self.poll(wake) } }
+            for await _ in steps.stream { isOutstanding.publish(await step()) }
         }
         await downloads.stop()
+    }
+
+    /// Requests steps with a backoff, until the task is cancelled.
+    private static func poll(_ wake: AsyncStream<Void>.Continuation) async {
+        var interval = pollInterval.initial
+        while await sleepUnlessCancelled(interval) {
+            wake.yield()
+            interval = min(interval * 1.25, pollInterval.max)
+        }
     }
 
     /// Tells the others this home's state, and stores what they have. Returns whether anything is outstanding.
@@ -172,7 +177,7 @@ actor SyncWorker {
         let edits = SettingRegisters.edits(for: offer.plan.updates) + [SettingRegisters.finishJoining(as: home)]
         guard let reason = await stores.submit(edits, from: offer.home) else { return true }
         for update in offer.plan.updates.prefix(1) { fail(update, from: offer.home, reason) }
-        return await sleepUnlessCancelled(Self.pollInterval)
+        return await sleepUnlessCancelled(Self.pollInterval.max)
     }
 
     /// Stores settings in one change. If the nodes refuse it, tries each section and then each setting alone, so that
