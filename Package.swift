@@ -103,10 +103,7 @@ let layers: [Target] = [
         dependencies: ["HTTPCore", "Exchange", "SiteRules", "Balancing", "Wire", nioCore, nioPosix, nioTLS, nioSSL],
         swiftSettings: simulated),
     .target(name: "HTTPCore", dependencies: ["Wire", nioCore], swiftSettings: simulated),
-    .target(
-        name: "Certificates",
-        dependencies: ["ClusterState", "Wire", crypto, x509, httpClient, nioCore, nioPosix, nioHTTP1, nioSSL],
-        swiftSettings: strict),
+    .target(name: "Certificates", dependencies: ["ClusterState", "Wire", crypto, x509], swiftSettings: strict),
     .target(
         name: "Exchange",
         dependencies: ["Publishing", "Releases", "Wire", nioCore, nioPosix, nioSSL, nioTLS, crypto, logging],

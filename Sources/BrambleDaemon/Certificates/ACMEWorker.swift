@@ -5,6 +5,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
+internal import Outside
 internal import Settings
 internal import Wire
 
@@ -148,9 +149,9 @@ struct ACMEWorker: Sendable {
     private func withTransport<Result: Sendable>(
         _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result
     ) async throws(ACMEError) -> Result {
-        let trustRootsFile = getenv("SSL_CERT_FILE").map { String(cString: $0) }
-        return try await ACMEHTTPTransport.withTransport(
-            as: "bramble/\(Version.current)", trusting: trustRootsFile, body)
+        let http = OutsideHTTPClient(
+            userAgent: "bramble/\(Version.current)", trustRootsFile: PublicAddressMonitor.trustRootsFile)
+        return try await body(ACMEHTTPTransport.make(over: http))
     }
 
     /// Sends the ACME requests of one step: register the account, create the order or finalize it.

@@ -29,6 +29,13 @@ public struct ACMEResponse: Hashable, Sendable {
         (self.status, self.nonce, self.location) = (status, nonce, location)
         (self.retryAfter, self.body) = (retryAfter, body)
     }
+
+    /// Creates a response from header fields with lower-case names. `now` is the Unix time.
+    public init(status: Int, headers: [String: String], body: [UInt8], now: Int64) {
+        self.init(
+            status: status, nonce: headers["replay-nonce"], location: headers["location"],
+            retryAfter: headers["retry-after"].flatMap { RetryAfter.seconds($0, now: now) }, body: body)
+    }
 }
 
 /// Sends a request to an ACME server and returns the response.

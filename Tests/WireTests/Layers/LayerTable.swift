@@ -51,10 +51,7 @@ struct Layer: Sendable {
                 "LinuxPlatform", "Exchange", "NodeCore", "Publishing", "Membership", "VRRP", "DHCP", "Archives",
                 "Releases",
             ],
-            others: [
-                "AsyncHTTPClient", "Crypto", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1", "NIOPosix",
-                "NIOSSL", "SwiftASN1", "X509",
-            ]),
+            others: ["Crypto", "FoundationEssentials", "SwiftASN1", "X509"]),
         Layer(
             name: "Exchange", butNot: ["LinuxPlatform", "NodeCore", "Membership", "VRRP", "DHCP", "Archives"],
             others: ["Crypto", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
