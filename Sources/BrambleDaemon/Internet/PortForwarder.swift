@@ -28,7 +28,7 @@ actor PortForwarder {
     private let daemonState: DaemonState
     private let logger: Logger
     private var session: Session?
-    /// The task that maintains the mappings; nil while forwarding is off.
+    /// The task that maintains the mappings; nil while forwarding is off. `stop` ends it.
     private var task: Task<Void, Never>?
     private var settings = Target()
     private var isStopped = false
@@ -55,10 +55,12 @@ actor PortForwarder {
         guard new != settings, !isStopped else { return }
         settings = new
         await endTask()
-        let removal = Task { await removeObsoleteMappings() }
-        let timer = Task { if await sleepUnlessCancelled(Self.removalTimeout) { removal.cancel() } }
-        await removal.value
-        timer.cancel()
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask { await self.removeObsoleteMappings() }
+            group.addTask { _ = await sleepUnlessCancelled(Self.removalTimeout) }
+            await group.next()
+            group.cancelAll()
+        }
         guard settings == new, task == nil, !isStopped else { return }
         if new.mappings.isEmpty { publish(nil) } else { task = Task { await maintain() } }
     }
