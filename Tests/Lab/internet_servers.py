@@ -14,7 +14,9 @@ if TYPE_CHECKING:
     from internet import Internet
 
 ZONE = "example.org"
-ZONES = (ZONE, "duckdns.org")
+# The key may read this zone, but not update it.
+READ_ONLY_ZONE = "denied.example"
+ZONES = (ZONE, "duckdns.org", READ_ONLY_ZONE)
 # The servers that Bramble asks by default.
 STUN_NAMES = ("stun.cloudflare.com", "stun.l.google.com")
 STUN_PORT, GOOGLE_STUN_PORT = 3478, 19302
@@ -65,14 +67,18 @@ acl:
   - id: signed
     key: {self.key_name}
     action: [update, transfer]
+  - id: read-only
+    key: {self.key_name}
+    action: transfer
 template:
   - id: default
-    acl: signed
     zonefile-sync: -1
     journal-content: none
 zone:
 """
-        settings += "".join(f"  - domain: {zone}\n    file: {file}\n" for zone, file in files.items())
+        for zone, file in files.items():
+            acl = "read-only" if zone == READ_ONLY_ZONE else "signed"
+            settings += f"  - domain: {zone}\n    file: {file}\n    acl: {acl}\n"
         self.host.start("knotd", "-c", self.host.write("knot.conf", settings), port=53)
         self.host.internet.wait_until(lambda: all(self.records(zone, "SOA") for zone in files), "Knot answers")
 

@@ -7,6 +7,7 @@ import tomllib
 import pytest
 from dns_failover import NAME, NAMES, at_knot, points_to, report, set_all, settings, wait_points_to, warns
 from dns_providers import FakeProvider
+from internet_servers import READ_ONLY_ZONE
 from node import PROJECT
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
@@ -81,6 +82,17 @@ def test_records_that_are_not_brambles_stay_and_status_says_what_to_do(internet)
 
     dns.set("_bramble.another.example.org", "TXT")
     wait_points_to(internet, home, ["another.example.org"])
+
+
+def test_a_name_that_the_key_may_not_change_does_not_hold_up_the_others(internet):
+    internet.start_stun()
+    home = internet.add_home("home", configuration=settings(at_knot(internet, names=[READ_ONLY_ZONE, *NAMES])))
+    internet.start()
+    wait_points_to(internet, home)
+    internet.wait_until(lambda: warns(home, f"can't update {READ_ONLY_ZONE}"), "status names it")
+    internet.change_address(home)
+    wait_points_to(internet, home)
+    assert not warns(home, "can't update DNS") and not internet.dns.records(READ_ONLY_ZONE)
 
 
 def test_the_manuals_settings_work_when_they_are_set_one_by_one(internet):

@@ -72,5 +72,8 @@ struct CallPacer: Sendable {
     }
 
     /// Forgets the errors once the urgent work is done. Successful reads between failing writes don't count.
-    mutating func noteIdle() { if didLastCallSucceed { (lastError, errorCount) = (nil, 0) } }
+    mutating func noteIdle() { if didLastCallSucceed { forgetErrors() } }
+
+    /// Starts the backoff anew.
+    mutating func forgetErrors() { (lastError, errorCount) = (nil, 0) }
 }

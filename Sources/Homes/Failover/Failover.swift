@@ -40,6 +40,7 @@ public struct Failover: Sendable {
     private var view: HomeView
     private var policy: any FailoverPolicy
     private var pacer: CallPacer
+    private var isolator: FailureIsolator
     private var random: SeededGenerator
     private var runningCall: ProviderCall?
     private var trouble: FailoverStatus.Trouble?
@@ -50,6 +51,7 @@ public struct Failover: Sendable {
         view = HomeView(settings: settings, startedAt: now, now: now)
         policy = settings.hasWitness ? WitnessPolicy(settings) : BestEffortPolicy(settings)
         (pacer, random) = (CallPacer(homeCount: settings.homes.count, now: now), SeededGenerator(seed: seed))
+        isolator = FailureIsolator(settings)
     }
 
     /// The state for `bramble status`.
@@ -79,7 +81,7 @@ public struct Failover: Sendable {
 
         guard runningCall == nil else { return actions }
         if plan.urgentCall == nil { pacer.noteIdle() }
-        if let call = plan.urgentCall ?? plan.routineCall,
+        if let call = (plan.urgentCall ?? plan.routineCall).map({ isolator.control(before: $0) ?? $0 }),
             pacer.admit(call, isUrgent: plan.urgentCall != nil, isOwner: report.isOwner, at: now)
         {
             runningCall = call
@@ -122,8 +124,20 @@ public struct Failover: Sendable {
         case .called(let result):
             guard let call = runningCall else { return }
             runningCall = nil
-            pacer.finish(result, at: view.now, using: &random)
-            policy.apply(result, of: call, in: view)
+            finish(call, with: result)
         }
+    }
+
+    private mutating func finish(_ call: ProviderCall, with result: ProviderResult) {
+        var result = result
+        let isWitness = call.name == report.witnessName && !view.settings.isAlone
+        switch isolator.classify(result, of: call, isWitness: isWitness) {
+        case .general: pacer.finish(result, at: view.now, using: &random)
+        case .undecided: break
+        case .isolated(let reason):
+            result = .refused(reason)
+            pacer.forgetErrors()
+        }
+        policy.apply(result, of: call, in: view)
     }
 }

@@ -24,6 +24,8 @@ struct BestEffortPolicy: FailoverPolicy {
     private var updatedAt: [String: Instant] = [:]
     /// The number of failed updates in a row for each name, and the time and reason of the last one.
     private var failures: [String: (count: Int, at: Instant, reason: String)] = [:]
+    /// The first name that can be changed.
+    private var firstIndex: Int?
     /// The address that the first name had when it was last looked at.
     private var seenAddress: IPAddress??
     private var ownedSince: Instant?
@@ -44,7 +46,9 @@ struct BestEffortPolicy: FailoverPolicy {
         var plan = FailoverPlan()
         let settings = view.settings
         if view.canServe, let verdict = view.ownVerdict { isReachable = verdict }
-        let first = states.prefix(settings.names.count).firstIndex { $0.conflict(settings) == nil }
+        let usable = settings.names.indices.filter { states[$0].conflict(settings) == nil }
+        let first = usable.first { isWritable(states[$0]) } ?? usable.first
+        if let first, first != firstIndex { (firstIndex, seenAddress) = (first, nil) }
         var takesOver = false
         if let first, states[first].addressReading.at != nil {
             takesOver = planRole(states[first], &plan, view, wasOffline: pacer.errorCount >= 3)
@@ -63,6 +67,11 @@ struct BestEffortPolicy: FailoverPolicy {
             }
         }
         return plan
+    }
+
+    /// Whether the name's updates were neither refused nor kept failing.
+    private func isWritable(_ state: NameState) -> Bool {
+        state.writeRefusal == nil && failures[state.name]?.count ?? 0 <= Self.maxQuickRetries
     }
 
     /// Finds out who has the names, and returns whether this home should take them.

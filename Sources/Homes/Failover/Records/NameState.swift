@@ -92,7 +92,10 @@ struct NameState: Sendable {
             setTexts(new)
             textReading = fresh
             if record?.term != term { addressReading.isStale = true }
-        case (_, .addresses(let new)): (addresses, addressReading) = (new, fresh)
+        case (_, .addresses(let new)):
+            // Another home has been able to write.
+            if Set(new) != Set(addresses) { writeRefusal = nil }
+            (addresses, addressReading) = (new, fresh)
         case (.write(_, let texts, let addresses), .done):
             writeRefusal = nil
             if let texts {

@@ -30,8 +30,12 @@ final class FailoverScenario {
         let foreign = Self.foreign.sorted { $0.key < $1.key }.filter { _ in Int.random(in: 0..<4, using: &random) == 0 }
         let hasWitness = seed % 5 != 3
         let untouchable = foreign.filter { hasWitness || $0.value.texts.isEmpty }
+        let broken = seed % 7 == 6 ? ["broken.example.org"] : []
         world = FailoverWorld(
-            homeCount: homeCount, seed: seed, names: names + untouchable.map(\.key), hasWitness: hasWitness)
+            homeCount: homeCount, seed: seed, names: names + untouchable.map(\.key) + broken, hasWitness: hasWitness)
+        for name in broken {
+            world.provider.faults[name] = SimulatedProvider.Fault.allCases.randomElement(using: &random)
+        }
         world.provider.names = Dictionary(uniqueKeysWithValues: untouchable.map { ($0.key, $0.value) })
         world.provider.names[FailoverWorld.name] = .init(texts: ["v=spf1 -all"])
         world.probeLoss = 0.01

@@ -12,7 +12,19 @@ struct SimulatedProvider {
         var owner: OwnerRecord? { OwnerRecord(among: texts) }
     }
 
+    /// How the calls for one name fail.
+    enum Fault: CaseIterable {
+        case denied, writesDenied, failing, writesFailing
+
+        func result(of call: ProviderCall) -> ProviderResult? {
+            let isWrite = if case .write = call { true } else { false }
+            guard isWrite || self == .denied || self == .failing else { return nil }
+            return self == .denied || self == .writesDenied ? .badCredentials("no permission") : .failed("no zone")
+        }
+    }
+
     var names: [String: Records] = [:]
+    var faults: [String: Fault] = [:]
     /// Whether writes are compare-and-swap. If not, name servers also lag behind.
     var hasWitness = true
     /// The share of calls that fail, half of them after they took effect.
@@ -40,6 +52,7 @@ struct SimulatedProvider {
         if now < throttledUntil { return .throttled(retryAfter: now.duration(to: throttledUntil)) }
         guard tokens >= 1 else { return .throttled(retryAfter: .seconds(1)) }
         tokens -= 1
+        if let result = faults[call.name]?.result(of: call) { return result }
         if failsWrites, case .write = call {
             failedWriteCount += 1
             return .failed("the answer is unknown")
