@@ -14,12 +14,14 @@ from dns_failover import (
     points_to,
     report,
     set_all,
+    settings,
     two_homes,
     wait_points_to,
     wait_standby,
     warns,
 )
 from dns_providers import FakeProvider
+from homes_reader import site
 from node import PROJECT
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
@@ -43,6 +45,8 @@ def wait_served_from(internet, home):
 def test_the_names_leave_a_home_that_is_cut_off_and_return_later(internet):
     home, parents = two_homes(internet, at_knot(internet))
     wait_served_from(internet, home)
+    for place in (home, parents):
+        place.line.shape(delay=0.025, loss=0.01)
     term = int(owner_record(internet)["term"])
     internet.cut(home)
     wait_points_to(internet, parents)
@@ -105,6 +109,31 @@ def test_a_home_behind_cgnat_never_takes_the_names(internet):
     internet.cut(home)
     internet.wait_until(lambda: warns(parents, "doesn't take them over"), "it says so", PATIENCE)
     internet.stays_true(lambda: points_to(internet, home), "the names stay", 20)
+
+
+def test_a_joining_home_takes_no_names_until_it_has_copied_the_site(internet):
+    internet.start_stun()
+    home = internet.add_home("home", 1, settings(at_knot(internet, homes=["parents", "home"], fail_back="1s")))
+    parents = internet.add_home("parents", 1, settings())
+    internet.start()
+    home.publish(site("shared", megabytes=30))
+    parents.publish(site("old"))
+    wait_points_to(internet, home)
+    parents.line.shape(mbits=0.5)
+    internet.link(home, parents)
+    internet.wait_until(lambda: [name.get("home") for name in report(parents)["names"]] == ["home"] * 2, "[dns] is in")
+    internet.stays_true(lambda: points_to(internet, home), "the names stay", 30)
+    internet.cut(home)
+    parents.running[0].kill()
+    parents.nodes[0].start(write=False)
+    internet.wait_until(lambda: b"copying" in parents.http("/.bramble/health").body, "a restart changes nothing")
+    internet.stays_true(lambda: points_to(internet, home), "the names stay although their home is off", 35)
+    assert (parents.http().body, parents.http("/.bramble/health").status) == (b"old", 503)
+
+    parents.line.shape()
+    internet.restore()
+    wait_points_to(internet, parents)
+    assert (parents.http().body, parents.http("/.bramble/health").status) == (b"shared", 200)
 
 
 def test_the_worker_may_die_in_the_middle_of_each_step(internet):

@@ -83,7 +83,8 @@ enum DNSReporting {
         else { return nil }
         let others = HumanFormat.list(report.homes.map(\.name).filter { $0 != owner }, "or")
         return "No standby can take over the DNS names if \(owner) fails, because \(others) can't be reached from "
-            + "outside. Forward ports 80 and 443 in the router there. Behind CGNAT, use a tunnel instead."
+            + "outside. Forward ports 80 and 443 in the router there. Behind CGNAT, use a tunnel instead. "
+            + "A home that has just joined only counts once it has copied the sites."
     }
 
     private static func unreadName(_ name: String) -> DNSReport.Name {

@@ -76,7 +76,8 @@ final class DNSWorker: Sendable {
 
     private func tick() {
         let members = context.daemonState.snapshot.node?.members ?? []
-        handle(.canServe(members.contains { $0.state.isPresent && $0.info.isServing && !$0.info.isDraining }))
+        let isServing = members.contains { $0.state.isPresent && $0.info.isServing && !$0.info.isDraining }
+        handle(.canServe(isServing && !context.daemonState.homeLinks.awaitsFirstCopy.value))
     }
 
     private func execute(_ action: Failover.Action) async {

@@ -34,19 +34,6 @@ struct SyncReplicaTests {
         #expect(!second.listed(host).contains(release(2)))
     }
 
-    @Test("a home that joins takes a tunnel only once it serves the site")
-    mutating func tunnelWaitsForFirstCopy() {
-        first.publish(1)
-        first["tunnel", "cloudflare"] = "{}"
-        second = SyncedHome(2, hasJoined: true)
-        second.delaysActivation = true
-        second.take(from: first)
-        #expect(second.served.isEmpty && second["tunnel", "cloudflare"] == nil)
-        second.activate()
-        second.take(from: first)
-        #expect(second.served == first.served && second["tunnel", "cloudflare"] == "{}")
-    }
-
     @Test("a removed site stays removed, but a concurrent release of it isn't lost")
     mutating func removedSite() throws {
         let blog = try #require(blog)

@@ -149,7 +149,7 @@ struct SyncedHome {
         let replica = replica
         let updates = replica.plan(incoming).updates
         let isJoined = replica.isJoining && updates.allSatisfy { $0.key.setting != nil }
-        let edits = SettingRegisters.edits(for: updates) + (isJoined ? [SettingRegisters.finishJoining(as: id)] : [])
+        let edits = SettingRegisters.edits(for: updates) + (isJoined ? SettingRegisters.finishJoining(as: id) : [])
         if !edits.isEmpty, !refusesSettings {
             write(edits)
             return true

@@ -35,6 +35,8 @@ final class HomeLinks: Sendable {
 
     /// The identity, the list of homes and the invitations. It is the same on all nodes.
     let stored = LatestValue(StoredHomes())
+    /// Whether this home has joined others, and doesn't serve their sites yet. It doesn't count as working then.
+    let awaitsFirstCopy = LatestValue(false)
     /// The homes to which this node has a link.
     let connected = LatestValue(Set<HomeID>())
     /// This home's public addresses, if a service has looked them up. The worker tells them to the other homes.
@@ -58,6 +60,8 @@ final class HomeLinks: Sendable {
     func apply(_ store: SettingsStore, isRecent: Bool = false) {
         let homes = StoredHomes(store.values)
         invitationAges.withLock { $0.update(homes.invitations, areNew: isRecent, at: MonotonicClock.now()) }
+        awaitsFirstCopy.publish(
+            homes.linked.map { !$0.others.isEmpty && SettingRegisters(store).awaitsFirstCopy($0.own) } ?? false)
         stored.publish(homes)
     }
 

@@ -89,6 +89,13 @@ actor SyncWorker {
         }
         requestReleases(of: offers, local: local)
         stores.write(downloads.record, to: RunningDownloads.key, in: local)
+        // One home's word isn't enough, as it may be waiting for its own first copy.
+        if stores.daemonState.homeLinks.awaitsFirstCopy.value, let offer = offers.first,
+            offers.allSatisfy(\.plan.servesAllSites)
+        {
+            _ = await stores.submit([SettingRegisters.finishFirstCopy], from: offer.home)
+            return true
+        }
         // A site from the folder is only published if the other homes have none.
         if let site = local.unpublishedSite, local.replica.sharedEntries != nil, !connected.isEmpty,
             connected.allSatisfy({ $0.value.state.release.isEmpty || homes.other($0.key)?.followsOnly == true })
@@ -174,7 +181,7 @@ actor SyncWorker {
 
     /// Marks the settings that this home had as unshared. Returns false if the task is cancelled.
     private func finishJoining(_ offer: Offer) async -> Bool {
-        let edits = SettingRegisters.edits(for: offer.plan.updates) + [SettingRegisters.finishJoining(as: home)]
+        let edits = SettingRegisters.edits(for: offer.plan.updates) + SettingRegisters.finishJoining(as: home)
         guard let reason = await stores.submit(edits, from: offer.home) else { return true }
         for update in offer.plan.updates.prefix(1) { fail(update, from: offer.home, reason) }
         return await sleepUnlessCancelled(Self.pollInterval.max)

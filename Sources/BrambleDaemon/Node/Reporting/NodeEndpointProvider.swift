@@ -19,7 +19,11 @@ struct NodeEndpointProvider {
             nodeName: daemonState.snapshot.configuration.node.name,
             isTrustedClient: { daemonState.snapshot.trustedClients.contains($0) },
             isClockSet: { WallClock.isSynchronized },
-            health: { Self.health(daemonState.snapshot, site.notServingReason) },
+            health: {
+                // Connectors don't depend on this, because the copy may come through one.
+                let copying = daemonState.homeLinks.awaitsFirstCopy.value ? "copying the linked homes' sites" : nil
+                return Self.health(daemonState.snapshot, site.notServingReason ?? copying)
+            },
             isLeader: { Self.hasAddressInState(.active, daemonState.snapshot) },
             isBackup: {
                 !Self.hasAddressInState(.active, daemonState.snapshot)

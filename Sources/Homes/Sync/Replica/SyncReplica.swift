@@ -63,11 +63,16 @@ public struct SyncReplica: Sendable {
             guard update.key.isSite || update.key.isSuperseded else { return false }
             return registers[site]?.isChanging == true || update.key.isSuperseded && changing.contains(site)
         }
+        plan.servesAllSites = !lacksSite(of: incoming)
         // A connector brings visitors, who must not get the site that this home had before.
-        if lacksSite(of: incoming) {
-            plan.updates.removeAll { $0.key.setting?.parts.first == "tunnel" && $0.basis.value == nil }
-        }
+        if !plan.servesAllSites { plan.updates.removeAll(where: addsTunnel) }
         return plan
+    }
+
+    /// Whether an update gives this home a shared tunnel that it doesn't have. Its own may have the same name.
+    private func addsTunnel(_ update: SyncUpdate) -> Bool {
+        guard update.key.setting?.parts.first == "tunnel" else { return false }
+        return update.basis.value == nil || update.entry.value != nil && entries[update.key]?.stamp.isShared != true
     }
 
     /// Whether the other home has a site of which this one doesn't yet serve any shared release.
@@ -110,6 +115,8 @@ public struct SyncPlan: Sendable {
     public internal(set) var restoredPaths: [String] = []
     /// Whether a release waits for private pages that this home doesn't have yet.
     public internal(set) var isReleaseHeld = false
+    /// Whether this home serves a shared release of each site that the other home has.
+    public internal(set) var servesAllSites = false
 }
 
 extension [SyncKey: SyncEntry] {

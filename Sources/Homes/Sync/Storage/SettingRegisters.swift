@@ -12,6 +12,8 @@ public struct SettingRegisters: Sendable {
 
     /// Has the ID of the home that has last finished joining. A home gets a new ID each time it joins.
     private static let joinedKey = SettingKey(SettingKey.receiptPrefix)
+    /// Has the ID of the home from the end of its joining until it serves the other homes' sites.
+    private static let firstCopyKey = SettingKey(SettingKey.homesPrefix + ["copying"])
 
     /// Reads the settings in force.
     public init(_ store: SettingsStore) {
@@ -24,8 +26,18 @@ public struct SettingRegisters: Sendable {
     /// Whether this home, whose entry is given, still waits for its first sync. It gives nothing to others until then.
     public func isJoining(_ own: Home) -> Bool { own.hasJoined && !hasFinishedJoining(as: own.id) }
 
-    /// Returns the edit that ends the joining.
-    public static func finishJoining(as home: HomeID) -> SettingEdit { SettingEdit(joinedKey, to: joinedValue(home)) }
+    /// Whether this home has joined, and may still serve what it had before. It must not attract visitors until then.
+    public func awaitsFirstCopy(_ own: Home) -> Bool {
+        isJoining(own) || values[Self.firstCopyKey] == Self.joinedValue(own.id)
+    }
+
+    /// Returns the edits that end the joining.
+    public static func finishJoining(as home: HomeID) -> [SettingEdit] {
+        [joinedKey, firstCopyKey].map { SettingEdit($0, to: joinedValue(home)) }
+    }
+
+    /// The edit that ends the wait for the first copy.
+    public static var finishFirstCopy: SettingEdit { SettingEdit(firstCopyKey, to: nil) }
 
     /// Returns the registers of the settings that cross.
     public func registers(where crosses: (SettingKey) -> Bool) -> [SyncKey: SyncRegister] {
