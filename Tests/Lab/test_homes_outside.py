@@ -164,7 +164,10 @@ def test_another_home_finds_closed_ports_and_blocked_ipv6(internet):
         page.kill()
 
     point(internet, "A", vps.public_address)
-    assert "serves it" in check(node, NAME)[2]["name"]
+    status, faults, texts = check(node, NAME)
+    assert (status, faults["port 443"]) == (1, "problem") and "serves it" in texts["name"]
+    assert "could not take over" in " ".join(node.run("check", "--outside", NAME).stdout.split())
+    assert json.loads(node.run("check", "--outside", NAME, "--json").stdout)["is_standby"]
 
 
 def test_another_home_probes_no_address_but_the_one_that_it_sees(internet):

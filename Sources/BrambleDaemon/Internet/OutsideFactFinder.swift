@@ -89,6 +89,7 @@ struct OutsideFactFinder: Sendable {
         facts.forwardsPorts = configuration.internet.forwardsPorts
         facts.forwardingProblems = snapshot.internet.forwarding?.problems ?? []
         facts.isFixed = configuration.internet.fixedAddresses.contains(where: \.isIPv4)
+        facts.awaitsFirstCopy = links.awaitsFirstCopy.value
         facts.otherHomes = links.homes?.others.map(\.name) ?? []
         return facts
     }

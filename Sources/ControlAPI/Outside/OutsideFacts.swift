@@ -40,6 +40,8 @@ public struct OutsideFacts: Codable, Hashable, Sendable {
     public var localHTTPS: Probe?
     /// Whether the settings ask for a certificate that browsers trust, or send visitors to HTTPS.
     public var expectsHTTPS = false
+    /// Whether the home has joined others and doesn't serve their sites yet; nil from an older node.
+    public var awaitsFirstCopy: Bool?
     /// Whether a tunnel is set up.
     public var hasTunnel = false
     /// Whether `internet.forward_ports` is on.

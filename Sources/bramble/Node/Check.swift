@@ -15,7 +15,8 @@ struct Check: ParsableCommand {
 
             With --outside, it says step by step whether visitors from the Internet reach a site, and why not. For \
             that, the running node asks your router, public STUN servers and your linked homes. The exit status is 0 \
-            if visitors get through, 1 if they don't, 2 if the node isn't running, and 3 if it can't tell.
+            if visitors get through, 1 if they don't, 2 if the node isn't running, and 3 if it can't tell. While \
+            the name points to a linked home, it is 1 if this home could not take over.
 
             EXAMPLES
               sudo bramble check

@@ -48,6 +48,9 @@ struct OutsideReportTests {
     @Test("a site that isn't served locally, and an address that isn't known, are named first")
     func basics() {
         expect(.unreachable, ["✗ site"], saying: "can't serve") { $0.localHTTP.result = .notServing }
+        expect(.unreachable, ["✗ site"], saying: "still copying") {
+            ($0.localHTTP.result, $0.awaitsFirstCopy) = (.notServing, true)
+        }
         expect(.unreachable, ["✗ public address", "! name"], saying: "stun says 203.0.113.7") {
             ($0.name, $0.records, $0.ipv4, $0.observations) = (nil, nil, nil, [$0.observations[0]])
         }
@@ -94,12 +97,22 @@ struct OutsideReportTests {
         }
     }
 
-    @Test("while the name points to a linked home, this one's faults are warnings")
-    func standby() {
-        expect(.reachable, ["! port 80", "! port 443"], saying: "parents\" serves it") {
+    @Test(
+        "while the name points to a linked home, the result is whether this one could take over",
+        arguments: [
+            (.serving, 0, "and this home could take over"), (.refused, 1, "but this home could not take over"),
+            (.notProbed, 3, "isn't known whether this home could"),
+        ] as [(ProbeResult, Int32, String)])
+    func standby(result: ProbeResult, exitStatus: Int32, words: String) {
+        let facts = Self.facts {
             ($0.records, $0.foreignProbes) = (["198.51.100.1"], [.init("198.51.100.1", port: 443, .otherCluster)])
-            ($0.foreignProbes[0].linkedHome, $0.probes) = ("parents", Self.probes(.refused, .refused))
+            ($0.foreignProbes[0].linkedHome, $0.probes) = ("parents", Self.probes(result, result))
         }
+        let report = OutsideReport(facts)
+        let text = report.text(terminal: TerminalInfo(width: 100, hasColour: false)).split(
+            whereSeparator: \.isWhitespace
+        ).joined(separator: " ")
+        #expect(report.isStandby && report.exitStatus == exitStatus && text.contains(words), "\(text)")
     }
 
     @Test("a closed port is a problem if visitors need it")

@@ -8,7 +8,7 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
     public enum Verdict: String, Sendable, Encodable {
         /// A request to the public address or the name has arrived, and nothing is broken.
         case reachable
-        /// Something keeps visitors out.
+        /// Something keeps visitors out of this home.
         case unreachable
         /// Nothing is known to be broken, but no request has arrived either.
         case unknown
@@ -20,6 +20,8 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
     public let ipv4: String?
     /// The home's public IPv6 address, if it has one.
     public let ipv6: String?
+    /// Whether visitors get the site from another home, so that the verdict says whether this one could take over.
+    public let isStandby: Bool
     /// The result of each step.
     public let findings: [Finding]
     /// The overall result.
@@ -39,7 +41,8 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
             findings += [Self.certificate(facts, route: names.route), ports.ipv6].compactMap { $0 }
         }
         self.findings = findings
-        let hasArrived = names.isServedElsewhere || ports.hasArrived
+        isStandby = names.route == .linkedHome && !names.findings.contains { $0.severity == .problem }
+        let hasArrived = isStandby ? ports.isReachable : names.isServedElsewhere || ports.hasArrived
         verdict = findings.contains { $0.severity == .problem } ? .unreachable : hasArrived ? .reachable : .unknown
     }
 
@@ -55,8 +58,12 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
     /// Renders the findings and the verdict.
     public func text(terminal: TerminalInfo) -> String {
         let site = name ?? "the site"
+        let elsewhere = "visitors can reach \(site) in another home"
         let summary =
             switch verdict {
+            case .reachable where isStandby: "\(elsewhere), and this home could take over"
+            case .unreachable where isStandby: "\(elsewhere), but this home could not take over"
+            case .unknown where isStandby: "\(elsewhere), but it isn't known whether this home could take over"
             case .reachable: "visitors can reach \(site)"
             case .unreachable: "some or all visitors can't reach \(site)"
             case .unknown: "it isn't known whether visitors can reach \(site)"
@@ -67,6 +74,11 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
     private static func site(_ facts: OutsideFacts) -> Finding {
         let probe = facts.localHTTP
         guard probe.result != .serving else { return .good("site", "it is served at \(probe.address)") }
+        if facts.awaitsFirstCopy == true, probe.result == .notServing {
+            return .problem(
+                "site", "this home has joined others, and is still copying their sites",
+                advice: "Wait for that. `bramble status` says if something holds it up.")
+        }
         return .problem(
             "site", "even inside your network, \(probe.result.clause) at port \(probe.port) of \(probe.address)",
             advice: "Fix this first. `bramble status` says why.")

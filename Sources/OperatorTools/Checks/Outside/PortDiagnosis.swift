@@ -6,7 +6,7 @@ internal import Wire
 /// Explains whether requests to the home's own public addresses arrive: NAT, port forwarding and the IPv6 firewall.
 struct PortDiagnosis {
     private let facts: OutsideFacts
-    /// Whether visitors depend on each family. If not, a fault is only a warning.
+    /// Whether visitors depend on each family, now or after a failover. If not, a fault is only a warning.
     private let needsIPv4, needsIPv6: Bool
 
     init(_ facts: OutsideFacts, route: NameDiagnosis.Route) {
@@ -14,7 +14,10 @@ struct PortDiagnosis {
         switch route {
         case .unknown: (needsIPv4, needsIPv6) = (true, false)
         case .direct(let ipv4, let ipv6): (needsIPv4, needsIPv6) = (ipv4, ipv6)
-        case .proxy, .linkedHome: (needsIPv4, needsIPv6) = (false, false)
+        case .proxy: (needsIPv4, needsIPv6) = (false, false)
+        case .linkedHome:
+            needsIPv4 = facts.records?.contains { IPAddress($0)?.isIPv4 == true } == true
+            needsIPv6 = !needsIPv4
         }
     }
 
@@ -25,8 +28,11 @@ struct PortDiagnosis {
         // A name that only has a private address here says nothing about what visitors get.
         guard facts.name == nil || facts.records?.contains(where: { $0 == facts.ipv4 || $0 == facts.ipv6 }) == true
         else { return false }
-        return needsIPv4 && isOpen(facts.ipv4) || needsIPv6 && isOpen(facts.ipv6)
+        return isReachable
     }
+
+    /// Whether a request has arrived at an address that visitors use, or would use after a failover.
+    var isReachable: Bool { needsIPv4 && isOpen(facts.ipv4) || needsIPv6 && isOpen(facts.ipv6) }
 
     private func isOpen(_ address: String?) -> Bool { ports.contains { probe(address, $0)?.result.hasArrived == true } }
 
