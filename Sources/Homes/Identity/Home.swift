@@ -22,6 +22,14 @@ public struct Home: Hashable, Sendable, Identifiable {
         case removalConfirmed = 2
     }
 
+    /// The use of a code by which a home has joined.
+    public struct Admission: Hashable, Sendable {
+        /// Identifies the invitation: see ``InvitationSecret/id``.
+        let invitation: String
+        /// Seconds since 1970; 0 if the inviter's clock wasn't set.
+        public let time: UInt64
+    }
+
     /// The maximum number of addresses of a home.
     public static let maxAddressCount = 4
     /// The maximum length of a name, in bytes.
@@ -41,6 +49,8 @@ public struct Home: Hashable, Sendable, Identifiable {
     public internal(set) var position: UInt32
     /// Whether the home still belongs to the list.
     public internal(set) var membership = Membership.active
+    /// How the home has joined; nil for the first home.
+    public internal(set) var admission: Admission?
     /// The number of changes of the name.
     var nameVersion: UInt32 = 0
     /// The number of changes of the addresses.
@@ -80,6 +90,9 @@ public struct Home: Hashable, Sendable, Identifiable {
         mergeAddresses(of: other)
         if role.rawValue < other.role.rawValue { role = other.role }
         position = min(position, other.position)
+        admission = [admission, other.admission].compactMap { $0 }.min {
+            ($0.time, $0.invitation) < ($1.time, $1.invitation)
+        }
         advance(to: other.membership)
     }
 
@@ -99,6 +112,9 @@ extension ByteWriter {
             writer.writeAddresses(home.addresses)
             writer.writeBytes([home.role.rawValue, home.membership.rawValue])
             for number in [home.position, home.nameVersion, home.addressVersion] { writer.writeInteger(number) }
+            guard let admission = home.admission else { return }
+            writer.writeString(admission.invitation)
+            writer.writeInteger(admission.time)
         }
     }
 }
@@ -112,6 +128,9 @@ extension ByteReader {
         home.membership = Home.Membership(rawValue: try reader.readInteger()) ?? .removalConfirmed
         home.position = try reader.readInteger()
         (home.nameVersion, home.addressVersion) = (try reader.readInteger(), try reader.readInteger())
+        if reader.readableBytes > 0 {
+            home.admission = Home.Admission(invitation: try reader.readString(), time: try reader.readCounter())
+        }
         return home
     }
 

@@ -98,9 +98,10 @@ public struct HomeEditor: Sendable {
     /// On the inviting side, uses up an invitation and adds the home. Returns the entries of both homes.
     ///
     /// The same home gets the same answer again, in case it has missed the first.
-    public mutating func admit(_ publicKey: [UInt8], addresses: [HomeAddress], with secret: InvitationSecret)
-        throws(HomeProblem) -> HomeList
-    {
+    /// - Parameter time: Seconds since 1970; 0 if the clock isn't set.
+    public mutating func admit(
+        _ publicKey: [UInt8], addresses: [HomeAddress], with secret: InvitationSecret, at time: UInt64 = 0
+    ) throws(HomeProblem) -> HomeList {
         guard let linked = stored.linked, let index = stored.invitations.firstIndex(where: { $0.secret == secret })
         else { throw .refused(.expired) }
         let (invitation, id) = (stored.invitations[index], HomeID(publicKey: publicKey))
@@ -112,10 +113,11 @@ public struct HomeEditor: Sendable {
             throw .refused(.unavailable)
         }
         guard linked.list.active.count < HomeList.maxCount else { throw .refused(.full) }
-        let home = Home(
+        var home = Home(
             publicKey: publicKey, name: invitation.name,
             addresses: addresses.isEmpty ? invitation.guestAddresses : addresses, role: invitation.role,
             position: linked.list.nextPosition)
+        home.admission = Home.Admission(invitation: secret.id, time: time)
         stored.invitations[index].usedBy = id
         updateList { $0.insert(home) }
         return HomeList([linked.own, home])

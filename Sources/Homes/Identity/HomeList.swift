@@ -12,7 +12,7 @@ public struct HomeList: Hashable, Sendable {
     private var entries: [HomeID: Home] = [:]
 
     /// Creates a list.
-    public init(_ homes: [Home] = []) { for home in homes { entries[home.id, default: home].merge(home) } }
+    public init(_ homes: [Home] = []) { for home in homes { insert(home) } }
 
     /// All entries in the order of joining, with the names that they were given.
     public var all: [Home] { entries.values.sorted { ($0.position, $0.id) < ($1.position, $1.id) } }
@@ -30,10 +30,14 @@ public struct HomeList: Hashable, Sendable {
         return homes
     }
 
-    /// The linked homes that were given the name of an earlier one. A code that is used on both sides of a split cluster
-    /// causes that.
+    /// The linked homes that were given the name of an earlier one.
     public var duplicates: [(givenName: String, home: Home)] {
         active.compactMap { home in entries[home.id].flatMap { $0.name == home.name ? nil : ($0.name, home) } }
+    }
+
+    /// The homes that were removed because a home that is still linked had used their code before.
+    public var reusedCodes: [(kept: Home, removed: Home)] {
+        active.flatMap { home in users(ofCodeOf: home).dropFirst().map { (kept: home, removed: $0) } }
     }
 
     /// The entry of a home, linked or removed.
@@ -43,7 +47,20 @@ public struct HomeList: Hashable, Sendable {
     var nextPosition: UInt32 { min(entries.values.map(\.position).max() ?? 0, .max - 1) + 1 }
 
     /// Adds a home, or merges its entry.
-    mutating func insert(_ home: Home) { entries[home.id, default: home].merge(home) }
+    ///
+    /// Each part of a split cluster may have accepted the same code. All homes that used it after the first are removed.
+    mutating func insert(_ home: Home) {
+        entries[home.id, default: home].merge(home)
+        for later in users(ofCodeOf: home).dropFirst() { advance(later.id, to: .removed) }
+    }
+
+    /// Returns the homes that have joined with the same code as this one, removed ones included, earliest first.
+    private func users(ofCodeOf home: Home) -> [Home] {
+        guard let invitation = home.admission?.invitation else { return [] }
+        return entries.values.filter { $0.admission?.invitation == invitation }.sorted {
+            ($0.admission?.time ?? 0, $0.id) < ($1.admission?.time ?? 0, $1.id)
+        }
+    }
 
     /// Gives a home another name.
     mutating func rename(_ id: HomeID, to name: String) {

@@ -30,9 +30,11 @@ struct EditedHome {
         return try edit { try $0.invite(invitation, addresses: [try #require(HomeAddress("home.example.org"))]) }
     }
 
-    mutating func join(_ inviter: inout EditedHome, with code: InvitationCode) throws {
+    mutating func join(_ inviter: inout EditedHome, with code: InvitationCode, at time: UInt64 = 0) throws {
         let join = try edit { try $0.beginJoin(code, addresses: []) }
-        let list = try inviter.edit { try $0.admit(join.identity.publicKey, addresses: [], with: code.secret) }
+        let list = try inviter.edit {
+            try $0.admit(join.identity.publicKey, addresses: [], with: code.secret, at: time)
+        }
         try edit { try $0.completeJoin(join, with: list) }
     }
 

@@ -96,6 +96,7 @@ struct HomeListTests {
         try parents.hear(before)
         let names = try home.linked.list.active.map(\.name)
         #expect(try home.linked.list == parents.linked.list)
+        #expect(try !home.linked.list.duplicates.isEmpty && home.linked.list.reusedCodes.isEmpty)
         #expect(names.count == 8 && Set(names).count == 8 && names.allSatisfy(Home.isValidName))
     }
 
@@ -132,20 +133,40 @@ struct HomeListTests {
         #expect(try parents.linked.identity == join.identity)
     }
 
-    @Test("a code that is used on both sides of a split is noticed, until one of the homes is removed")
-    func codeUsedTwice() throws {
-        var (home, parents, thief) = (EditedHome(1), EditedHome(2), EditedHome(3))
+    @Test("of two homes that use one code on both sides of a split, only the first stays", arguments: [false, true])
+    func codeUsedTwice(isSwapped: Bool) throws {
+        var (home, first, second) = (EditedHome(1), EditedHome(isSwapped ? 2 : 3), EditedHome(isSwapped ? 3 : 2))
+        var vps = try home.add("vps", seed: 4)
         let code = try home.invite("parents")
         let before = home.stored
         var otherSide = home
-        try parents.join(&home, with: code)
-        try thief.join(&otherSide, with: code)
-        #expect(try home.linked.list.duplicates.isEmpty)
+        try first.join(&home, with: code, at: 100)
+        try second.join(&otherSide, with: code, at: 101)
+        let (kept, removed) = (try first.linked.own.id, try second.linked.own.id)
+        // A third home that hears both sides decides the same.
+        try vps.hear(otherSide)
+        try vps.hear(home)
+        #expect(try vps.linked.other(kept) != nil && vps.linked.other(removed) == nil)
+
         let values = SettingValues().applying(home.stored.edits(from: StoredHomes()))
-        home.stored = StoredHomes(values.applying(otherSide.stored.edits(from: before)))
-        #expect(try home.linked.list.duplicates.map(\.givenName) == ["parents"])
+            .applying(otherSide.stored.edits(from: before))
+        home.stored = StoredHomes(values)
+        #expect(try home.otherNames == ["vps", "parents"] && home.linked.other(kept) != nil)
+        #expect(try home.linked.list.reusedCodes.map { [$0.kept.id, $0.removed.id] } == [[kept, removed]])
+        try second.hear(home)
+        #expect(try second.linked.own.isRemoved)
+
         try home.edit { try $0.remove("parents") }
-        #expect(try home.linked.list.duplicates.isEmpty && home.otherNames == ["parents"])
+        home.stored = StoredHomes(values.applying(home.stored.edits(from: StoredHomes(values))))
+        #expect(try home.linked.list.reusedCodes.isEmpty && home.otherNames == ["vps"])
+    }
+
+    @Test("an entry with an admission is still read")
+    func admissionFixture() throws {
+        let fields: [UInt8] = [1, 97, 0, 0, 0, 0, 0, 0, 1] + [UInt8](repeating: 0, count: 8)
+        let admission: [UInt8] = [2, 97, 98, 0, 0, 0, 0, 0, 0, 0, 100]
+        var reader = ByteReader([0, 60] + [UInt8](repeating: 5, count: 32) + fields + admission)
+        #expect(try reader.readHome().admission == Home.Admission(invitation: "ab", time: 100))
     }
 
     @Test("the state survives the settings, and a removal survives a concurrent edit of its entry")

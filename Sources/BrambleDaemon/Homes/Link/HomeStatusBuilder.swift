@@ -15,6 +15,8 @@ struct HomeStatusBuilder {
 
     /// A home that is unreachable for this many seconds gets a warning.
     private static let warningDelay: UInt64 = 60
+    /// For how many seconds a code that was used twice gets a warning.
+    private static let reusedCodeWarningPeriod: UInt64 = 7 * 86400
 
     init(_ stored: StoredHomes, _ snapshot: DaemonState.Snapshot, at now: Instant) {
         (self.stored, self.snapshot, self.now) = (stored, snapshot, now)
@@ -25,7 +27,8 @@ struct HomeStatusBuilder {
     /// Adds the homes and their warnings to a status report.
     static func addHomes(of snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
         let stored = StoredHomes(snapshot.node?.settings.values ?? [:])
-        let homes = HomeStatusBuilder(stored, snapshot, at: now).homes
+        let builder = HomeStatusBuilder(stored, snapshot, at: now)
+        let homes = builder.homes
         guard !homes.isEmpty else { return }
         report.homes = homes
         let cutOff = homes.filter { !$0.reachable && $0.through == nil }
@@ -35,10 +38,21 @@ struct HomeStatusBuilder {
         }
         guard let linked = stored.linked, !linked.own.isRemoved else { return }
         report.warnings += linked.list.duplicates.map { name, home in
-            "The homes \(name) and \(home.name) were given the same name. One code may have been used twice, while the "
-                + "inviting nodes couldn't reach each other. Both homes are linked. Remove the one that you don't know "
-                + "with `bramble home remove`, or rename one with `bramble home rename`."
+            "The homes \(name) and \(home.name) were invited with the same name. Both are linked. Rename one with "
+                + "`bramble home rename`, or remove the one that you don't know with `bramble home remove`."
         }
+        report.warnings += linked.list.reusedCodes.filter { builder.isRecent($0.removed) }.map { kept, _ in
+            "Two homes used the code for \"\(kept.name)\" while the inviting nodes couldn't reach each other. The first "
+                + "one stays linked, and the other one was removed, but it may have got secrets. Check that `bramble "
+                + "home list --json` at the home that you invited shows it with the ID \(kept.id). If not, run "
+                + "`bramble home remove \(kept.name)`."
+        }
+    }
+
+    /// Whether a removed home has joined lately. Without clocks, that is until it has confirmed its removal.
+    private func isRecent(_ home: Home) -> Bool {
+        guard let joined = home.admission?.time, joined != 0, time != 0 else { return home.membership == .removed }
+        return time - min(joined, time) < Self.reusedCodeWarningPeriod
     }
 
     private var homes: [HomeStatus] {

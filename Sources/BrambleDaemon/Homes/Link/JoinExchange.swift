@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import HomeLink
 internal import Homes
 internal import Logging
@@ -27,7 +28,7 @@ struct JoinExchange {
             if invitation.usedBy == nil, let refusal = context.links.refusal(of: invitation) { throw .refused(refusal) }
             answer = .admitted(
                 try await context.store.change {
-                    try $0.admit(publicKey, addresses: addresses, with: invitation.secret)
+                    try $0.admit(publicKey, addresses: addresses, with: invitation.secret, at: SettingsProposal.now)
                 })
             context.logger.notice("the home \"\(invitation.name)\" has joined")
         } catch {
