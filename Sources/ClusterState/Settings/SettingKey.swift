@@ -26,6 +26,9 @@ public struct SettingKey: Hashable, Comparable, Sendable {
     /// Whether the key starts with ``receiptPrefix``. The history leaves these keys out, so no undo changes them.
     public var isReceipt: Bool { parts.starts(with: Self.receiptPrefix) }
 
+    /// The key of this setting's receipt.
+    public var receipt: SettingKey { SettingKey(Self.receiptPrefix + parts) }
+
     /// The start of the keys of this home's identity, the list of homes and the invitations. Older versions mask
     /// everything below `files`.
     public static let homesPrefix = ["files", "homes"]

@@ -78,9 +78,11 @@ struct SyncedHome {
     }
 
     /// Keeps the settings but restarts their change numbers, as a cluster does that is given a new key.
-    mutating func replaceClusterKey() {
+    /// - Parameter edits: What was changed in the file together with the key.
+    mutating func replaceClusterKey(editing edits: [SettingEdit] = []) {
         var random = SeededGenerator(seed: id.value)
         write([SettingEdit(SettingKey(SettingKey.homesPrefix + ["key"]), to: "1")])
+        store.startupProposal = edits.isEmpty ? nil : SettingsProposal(edits, source: .file)
         store.leaveCluster(as: .newKey, bringsPeers: false)
         store.resolveOffer(author: "", seniority: 0, using: &random)
     }

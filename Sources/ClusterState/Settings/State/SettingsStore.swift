@@ -59,13 +59,6 @@ public struct SettingsStore: Hashable, Sendable {
         return ranked.sorted { $0.rank == $1.rank ? $0.entry.key < $1.entry.key : $0.rank < $1.rank }.map(\.entry)
     }
 
-    /// How many change numbers were used under former keys. Only a home counts them, because other homes compare them.
-    public var numberOffset: UInt64 {
-        UInt64(values[Self.numberOffsetKey].flatMap { UInt32($0.dropFirst().dropLast()) } ?? 0)
-    }
-
-    private static let numberOffsetKey = SettingKey(SettingKey.homesPrefix + ["offset"])
-
     /// Whether the stored settings were damaged, and have not been replaced.
     public var isDamaged: Bool { offer?.kind == .damaged }
 
@@ -132,10 +125,7 @@ public struct SettingsStore: Hashable, Sendable {
     /// Turns the settings in force into an offer, because the node now belongs to another cluster.
     /// - Parameter bringsPeers: Whether the nodes of the former cluster follow, and must discard its settings too.
     mutating func leaveCluster(as kind: OfferKind, bringsPeers: Bool) {
-        var values = values
-        if values.keys.contains(where: \.isHomeEntry) {
-            values[Self.numberOffsetKey] = "\"\(numberOffset + shared.nextNumber)\""
-        }
+        let values = SettingRevisions(self).valuesForNewCluster
         offer = Offer(kind: isDamaged ? .damaged : kind, values: values, time: 0)
         baseline = startupProposal?.baseline ?? baseline
         (shared, valuesBeforeUpgrade, startupProposal) = (SharedSettings(), nil, nil)

@@ -59,7 +59,7 @@ public struct SharedSettings: Hashable, Sendable {
     var nextNumber: UInt64 { highestNumber + 1 }
 
     /// The settings that have ever been set, in no order.
-    public var writtenKeys: some Sequence<SettingKey> { registers.keys }
+    var writtenKeys: some Sequence<SettingKey> { registers.keys }
 
     /// The settings that are not at their defaults.
     public var values: SettingValues { registers.compactMapValues(\.value) }

@@ -6,9 +6,8 @@ internal import Wire
 /// Each receipt is a hidden setting below `files.received`, in hexadecimal digits. It is written in the same change as
 /// its value, so no node ever has one without the other.
 public struct SettingRegisters: Sendable {
-    private let store: SettingsStore
     private let values: SettingValues
-    private let numberOffset: UInt64
+    private let revisions: SettingRevisions
 
     /// Has the ID of the home that has last finished joining. A home gets a new ID each time it joins.
     private static let joinedKey = SettingKey(SettingKey.receiptPrefix)
@@ -16,9 +15,7 @@ public struct SettingRegisters: Sendable {
     private static let firstCopyKey = SettingKey(SettingKey.homesPrefix + ["copying"])
 
     /// Reads the settings in force.
-    public init(_ store: SettingsStore) {
-        (self.store, values, numberOffset) = (store, store.values, store.numberOffset)
-    }
+    public init(_ store: SettingsStore) { (values, revisions) = (store.values, SettingRevisions(store)) }
 
     /// Whether the home with this ID has marked what it had before it joined.
     public func hasFinishedJoining(as home: HomeID) -> Bool { values[Self.joinedKey] == Self.joinedValue(home) }
@@ -41,13 +38,13 @@ public struct SettingRegisters: Sendable {
 
     /// Returns the registers of the settings that cross.
     public func registers(where crosses: (SettingKey) -> Bool) -> [SyncKey: SyncRegister] {
-        let keys = Set(store.shared.writtenKeys).union(values.keys).map { key in
+        let keys = revisions.keys.map { key in
             key.isReceipt ? SettingKey(Array(key.parts.dropFirst(SettingKey.receiptPrefix.count))) : key
         }
         var registers: [SyncKey: SyncRegister] = [:]
         for key in Set(keys) where !key.parts.isEmpty && crosses(key) {
             registers[.setting(key)] = SyncRegister(
-                value: values[key].map(SyncValue.text), revision: revision(of: key), receipt: receipt(of: key))
+                value: values[key].map(SyncValue.text), revision: revisions[key], receipt: receipt(of: key))
         }
         return registers
     }
@@ -61,32 +58,22 @@ public struct SettingRegisters: Sendable {
             guard let key = update.key.setting else { return [] }
             var writer = ByteWriter()
             writer.writeSyncReceipt(SyncReceipt(update.entry, of: update.key, revision: update.basis.revision))
-            let receipt = SettingEdit(receiptKey(key), to: "\"" + writer.bytes.map(\.hexadecimal).joined() + "\"")
+            let receipt = SettingEdit(key.receipt, to: "\"" + writer.bytes.map(\.hexadecimal).joined() + "\"")
             return update.changesValue ? [SettingEdit(key, to: update.entry.value?.text), receipt] : [receipt]
         }
     }
 
-    /// An automatic undo has the number of the change that it undoes, and counts as the step after it. Changes after a
-    /// new cluster key continue the former numbers. Values that were only carried over must not look like new changes.
-    private func revision(of key: SettingKey) -> UInt64 {
-        guard let stamp = store.shared.stamp(of: key) else { return 0 }
-        let number = stamp.number + (stamp.source == .firstFile ? 0 : numberOffset)
-        return 2 * number + (stamp.source == .automaticUndo ? 1 : 0)
-    }
-
     private func receipt(of key: SettingKey) -> SyncReceipt? {
-        let digits = (values[Self.receiptKey(key)] ?? "").utf8.filter { $0 != UInt8(ascii: "\"") }.map {
+        let digits = (values[key.receipt] ?? "").utf8.filter { $0 != UInt8(ascii: "\"") }.map {
             $0 & 0xF + ($0 >= UInt8(ascii: "a") ? 9 : 0)
         }
         var reader = ByteReader(
             stride(from: 1, to: digits.count, by: 2).map { digits[$0 - 1] << 4 | digits[$0] })
         guard var receipt = try? reader.readSyncReceipt(of: .setting(key)) else { return nil }
-        // The number of the change wasn't known when the receipt was encoded. With a new cluster key, numbers restart.
-        receipt.revision = revision(of: Self.receiptKey(key))
+        // The number of the change wasn't known when the receipt was encoded.
+        receipt.revision = revisions[key.receipt]
         return receipt
     }
-
-    private static func receiptKey(_ key: SettingKey) -> SettingKey { SettingKey(SettingKey.receiptPrefix + key.parts) }
 
     private static func joinedValue(_ home: HomeID) -> String { "\"\(home)\"" }
 }
