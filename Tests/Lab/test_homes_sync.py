@@ -102,7 +102,8 @@ def test_sites_settings_and_tokens_cross_both_ways_and_then_nothing_is_written(i
     assert (status_at(there), status_at(there, login="ann:plum")) == (401, 200)
     assert get(there, "http.idle_timeout") != "31s"
     history = config(there, "history")
-    assert "home home" in history and "received" not in history + config(there, "show")
+    assert 'command on the linked home "home"' in history
+    assert "received" not in history + config(there, "show")
     internet.wait_until(lambda: "laptop" in tokens(parents), "the token has crossed")
 
     parents.bramble("token", "revoke", "laptop")

@@ -6,6 +6,9 @@ internal import Settings
 internal import Wire
 
 extension Home {
+    /// How the history and the list of releases name this home as the origin of a change.
+    var origin: String { "the linked home \"\(name)\"" }
+
     /// Whether this home has the same value of a setting as the others.
     func shares(_ key: SettingKey) -> Bool {
         key.crossing == .always || key.crossing == .credential && getsCredentials

@@ -47,7 +47,7 @@ struct SyncStores: Sendable {
     /// Makes one change of the settings on all nodes. Returns why it failed.
     func submit(_ edits: [SettingEdit], from home: Home) async -> String? {
         var proposal = SettingsProposal(edits, source: .command, time: SettingsProposal.now)
-        proposal.author = "home \(home.name)"
+        proposal.author = home.origin
         return await settings.submit(proposal).problem
     }
 

@@ -214,7 +214,7 @@ actor SyncWorker {
         case .failure(let error): return fail(update, from: other, error.reason)
         case nil: break
         }
-        if let reason = await stores.store(update, manifest: manifest, origin: "home \(other.name)") {
+        if let reason = await stores.store(update, manifest: manifest, origin: other.origin) {
             return fail(update, from: other, reason)
         }
         failures.didStore(update, at: MonotonicClock.now())
