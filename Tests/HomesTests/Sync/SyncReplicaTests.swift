@@ -263,6 +263,20 @@ struct SyncReplicaTests {
         #expect(!SettingRegisters(second.store).isJoining(own))
     }
 
+    @Test("a received value names the home that wrote it, until it is changed here")
+    mutating func author() {
+        let key = SettingKey(["dns", "secret"])
+        first["dns", "secret"] = "token"
+        exchange()
+        second.replaceClusterKey()
+        #expect(SettingRegisters(second.store).author(of: key) == first.id)
+        #expect(SettingRegisters(first.store).author(of: key) == nil)
+        for value in [nil, "token"] {
+            second["dns", "secret"] = value
+            #expect(SettingRegisters(second.store).author(of: key) == nil)
+        }
+    }
+
     @Test("receipts aren't in the history")
     mutating func history() {
         first["site", "listings"] = "true"

@@ -104,6 +104,9 @@ struct HomeCommands {
     }
 
     private func remove(_ name: String) async throws(HomeProblem) -> ControlReply {
+        let settings = context.daemonState.snapshot.node?.settings ?? SettingsStore()
+        let linked = context.links.homes.flatMap { $0.others.isEmpty ? nil : $0 }
+        let credentials = linked.map { SharedCredentials(settings, own: $0.own.id).all } ?? []
         guard let home = try await context.store.change({ try $0.remove(name) }) else {
             return .success("The invitation for \(name) is withdrawn.")
         }
@@ -119,12 +122,32 @@ struct HomeCommands {
             case (false, true): "\(name) is removed. It knows that, and serves on alone."
             case (false, false): "\(name) is removed. It can't be reached now, and is told when it connects."
             }
-        let advice = " It keeps what it has, so change the passwords and credentials that it shouldn't use any more."
-        let hasTunnel = home.getsCredentials && !context.daemonState.snapshot.configuration.tunnels.isEmpty
-        let tunnelAdvice =
-            " \(name) still gets visitors through the tunnel, but no new releases. To stop that, run "
-            + "`bramble tunnel remove` in that home, or give the tunnel a new token."
-        return .success(text + (isOwn ? "" : advice) + (hasTunnel ? tunnelAdvice : ""))
+        return .success(
+            ([text] + Self.advice(on: credentials, afterRemoving: home, isOwn: isOwn)).joined(separator: " "))
+    }
+
+    /// Says which credentials a removed home stops using, and which it keeps.
+    private static func advice(on credentials: [SharedCredentials.Credential], afterRemoving home: Home, isOwn: Bool)
+        -> [String]
+    {
+        let usable = home.getsCredentials ? credentials : []
+        let dropped = HumanFormat.list(usable.filter { $0.author != home.id }.map { "\($0.secret)" })
+        let kept = HumanFormat.list(usable.filter { $0.author == home.id }.map { "\($0.secret)" })
+        var advice: [String] = []
+        if !dropped.isEmpty {
+            let undo = isOwn ? " `bramble config history` has that change, and `config undo` takes it back." : ""
+            advice.append("It stops using what it got from other homes: \(dropped).\(undo)")
+        }
+        if !kept.isEmpty {
+            advice.append(
+                "It goes on using what was set in it, and so do the other homes: \(kept). Remove or replace that on "
+                    + "one side, or both take the same visitors.")
+        }
+        if !isOwn {
+            advice.append(
+                "It still knows all that it had, so change the passwords and credentials if you don't trust it.")
+        }
+        return advice
     }
 
     private func waitUntil(_ condition: () -> Bool) async -> Bool {

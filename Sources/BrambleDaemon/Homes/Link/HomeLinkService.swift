@@ -33,7 +33,8 @@ struct HomeLinkService: Service {
         addressMonitor: PublicAddressMonitor, logger: Logger
     ) {
         context = LinkContext(
-            daemonState: daemonState, store: HomeStore(settings: settings, daemonState: daemonState), mailbox: mailbox,
+            daemonState: daemonState, store: HomeStore(settings: settings, daemonState: daemonState, logger: logger),
+            mailbox: mailbox,
             addressMonitor: addressMonitor, logger: logger)
         self.apps = apps
     }

@@ -1,20 +1,23 @@
 internal import ClusterState
 internal import Homes
+internal import Logging
 internal import NodeCore
 internal import Settings
+internal import Wire
 
 /// Writes `StoredHomes` to the cluster's settings, one change at a time.
 actor HomeStore {
     private let settings: SettingsService
     private let daemonState: DaemonState
+    private let logger: Logger
     /// The changes that wait for the running one, in order; nil while none is running.
     private var queue: [CheckedContinuation<Void, Never>]?
 
     /// How often a change looks, every 100 ms, whether the node has the settings of its peers.
     private static let catchUpAttempts = 150
 
-    init(settings: SettingsService, daemonState: DaemonState) {
-        (self.settings, self.daemonState) = (settings, daemonState)
+    init(settings: SettingsService, daemonState: DaemonState, logger: Logger) {
+        (self.settings, self.daemonState, self.logger) = (settings, daemonState, logger)
     }
 
     /// Returns an editor for a state. It changes nothing by itself.
@@ -39,11 +42,17 @@ actor HomeStore {
     }
 
     private func commit<Value: Sendable>(_ edit: @Sendable (inout HomeEditor) throws -> Value) async throws -> Value {
-        let old = StoredHomes(await settings.store.values)
+        let store = await settings.store
+        let old = StoredHomes(store.values)
         var editor = try Self.editor(old)
         let value = try edit(&editor)
         let edits = editor.stored.edits(from: old)
         guard !edits.isEmpty else { return value }
+        if let own = editor.stored.linked?.own, own.isRemoved, old.linked?.others.isEmpty == false,
+            await submit(edits, dropping: SharedCredentials(store, own: own.id).received)
+        {
+            return value
+        }
         let outcome = await settings.submit(SettingsProposal(edits, source: .command, time: SettingsProposal.now))
         guard outcome != .interrupted else {
             throw HomeProblem.other(
@@ -51,6 +60,22 @@ actor HomeStore {
         }
         if let problem = outcome.problem { throw HomeProblem.other(problem) }
         return value
+    }
+
+    /// Stores this home's removal and deletes credentials in one change, so that no restart can come between the two.
+    /// Returns false if the removal still has to be stored.
+    private func submit(_ removal: [SettingEdit], dropping credentials: [SharedCredentials.Credential]) async -> Bool {
+        guard !credentials.isEmpty else { return false }
+        let edits = removal + credentials.flatMap(\.keys).map { SettingEdit($0, to: nil) }
+        var proposal = SettingsProposal(edits, source: .command, time: SettingsProposal.now)
+        proposal.author = "this home's removal"
+        let names = HumanFormat.list(credentials.map { "\($0.secret)" })
+        if let problem = await settings.submit(proposal).problem {
+            logger.error("this home still uses \(names) from other homes. Run `bramble config edit`. \(problem)")
+            return false
+        }
+        logger.warning("this home no longer uses \(names) from other homes. `bramble config history` has the change")
+        return true
     }
 
     private func waitUntilCurrent() async throws(HomeProblem) {

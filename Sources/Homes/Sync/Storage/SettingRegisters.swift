@@ -43,14 +43,22 @@ public struct SettingRegisters: Sendable {
         }
         var registers: [SyncKey: SyncRegister] = [:]
         for key in Set(keys) where !key.parts.isEmpty && crosses(key) {
-            registers[.setting(key)] = SyncRegister(
-                value: values[key].map(SyncValue.text), revision: revisions[key], receipt: receipt(of: key))
+            registers[.setting(key)] = register(of: key)
         }
         return registers
     }
 
     /// Whether a setting has a value that has come from another home.
     public func isReceived(_ key: SettingKey) -> Bool { receipt(of: key)?.stamp.isShared == true }
+
+    /// Returns the home that has written a setting's value; nil if it has none, or if it was last changed here.
+    public func author(of key: SettingKey) -> HomeID? {
+        let register = register(of: key)
+        guard register.value != nil, register.matchesReceipt, let receipt = register.receipt, receipt.stamp.isShared,
+            register.revision <= receipt.revision
+        else { return nil }
+        return receipt.stamp.home
+    }
 
     /// Returns the edits that store these updates and their receipts.
     public static func edits(for updates: [SyncUpdate]) -> [SettingEdit] {
@@ -61,6 +69,10 @@ public struct SettingRegisters: Sendable {
             let receipt = SettingEdit(key.receipt, to: "\"" + writer.bytes.map(\.hexadecimal).joined() + "\"")
             return update.changesValue ? [SettingEdit(key, to: update.entry.value?.text), receipt] : [receipt]
         }
+    }
+
+    private func register(of key: SettingKey) -> SyncRegister {
+        SyncRegister(value: values[key].map(SyncValue.text), revision: revisions[key], receipt: receipt(of: key))
     }
 
     private func receipt(of key: SettingKey) -> SyncReceipt? {

@@ -1,0 +1,33 @@
+internal import ClusterState
+internal import Homes
+internal import Settings
+
+/// A home's credentials, with the homes in which they were set.
+struct SharedCredentials {
+    /// A tunnel, the DNS provider, or the account at the issuer.
+    struct Credential {
+        let secret: SettingKey
+        /// All settings that belong to it.
+        let keys: [SettingKey]
+        /// The home in which its secret was set.
+        let author: HomeID
+    }
+
+    let all: [Credential]
+    private let own: HomeID
+
+    init(_ store: SettingsStore, own: HomeID) {
+        let registers = SettingRegisters(store)
+        let keys = store.values.keys.filter { $0.crossing == .credential }.sorted()
+        self.own = own
+        all = keys.filter(\.isSecret).map { secret in
+            let section = keys.filter { $0.parts.first == secret.parts.first }
+            return Credential(
+                secret: secret, keys: secret.parts.first == "tunnel" ? [secret] : section,
+                author: registers.author(of: secret) ?? own)
+        }
+    }
+
+    /// Those that have come from other homes. A removed home would take their visitors with them.
+    var received: [Credential] { all.filter { $0.author != own } }
+}
