@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from cluster_settings import PEAR, PLUM, config, get, refusal, status_at
 from internet_homes import BaseHome
+from lab import new_key
 from links import entries
 from node import Node
 from test_older_releases import start_on_small_disk
@@ -152,6 +153,29 @@ def test_what_was_published_apart_is_in_both_lists_also_with_a_new_worker(intern
 
 
 @pytest.mark.short
+def test_settings_that_had_not_crossed_before_a_new_cluster_key_still_do(internet):
+    home, parents = linked(internet)
+    here, there = home.nodes[0], parents.nodes[0]
+    config(here, "set", ANN, PEAR)
+    config(here, "set", 'protect."/private".users.bob', PLUM)
+    internet.wait_until(lambda: status_at(there, login="bob:plum") == 200, "the users have crossed")
+    there.stop()
+    config(here, "set", ANN, PLUM)
+    config(here, "unset", 'protect."/private".users.bob')
+    home.publish({"index.html": "second", "private/index.html": "secret"})
+    unshared = releases(here)[0]["release"]
+    here.stop()
+    here.configuration["cluster"]["key"] = new_key()
+    home.start()
+    there.start(write=False)
+    for place in (home, parents):
+        place.wait_formed()
+    internet.wait_until(lambda: status_at(there, login="ann:plum") == 200, "the new password has crossed", 120)
+    assert [status_at(node, login="bob:plum") for node in (here, there)] == [401, 401]
+    internet.wait_until(lambda: page(home) == page(parents), "the homes serve the same release")
+    assert unshared in [release["release"] for release in releases(here)]
+
+
 def test_a_joining_home_takes_the_site_from_the_inviters_folder_and_keeps_its_pages_private(internet):
     home, parents = internet.add_home("home"), internet.add_home("parents", cgnat=True)
     internet.start()

@@ -3,22 +3,24 @@ import Testing
 
 @testable import Homes
 
-@Suite("Changes that haven't crossed when a home gets a new cluster key")
+@Suite("A home that gets a new cluster key")
 struct NewClusterKeyTests {
     private var first = SyncedHome(1)
     private var second = SyncedHome(2)
+
+    private mutating func exchange() { SyncedHome.exchange(&first, &second) }
 
     /// Gives both homes two settings and a user. `second` has written them last.
     private mutating func share(wereReceived: Bool) {
         if wereReceived {
             (first["site", "fallback"], first["site", "listings"]) = ("received", "received")
             first.protect("/private", hash: "received")
-            SyncedHome.exchange(&first, &second)
+            exchange()
         }
         for number in 0..<20 { second["site", "fallback"] = "old \(number)" }
         second["site", "listings"] = "old"
         second.protect("/private")
-        SyncedHome.exchange(&first, &second)
+        exchange()
     }
 
     @Test("changes and removals cross afterwards", arguments: [false, true], [1, 2])
@@ -31,7 +33,7 @@ struct NewClusterKeyTests {
         for _ in 0..<keyCount { second.replaceClusterKey() }
         second.restart()
         #expect(second.sentEntries == entries)
-        SyncedHome.exchange(&first, &second)
+        exchange()
         #expect(first.settings == expected && second.settings == expected)
     }
 
@@ -39,8 +41,39 @@ struct NewClusterKeyTests {
     mutating func editedWithKey(wereReceived: Bool) {
         share(wereReceived: wereReceived)
         second.replaceClusterKey(editing: [SettingEdit(SettingKey(["site", "fallback"]), to: "new")])
-        SyncedHome.exchange(&first, &second)
+        exchange()
         #expect(first["site", "fallback"] == "new" && second.settings == first.settings)
+    }
+
+    @Test("a home that was given a new cluster key loses none of its later changes")
+    mutating func newClusterKey() {
+        for number in 0..<20 {
+            first["site", "fallback"] = "old \(number)"
+            exchange()
+        }
+        second.replaceClusterKey()
+        for number in 0..<10 {
+            second["site", "fallback"] = "new \(number)"
+            exchange()
+            #expect(first["site", "fallback"] == "new \(number)" && second.settings == first.settings)
+        }
+    }
+
+    @Test("after each new cluster key, a change made while apart wins, and an old value doesn't", arguments: [0, 1])
+    mutating func changeAfterNewKey(receivedCount: Int) {
+        for _ in 0..<receivedCount { first["site", "fallback"] = "received" }
+        exchange()
+        for number in 0..<20 { second["site", "fallback"] = "old \(number)" }
+        second["site", "listings"] = "old"
+        exchange()
+        for value in ["new", "newer"] {
+            second.replaceClusterKey()
+            second["site", "fallback"] = value
+            first["site", "listings"] = value
+            exchange()
+            #expect(first["site", "fallback"] == value && second["site", "listings"] == value)
+            #expect(second.settings == first.settings)
+        }
     }
 
     @Test("the revisions that were carried over in the first format are still read")

@@ -215,42 +215,11 @@ struct SyncReplicaTests {
         #expect(first.served[.mainSite] == release(2) && second.served == first.served)
     }
 
-    @Test("a home that was given a new cluster key loses none of its later changes")
-    mutating func newClusterKey() {
-        for number in 0..<20 {
-            first["site", "fallback"] = "old \(number)"
-            exchange()
-        }
-        second.replaceClusterKey()
-        for number in 0..<10 {
-            second["site", "fallback"] = "new \(number)"
-            exchange()
-            #expect(first["site", "fallback"] == "new \(number)" && second.settings == first.settings)
-        }
-    }
-
     @Test("a state carries the releases of the sender's other links")
     func linkedReleases() throws {
         var state = SyncState(entries: nil, release: "7")
         state.linkedReleases = [HomeID(3): "5", HomeID(4): ""]
         #expect(try SyncState.decode(state.encoded) == state)
-    }
-
-    @Test("after each new cluster key, a change made while apart wins, and an old value doesn't", arguments: [0, 1])
-    mutating func changeAfterNewKey(receivedCount: Int) {
-        for _ in 0..<receivedCount { first["site", "fallback"] = "received" }
-        exchange()
-        for number in 0..<20 { second["site", "fallback"] = "old \(number)" }
-        second["site", "listings"] = "old"
-        exchange()
-        for value in ["new", "newer"] {
-            second.replaceClusterKey()
-            second["site", "fallback"] = value
-            first["site", "listings"] = value
-            exchange()
-            #expect(first["site", "fallback"] == value && second["site", "listings"] == value)
-            #expect(second.settings == first.settings)
-        }
     }
 
     @Test("a home that has joined is joining until its first sync, and the first home never is")
