@@ -24,13 +24,15 @@ public struct StoredHomes: Hashable, Sendable {
 
     /// Reads the entries among a cluster's settings. Damaged and unknown ones are ignored.
     public init(_ values: SettingValues = [:]) {
-        func reader(_ parts: String...) -> ByteReader { Self.reader(of: values[Self.key(parts)]) }
+        func reader(_ parts: String...) -> ByteReader { ByteReader(hiddenValue: values[Self.key(parts)]) }
         var (key, join) = (reader("key"), reader("join"))
         pendingJoin = try? join.readPendingJoin()
         guard let identity = try? key.readIdentity() else { return }
         func readers(_ kind: String) -> [ByteReader] {
             let prefix = Self.key(["\(identity.id)", kind]).parts
-            return values.keys.filter { $0.parts.starts(with: prefix) }.sorted().map { Self.reader(of: values[$0]) }
+            return values.keys.filter { $0.parts.starts(with: prefix) }.sorted().map {
+                ByteReader(hiddenValue: values[$0])
+            }
         }
         var list = HomeList()
         for var entry in readers("home") {
@@ -72,7 +74,7 @@ public struct StoredHomes: Hashable, Sendable {
         func set(_ parts: String..., write: (inout ByteWriter) -> Void) {
             var writer = ByteWriter()
             write(&writer)
-            values[Self.key(parts)] = "\"" + writer.bytes.map(\.hexadecimal).joined() + "\""
+            values[Self.key(parts)] = writer.hiddenValue
         }
         if let pendingJoin { set("join") { $0.writePendingJoin(pendingJoin) } }
         guard let linked else { return values }
@@ -89,15 +91,4 @@ public struct StoredHomes: Hashable, Sendable {
     }
 
     private static func key(_ parts: [String]) -> SettingKey { SettingKey(SettingKey.homesPrefix + parts) }
-
-    /// Returns a reader for the bytes of a value; an empty one if it is missing or isn't hexadecimal.
-    private static func reader(of value: String?) -> ByteReader {
-        let digits = (value ?? "").dropFirst().dropLast().map(\.hexDigitValue)
-        var bytes: [UInt8] = []
-        for index in stride(from: 1, to: digits.count, by: 2) {
-            guard let high = digits[index - 1], let low = digits[index] else { return ByteReader([UInt8]()) }
-            bytes.append(UInt8(high << 4 | low))
-        }
-        return ByteReader(bytes)
-    }
 }

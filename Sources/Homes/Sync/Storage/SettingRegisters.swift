@@ -66,7 +66,7 @@ public struct SettingRegisters: Sendable {
             guard let key = update.key.setting else { return [] }
             var writer = ByteWriter()
             writer.writeSyncReceipt(SyncReceipt(update.entry, of: update.key, revision: update.basis.revision))
-            let receipt = SettingEdit(key.receipt, to: "\"" + writer.bytes.map(\.hexadecimal).joined() + "\"")
+            let receipt = SettingEdit(key.receipt, to: writer.hiddenValue)
             return update.changesValue ? [SettingEdit(key, to: update.entry.value?.text), receipt] : [receipt]
         }
     }
@@ -76,11 +76,7 @@ public struct SettingRegisters: Sendable {
     }
 
     private func receipt(of key: SettingKey) -> SyncReceipt? {
-        let digits = (values[key.receipt] ?? "").utf8.filter { $0 != UInt8(ascii: "\"") }.map {
-            $0 & 0xF + ($0 >= UInt8(ascii: "a") ? 9 : 0)
-        }
-        var reader = ByteReader(
-            stride(from: 1, to: digits.count, by: 2).map { digits[$0 - 1] << 4 | digits[$0] })
+        var reader = ByteReader(hiddenValue: values[key.receipt])
         guard var receipt = try? reader.readSyncReceipt(of: .setting(key)) else { return nil }
         // The number of the change wasn't known when the receipt was encoded.
         receipt.revision = revisions[key.receipt]
