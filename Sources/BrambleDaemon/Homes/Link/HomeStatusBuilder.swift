@@ -42,10 +42,9 @@ struct HomeStatusBuilder {
                 + "`bramble home rename`, or remove the one that you don't know with `bramble home remove`."
         }
         report.warnings += linked.list.reusedCodes.filter { builder.isRecent($0.removed) }.map { kept, _ in
-            "Two homes used the code for \"\(kept.name)\" while the inviting nodes couldn't reach each other. The first "
-                + "one stays linked, and the other one was removed, but it may have got secrets. Check that `bramble "
-                + "home list --json` at the home that you invited shows it with the ID \(kept.id). If not, run "
-                + "`bramble home remove \(kept.name)`."
+            "Two homes used the code for \"\(kept.name)\" while the inviting nodes couldn't reach each other. One stays "
+                + "linked. The other was removed, but may have got secrets. Run `bramble home list --json` in the home "
+                + "that you invited. Unless its own ID is \(kept.id), run `bramble home remove \(kept.name)` here."
         }
     }
 
