@@ -186,8 +186,8 @@ bench-publish: setup-bench $(MEASURED) ## a new site on all nodes, beside rsync,
 bench-settings: setup-bench $(MEASURED) ## a changed setting on ten nodes, beside nginx, a minute (NODES=3 RUNS=10)
 	@exec $(BENCH) Tests/Lab/bench_settings.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
 
-bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies beside rsync, an idle link, half an hour (SHORT=1: two minutes)
-	@exec $(BENCH) Tests/Lab/bench_homes.py $(if $(SHORT),--short)
+bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies beside rsync, an idle link, 15 minutes (SHORT=1, ONLY="page copy idle failover")
+	@exec $(BENCH) Tests/Lab/bench_homes.py $(if $(SHORT),--short) $(if $(ONLY),--only $(ONLY))
 
 bench-boot: setup-qemu ## the image's start, memory and writes beside a stock Debian 13 with nginx, an hour (RUNS=3 MINUTES=20)
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image

@@ -37,6 +37,7 @@ FILE_SIZE = 20_000
 RSYNC_PORT = 873
 DAY = 86400
 TIMEOUT = 600
+PARTS = ("page", "copy", "idle", "failover")
 
 
 class Plan(NamedTuple):
@@ -51,7 +52,7 @@ class Plan(NamedTuple):
     idle: float
 
 
-FULL = Plan(nodes=3, megabytes=200, changes=10, cuts=5, settle=60, idle=300)
+FULL = Plan(nodes=3, megabytes=200, changes=10, cuts=5, settle=20, idle=120)
 SHORT = Plan(nodes=1, megabytes=2, changes=2, cuts=1, settle=3, idle=10)
 
 
@@ -115,21 +116,24 @@ def changes(title: str, home: Home, parents: Home, folder: str, plan: Plan) -> l
     return table.median_and_max(title, [ours, theirs], 1000, 1000)
 
 
-def copies(home: Home, parents: Home, plan: Plan) -> list[Row]:
-    """Changes in a small site, the first copy of a large one, and changes in that."""
-    small, large = f"{home.directory}/small", f"{home.directory}/large"
-    files = plan.megabytes * MEGABYTE // FILE_SIZE
-    start_rsync(parents)
+def small_site(home: Home, parents: Home) -> str:
+    """Gives both homes a site of 20 files, and returns its folder."""
+    small = f"{home.directory}/small"
     make_site(small, 20, FILE_SIZE)
     time_bramble(home, parents, small, "small", 0.1)
     time_rsync(home, parents, small)
-    rows = changes("one changed page of 20", home, parents, small, plan)
+    return small
+
+
+def copies(home: Home, parents: Home, plan: Plan) -> list[Row]:
+    """The first copy of a large site, and changes in it."""
+    large, files = f"{home.directory}/large", plan.megabytes * MEGABYTE // FILE_SIZE
     make_site(large, files, FILE_SIZE)
     ours, theirs = time_bramble(home, parents, large, "large", 0.1), time_rsync(home, parents, large)
     say(f"first copy: {ours:.1f} s, rsync {theirs:.1f} s")
     title = f"first copy of {plan.megabytes} MB over {MBITS} Mbit/s"
-    rows += changes(f"one changed page of {files}", home, parents, large, plan)
-    return [*rows, Row(title, "s", [Figure(ours), Figure(theirs)], 1.1 * theirs)]
+    first = Row(title, "s", [Figure(ours), Figure(theirs)], 1.1 * theirs)
+    return [*changes(f"one changed page of {files}", home, parents, large, plan), first]
 
 
 def files_of(*homes: Home) -> dict[Path, tuple[int, int]]:
@@ -190,27 +194,35 @@ def failovers(internet: Internet, home: Home, parents: Home, plan: Plan) -> list
     return table.median_and_max("home cut off, until the record is changed", [times, []], 30, 30, "s") + rows
 
 
-def measure(plan: Plan) -> list[Row]:
-    """All rows, with the same two homes."""
+def measure(plan: Plan, parts: list[str]) -> list[Row]:
+    """The rows of these parts, with the same two homes."""
     with Internet() as internet:
         home, parents = internet.add_home("home", plan.nodes), internet.add_home("parents")
         home.line.shape(delay=ROUND_TRIP / 2, mbits=MBITS)
         internet.start()
         internet.link(home, parents)
-        rows = copies(home, parents, plan) + idle("idle link", home, parents, plan, 10)
-        return rows + failovers(internet, home, parents, plan)
+        start_rsync(parents)
+        small = small_site(home, parents)
+        steps = {
+            "page": lambda: changes("one changed page of 20", home, parents, small, plan),
+            "copy": lambda: copies(home, parents, plan),
+            "idle": lambda: idle("idle link", home, parents, plan, 10),
+            "failover": lambda: failovers(internet, home, parents, plan),
+        }
+        return [row for part in PARTS if part in parts for row in steps[part]()]
 
 
 def main() -> int:
     """Measures, and prints the table."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--short", action="store_true", help="small sizes and few runs, to see that it works")
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="the parts to measure")
     parser.add_argument("--output", default=OUTPUT, help="where the JSON goes")
     options = parser.parse_args()
     demand("bench-homes", "rsync", "tc", "knotd", "unbound", "turnserver")
     plan = SHORT if options.short else FULL
     try:
-        rows = measure(plan)
+        rows = measure(plan, options.only)
     except HarnessError as error:
         print(f"bench-homes: {error}", file=sys.stderr)
         return 1
