@@ -49,7 +49,7 @@ let layers: [Target] = [
     .target(
         name: "BrambleDaemon",
         dependencies: [
-            "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
+            "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", logging, lifecycle, signals,
         ],
@@ -63,6 +63,16 @@ let layers: [Target] = [
             system, .product(name: "Subprocess", package: "swift-subprocess"),
         ],
         swiftSettings: strict),
+    .target(
+        name: "Dashboard",
+        dependencies: [
+            "ControlAPI", "Settings", "Archives", "Releases", "ClusterState", "Wire", "CDashboardPages", crypto,
+            logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "Hummingbird", package: "hummingbird"),
+            .product(name: "HummingbirdCore", package: "hummingbird"),
+            .product(name: "HummingbirdTLS", package: "hummingbird"),
+        ],
+        swiftSettings: strict),
+    .target(name: "CDashboardPages", exclude: ["web"]),
     .target(
         name: "ControlAPI",
         dependencies: [
@@ -281,6 +291,7 @@ let package = Package(
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
         .package(url: "https://github.com/LebJe/TOMLKit", from: "0.6.0"),
     ],
     targets: layers + (isFuzzing ? [] : simulator + tests) + fuzzing
