@@ -4,7 +4,7 @@ public import Releases
 internal import Synchronization
 public import Wire
 
-/// The peer-to-peer TLS service that transfers releases and visit statistics, and tunnels connections to apps.
+/// The peer-to-peer TLS service that carries releases, visit statistics and control requests, and tunnels connections to apps.
 ///
 /// Both sides authenticate with a cluster key. Nodes that fetch the same release at the same time share the work: see
 /// ``fetch(_:from:with:known:maxBytes:progress:)``.
@@ -16,6 +16,12 @@ public final class Exchange: Sendable {
         var connectionLimits = PeerAuthenticator.Limits()
         var fetching = FetchSettings()
     }
+
+    /// Executes a peer's control request and returns the reply; nil for a request that it doesn't know.
+    package typealias ControlHandler = @Sendable ([UInt8]) async -> [UInt8]?
+
+    /// The maximum size of the reply to a control request.
+    package static let maxControlReplyBytes = 2 << 20
 
     private let port: UInt16
     private let localNode: @Sendable () -> NodeID
@@ -30,6 +36,7 @@ public final class Exchange: Sendable {
     private let tunnels = TunnelCounter()
     private let pool: ExchangeConnectionPool
     private let homeConnector = Mutex<HomeTunnelTarget.Connector?>(nil)
+    private let controlHandler = Mutex<ControlHandler?>(nil)
     private let boundPort = Mutex<UInt16?>(nil)
     private let mirrors = Mutex([ReleaseID: Task<Void, Never>]())
 
@@ -79,6 +86,9 @@ public final class Exchange: Sendable {
         homeConnector.withLock { $0 = connector }
     }
 
+    /// Lets peers send control requests. Call it before ``run()``.
+    package func setControlHandler(_ handler: @escaping ControlHandler) { controlHandler.withLock { $0 = handler } }
+
     /// Listens and serves peers until the task is cancelled. Throws a ``ListenError`` if the port can't be bound.
     public func run() async throws {
         let (accepted, continuation) = AsyncStream.makeStream(of: PeerConnection.self)
@@ -88,7 +98,8 @@ public final class Exchange: Sendable {
         let socket = try await ExchangeListener.open(settings.address, port: port, to: authenticator)
         boundPort.withLock { $0 = socket.localAddress?.port.flatMap(UInt16.init(exactly:)) }
         let server = ExchangeServer(
-            store: store, keys: keys, arrivals: arrivals, sentCounter: sentCounter, visitStatistics: visitStatistics)
+            store: store, keys: keys, arrivals: arrivals, sentCounter: sentCounter, visitStatistics: visitStatistics,
+            controlHandler: controlHandler.withLock { $0 })
         await withDiscardingTaskGroup { group in
             for await connection in accepted { group.addTask { await server.serve(connection) } }
             group.cancelAll()
@@ -109,6 +120,24 @@ public final class Exchange: Sendable {
             connection.stream.close()
             return nil
         }
+    }
+
+    /// Sends a request to a peer's control handler and returns the reply. `timeout` limits each wait for bytes.
+    package func sendControlRequest(_ request: [UInt8], to peer: Peer, timeout: Duration)
+        async throws(ControlCallError) -> [UInt8]
+    {
+        guard request.count <= Frames.maxRequestBytes else { throw .requestTooLarge }
+        guard var connection = try? await pool.checkOut(to: peer.address) else { throw .unreachable }
+        let reply: [UInt8]?
+        do {
+            reply = try await connection.sendControlRequest(request, timeout: TimeAmount(timeout))
+        } catch {
+            connection.stream.close()
+            throw .unreachable
+        }
+        pool.checkIn(connection)
+        guard let reply else { throw .unsupported }
+        return reply
     }
 
     /// Fetches a release durably into the store and returns its manifest.

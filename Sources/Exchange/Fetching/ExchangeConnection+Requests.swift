@@ -22,7 +22,7 @@ extension ExchangeConnection {
                 try await ExchangeThreads.runBlocking {
                     Self.applyDelta(payload.elements, known: known, store: store)
                 }
-            case .unsupported, .chunk, .visits: throw StreamError.malformed
+            case .unsupported, .chunk, .visits, .control: throw StreamError.malformed
             }
         guard kind == .absent || manifest?.id == release else { throw StreamError.malformed }
         return manifest
@@ -62,6 +62,18 @@ extension ExchangeConnection {
         try await sendRequest(.visits, [])
         let (kind, count) = try await readResponseHeader()
         guard kind == .visits, count <= Frames.maxVisitsBytes else { throw StreamError.malformed }
+        return try await stream.read(count).elements
+    }
+
+    /// Sends a request to the peer's daemon and returns its reply; nil if the peer doesn't know the request.
+    mutating func sendControlRequest(_ request: [UInt8], timeout: TimeAmount) async throws -> [UInt8]? {
+        let usualTimeout = stream.timeouts.read
+        stream.timeouts.read = timeout
+        defer { stream.timeouts.read = usualTimeout }
+        try await sendRequest(.control, request)
+        let (kind, count) = try await readResponseHeader()
+        if kind == .unsupported, count == 0 { return nil }
+        guard kind == .control, count <= Exchange.maxControlReplyBytes else { throw StreamError.malformed }
         return try await stream.read(count).elements
     }
 

@@ -10,6 +10,7 @@ struct ExchangeServer: Sendable {
     let arrivals: ArrivalNotifier
     let sentCounter: SentByteCounter
     let visitStatistics: @Sendable () -> [UInt8]
+    let controlHandler: Exchange.ControlHandler?
 
     /// Responds to requests until the connection closes.
     func serve(_ connection: PeerConnection) async {
@@ -30,6 +31,9 @@ struct ExchangeServer: Sendable {
                 case .manifest: try await respond(ManifestRequest(request), on: stream)
                 case .chunks: try await respond(ChunkRequest(request), on: stream)
                 case .visits: try await send(.visits, visitStatistics(), on: stream)
+                case .control:
+                    let reply = await controlHandler?(request)
+                    try await send(reply == nil ? .unsupported : .control, reply ?? [], on: stream)
                 case nil: try await send(.unsupported, [], on: stream)
                 }
             }

@@ -14,7 +14,7 @@ struct ByteStream: Sendable {
 
     private let channel: any Channel
     private let readBuffer: NIOLoopBound<ReadBufferHandler>
-    private let timeouts: Timeouts
+    var timeouts: Timeouts
     private var buffer = ByteBuffer()
 
     /// Creates a stream. Must be called on the channel's event loop.

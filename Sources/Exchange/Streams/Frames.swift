@@ -24,6 +24,8 @@ enum Frames {
         case chunks = 2
         /// The peer's visit statistics for the last day. The request has no payload.
         case visits = 16
+        /// A request for the peer's daemon, as JSON.
+        case control = 17
     }
 
     enum ResponseKind: UInt8 {
@@ -38,6 +40,8 @@ enum Frames {
         case absent = 4
         /// Visit statistics, as JSON.
         case visits = 16
+        /// The daemon's reply, as JSON.
+        case control = 17
     }
 
     static func header(_ kind: UInt8, count: Int) -> [UInt8] {
