@@ -40,6 +40,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var sshKeys: [SSHKeyStatus]?
     /// The linked homes, for a `home` request.
     public var homes: HomesReport?
+    /// The log lines, if requested.
+    public var logs: LogReport?
     /// The code of a new invitation, which is a secret.
     public var invitationCode: String?
     /// The private pages that a join may make public.

@@ -60,6 +60,8 @@ public enum ControlRequest: Hashable, Sendable {
     case settings(SettingsRequest)
     /// Lists, links or removes homes.
     case home(HomeRequest)
+    /// Returns the latest log lines of one or all nodes.
+    case logs(LogRequest)
 
     /// The action of a `pair` request.
     public enum PairingAction: Hashable, Sendable {

@@ -22,10 +22,12 @@ struct RequestPayload: Codable {
     var digest: String?
     var config: SettingsRequestPayload?
     var home: HomeRequest?
+    var logs: LogRequest?
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
         case home
+        case logs
         case pairingAction = "wish"
     }
 
@@ -55,6 +57,9 @@ struct RequestPayload: Codable {
         case "home":
             guard let home else { throw ParseError(description: "the \"home\" with its \"action\" is missing") }
             return .home(home)
+        case "logs":
+            if let problem = logs?.problem { throw ParseError(description: problem) }
+            return .logs(logs ?? LogRequest())
         case "forget": return .forget(node: try Self.validateNode(node))
         case "roll_back": return .rollBack(release: try release.map(Self.validateRelease))
         case "remove_release": return .removeRelease(release: try Self.validateRelease(release))
@@ -180,6 +185,7 @@ extension RequestPayload {
         case .renewCertificate: self.init(command: "renew_certificate")
         case .checkOutside(let name): self.init(command: "check_outside", site: name?.description)
         case .home(let request): self.init(command: "home", home: request)
+        case .logs(let request): self.init(command: "logs", logs: request)
         case .reload: self.init(command: "reload")
         case .settings(let request): self.init(command: "config", config: SettingsRequestPayload(request))
         }

@@ -20,6 +20,7 @@ final class ControlSocketHandler: Sendable {
 
     fileprivate struct PendingOutput: Sendable {
         var responses: [Response] = []
+        var calls: [InProcessControl.Call] = []
         var notifications: [Systemd.Notification] = []
         var isClosing = false
     }
@@ -64,6 +65,9 @@ private final class ControlSocketWorker {
     private var visitCollector: VisitCollector
     /// The connections that wait for a reply from `SettingsCommandService`.
     private var settingsRequests: [UInt64: SettingsRequest] = [:]
+    /// The callbacks of the in-process calls that wait for a reply, by a number that no connection has.
+    private var callbacks: [UInt64: @Sendable (ControlReply) -> Void] = [:]
+    private var lastCallID: UInt64 = 1 << 63
     private var lastStatusLine = ""
     /// When to check whether systemd needs a new status line; nil without systemd.
     private var nextStatusCheck: Instant? = Systemd.hasNotifySocket ? .zero : nil
@@ -88,15 +92,21 @@ private final class ControlSocketWorker {
     }
 
     func run() {
+        setup.daemonState.control.setHandler { [inbox] call in inbox.post { $0.calls.append(call) } }
         while true {
             let next = [server?.nextDeadline, nextStatusCheck].compactMap { $0 }.min()
             guard let ready = try? poller.wait(until: next) else { break }
             inbox.wakeUp.clear()
             let pending = inbox.withLock { pending in
-                defer { (pending.responses, pending.notifications) = ([], []) }
+                defer { (pending.responses, pending.calls, pending.notifications) = ([], [], []) }
                 return pending
             }
             for response in pending.responses { dispatch(sendReply(for: response)) }
+            for call in pending.calls {
+                lastCallID += 1
+                callbacks[lastCallID] = call.respond
+                _ = dispatch(call.request, from: call.userID, on: lastCallID)
+            }
             for notification in pending.notifications { Systemd.notify(notification) }
             if pending.isClosing { break }
             for event in ready where event.token != Self.inboxToken { dispatch(server?.handle(event, poller: poller)) }
@@ -106,6 +116,10 @@ private final class ControlSocketWorker {
         visitCollector.cancelAll()
         for (connection, request) in settingsRequests {
             _ = send(SettingsCommandService.interruptedReply(to: request), to: connection)
+        }
+        setup.daemonState.control.setHandler(nil)
+        for respond in callbacks.values + inbox.withLock({ $0.calls }).map(\.respond) {
+            respond(InProcessControl.unavailable)
         }
         server = nil
         inbox.markStopped()
@@ -117,34 +131,36 @@ private final class ControlSocketWorker {
         while let requestLine = next {
             do throws(ControlRequest.ParseError) {
                 let request = try ControlRequest(line: requestLine.line)
-                let (inbox, connection) = (inbox, requestLine.connection)
-                let respond: @Sendable (ControlReply) -> Void = { reply in
-                    inbox.post { $0.responses.append(.init(connection: connection, request: request, reply: reply)) }
-                }
-                if case .route53Failover(let isOn) = request {
-                    return setup.dns.setRoute53Failover(isOn: isOn, respond: respond)
-                }
-                if let refusal = RootOnlyRule.refusal(
-                    of: request, by: requestLine.userID, settings: setup.daemonState.snapshot.node?.settings)
-                {
-                    next = send(.failure(refusal), to: connection)
-                    continue
-                }
-                if case .checkOutside(let name) = request { return setup.internet.check(name, respond: respond) }
-                if case .home(let homeRequest) = request {
-                    setup.daemonState.homeLinks.commands.continuation.yield(
-                        .init(request: homeRequest, respond: respond))
-                    return
-                }
-                guard case .settings(let settingsRequest) = request else {
-                    return setup.mailbox.post(.controlRequest(request, respond: respond))
-                }
-                settingsRequests[connection] = settingsRequest
-                return setup.settingsCommands.enqueue(settingsRequest, from: requestLine.userID, respond: respond)
+                next = dispatch(request, from: requestLine.userID, on: requestLine.connection)
             } catch {
                 next = send(.failure("\(error)"), to: requestLine.connection)
             }
         }
+    }
+
+    /// Passes a request to whatever executes it. If it is refused, returns the connection's next request.
+    private func dispatch(_ request: ControlRequest, from userID: UInt32?, on connection: UInt64)
+        -> ControlServer.RequestLine?
+    {
+        let respond: @Sendable (ControlReply) -> Void = { [inbox] reply in
+            inbox.post { $0.responses.append(.init(connection: connection, request: request, reply: reply)) }
+        }
+        if let refusal = RootOnlyRule.refusal(
+            of: request, by: userID, settings: setup.daemonState.snapshot.node?.settings)
+        {
+            return send(.failure(refusal), to: connection)
+        }
+        switch request {
+        case .route53Failover(let isOn): setup.dns.setRoute53Failover(isOn: isOn, respond: respond)
+        case .checkOutside(let name): setup.internet.check(name, respond: respond)
+        case .home(let homeRequest):
+            setup.daemonState.homeLinks.commands.continuation.yield(.init(request: homeRequest, respond: respond))
+        case .settings(let settingsRequest):
+            settingsRequests[connection] = settingsRequest
+            setup.settingsCommands.enqueue(settingsRequest, from: userID, respond: respond)
+        default: setup.mailbox.post(.controlRequest(request, respond: respond))
+        }
+        return nil
     }
 
     /// Completes and sends the node thread's reply, and returns the connection's next request. For a status request,
@@ -171,7 +187,11 @@ private final class ControlSocketWorker {
 
     /// Sends a reply and returns the connection's next request, if there is one.
     private func send(_ reply: ControlReply, to connection: UInt64) -> ControlServer.RequestLine? {
-        server?.respond(reply.lineOrError, to: connection, poller: poller)
+        guard let respond = callbacks.removeValue(forKey: connection) else {
+            return server?.respond(reply.lineOrError, to: connection, poller: poller)
+        }
+        respond(reply)
+        return nil
     }
 
     /// Sends the status line to systemd if it has changed.

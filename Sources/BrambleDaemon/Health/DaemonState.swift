@@ -20,6 +20,10 @@ final class DaemonState: Sendable {
     let worker = LatestValue(WorkerStatus())
     /// The linked homes, and the links to them.
     let homeLinks = HomeLinks()
+    /// Executes control requests for code in the daemon.
+    let control = InProcessControl()
+    /// The connection to other nodes. Services use it through `nodeRPC`.
+    let exchange = ExchangeReference()
 
     /// All shared values at one moment.
     struct Snapshot: Sendable {

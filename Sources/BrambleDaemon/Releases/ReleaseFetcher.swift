@@ -48,6 +48,8 @@ final class ReleaseFetcher: Service {
             logger: logger, visitStatistics: { VisitCollector.encodedCounts(daemonState) },
             appPort: { [weak apps] in apps?.port(of: $0) })
         apps.exchange = exchange
+        daemonState.exchange.value = exchange
+        exchange.setControlHandler { await daemonState.nodeRPC.respond(to: $0) }
         (self.activator, releaseManager) = (activator, activator.releaseManager)
         self.mailbox = mailbox
         self.daemonState = daemonState

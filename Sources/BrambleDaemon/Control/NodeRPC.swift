@@ -1,0 +1,177 @@
+internal import ControlAPI
+internal import Exchange
+internal import Membership
+internal import NodeCore
+internal import Synchronization
+internal import Wire
+
+/// Sends a `ControlRequest` to other nodes over `Exchange`, and executes theirs.
+///
+/// Only the requests in `RemoteRequestPolicy` pass. A request has at most 64 KiB and a reply 2 MiB. A reply comes from
+/// the network, so escape its text before it reaches a terminal or the log.
+struct NodeRPC: Sendable {
+    /// One node's outcome of a broadcast.
+    struct Response: Sendable {
+        let member: Member
+        let result: Result<ControlReply, NodeRPCError>
+
+        /// The reply, if the node has executed the request successfully.
+        var reply: ControlReply? { (try? result.get()).flatMap { $0.ok ? $0 : nil } }
+
+        /// Why there is no `reply`, for a report; nil if there is one.
+        var failure: NodeFailure? {
+            let (id, name) = ("\(member.id)", member.info.name)
+            switch result {
+            case .success(let reply):
+                return reply.ok ? nil : NodeFailure(id: id, name: name, reason: .failed, message: reply.error ?? "")
+            case .failure(let error):
+                return NodeFailure(id: id, name: name, reason: error.reason, message: error.message(node: name))
+            }
+        }
+    }
+
+    /// How long to wait for each node by default.
+    static let defaultTimeout = Duration.seconds(4)
+    /// The maximum number of requests in flight for one broadcast.
+    static let maxConcurrentRequests = 16
+
+    let daemonState: DaemonState
+
+    /// Sends a request to one member, which may be this node.
+    func send(_ request: ControlRequest, to node: NodeID, timeout: Duration = defaultTimeout) async -> Result<
+        ControlReply, NodeRPCError
+    > {
+        guard let member = daemonState.snapshot.node?.members.first(where: { $0.id == node }) else {
+            return .failure(.down)
+        }
+        return await send(request, to: member, timeout: timeout)
+    }
+
+    /// Sends a request to all members that `isIncluded` accepts, this node too. Returns a response for each, in the
+    /// order of the member list. Members that are known to be down cost no time.
+    func broadcast(
+        _ request: ControlRequest, timeout: Duration = defaultTimeout,
+        where isIncluded: (Member) -> Bool = { _ in true }
+    ) async -> [Response] {
+        let members = daemonState.snapshot.node?.members.filter(isIncluded) ?? []
+        return await Self.map(members) { Response(member: $0, result: await send(request, to: $0, timeout: timeout)) }
+    }
+
+    /// Transforms the elements concurrently, at most `maxConcurrentRequests` at a time, and keeps their order.
+    static func map<Element: Sendable, Value: Sendable>(
+        _ elements: [Element], _ transform: @escaping @Sendable (Element) async -> Value
+    ) async -> [Value] {
+        await withTaskGroup(of: (Int, Value).self) { group in
+            var values = [Value?](repeating: nil, count: elements.count)
+            for (index, element) in elements.enumerated() {
+                if index >= maxConcurrentRequests, let (done, value) = await group.next() { values[done] = value }
+                group.addTask { (index, await transform(element)) }
+            }
+            for await (done, value) in group { values[done] = value }
+            return values.compactMap { $0 }
+        }
+    }
+
+    /// Executes a peer's request. Returns the encoded reply; nil if the request is unknown or not allowed.
+    func respond(to bytes: [UInt8]) async -> [UInt8]? {
+        guard let request = try? ControlRequest(line: String(decoding: bytes, as: UTF8.self)),
+            RemoteRequestPolicy.allows(request)
+        else { return nil }
+        let reply = Array(await execute(request).lineOrError.utf8)
+        guard reply.count > Exchange.maxControlReplyBytes else { return reply }
+        return Array(ControlReply.failure("the answer is too large to send to another node").lineOrError.utf8)
+    }
+
+    /// A peer has the cluster's key, which is worth as much as root on this node.
+    private func execute(_ request: ControlRequest) async -> ControlReply {
+        await daemonState.control.execute(request, userID: 0)
+    }
+
+    private func send(_ request: ControlRequest, to member: Member, timeout: Duration) async -> Result<
+        ControlReply, NodeRPCError
+    > {
+        guard RemoteRequestPolicy.allows(request), let line = try? request.line else { return .failure(.notAllowed) }
+        guard member.state.isPresent else { return .failure(.down) }
+        return await withTaskGroup(of: Result<ControlReply, NodeRPCError>.self) { group in
+            group.addTask {
+                if member.id == daemonState.snapshot.node?.session.node { return .success(await execute(request)) }
+                return await call(member, line: line, timeout: timeout)
+            }
+            group.addTask {
+                try? await Task.sleep(for: timeout)
+                return .failure(.unreachable)
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? .failure(.unreachable)
+        }
+    }
+
+    private func call(_ member: Member, line: String, timeout: Duration) async -> Result<ControlReply, NodeRPCError> {
+        // Versions from before release replication don't listen at all.
+        guard member.info.replicatesSite else { return .failure(.olderVersion) }
+        guard let address = member.address, let exchange = daemonState.exchange.value else {
+            return .failure(.unreachable)
+        }
+        let peer = Peer(node: member.id, address: ReleasePort.address(forGossip: address))
+        do throws(ControlCallError) {
+            let bytes = try await exchange.sendControlRequest(Array(line.utf8), to: peer, timeout: timeout)
+            return (try? JSONCoding.decode(ControlReply.self, from: bytes)).map { .success($0) }
+                ?? .failure(.unreachable)
+        } catch {
+            switch error {
+            case .unreachable: return .failure(.unreachable)
+            case .unsupported: return .failure(.olderVersion)
+            case .requestTooLarge: return .failure(.notAllowed)
+            }
+        }
+    }
+}
+
+/// Why a node gave no reply.
+enum NodeRPCError: Error, Hashable, Sendable {
+    /// The node is dead, has left, or is no member. Nothing was sent.
+    case down
+    /// The node didn't reply in time. It may have executed the request.
+    case unreachable
+    /// The node's version doesn't know the request.
+    case olderVersion
+    /// The request isn't in `RemoteRequestPolicy`, or is too large. Nothing was sent.
+    case notAllowed
+
+    /// The reason in reports.
+    var reason: NodeFailure.Reason {
+        switch self {
+        case .down: .down
+        case .unreachable: .unreachable
+        case .olderVersion: .olderVersion
+        case .notAllowed: .failed
+        }
+    }
+
+    /// A message for users about the node with this name.
+    func message(node name: String) -> String {
+        switch self {
+        case .down: "\(name) isn't running"
+        case .unreachable: "\(name) didn't answer in time"
+        case .olderVersion: "\(name) runs an older version of Bramble"
+        case .notAllowed: "this request can't be sent to \(name)"
+        }
+    }
+}
+
+/// A weak reference to the daemon's `Exchange`, whose callbacks refer to `DaemonState`.
+final class ExchangeReference: Sendable {
+    private struct Storage { weak var exchange: Exchange? }
+
+    private let storage = Mutex(Storage())
+
+    var value: Exchange? {
+        get { storage.withLock { $0.exchange } }
+        set { storage.withLock { $0.exchange = newValue } }
+    }
+}
+
+extension DaemonState {
+    /// Sends requests to other nodes.
+    var nodeRPC: NodeRPC { NodeRPC(daemonState: self) }
+}

@@ -1,0 +1,16 @@
+internal import ControlAPI
+
+/// The allow list of the requests that a node executes for another one.
+///
+/// An allowed request must be answered within a few seconds, must not make the node ask further nodes, and must not
+/// return a secret.
+enum RemoteRequestPolicy {
+    /// Whether another node may send this request.
+    static func allows(_ request: ControlRequest) -> Bool {
+        switch request {
+        case .status: true
+        case .logs(let request): request.isLocal == true
+        default: false
+        }
+    }
+}

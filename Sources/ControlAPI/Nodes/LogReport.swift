@@ -1,0 +1,62 @@
+/// The latest log lines of one or all nodes.
+public struct LogReport: Codable, Hashable, Sendable {
+    /// The lines, oldest first.
+    public var lines: [LogLine]
+    /// The nodes whose lines are missing.
+    public var missing: [NodeFailure]
+    /// The reporting node's Unix time in milliseconds. The times of all lines are by this clock.
+    public var nowMilliseconds: Int64
+
+    /// Creates a report.
+    public init(lines: [LogLine], missing: [NodeFailure] = [], nowMilliseconds: Int64) {
+        (self.lines, self.missing, self.nowMilliseconds) = (lines, missing, nowMilliseconds)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case lines, missing
+        case nowMilliseconds = "now_ms"
+    }
+}
+
+/// One line of a log.
+public struct LogLine: Codable, Hashable, Sendable {
+    /// How important a line is, in ascending order.
+    public enum Level: String, Codable, Hashable, Sendable, CaseIterable, Comparable {
+        case debug, info, notice, warning, error
+
+        /// Whether `left` is less important than `right`.
+        public static func < (left: Level, right: Level) -> Bool {
+            allCases.firstIndex(of: left) ?? 0 < allCases.firstIndex(of: right) ?? 0
+        }
+    }
+
+    /// The maximum length of a message in bytes. The rest is cut off.
+    public static let maxMessageLength = 1000
+
+    /// Identifies the line among those of its node and log.
+    public var id: String
+    /// The Unix time in milliseconds.
+    public var timeMilliseconds: Int64
+    /// The name of the node.
+    public var node: String
+    /// The ID of the node.
+    public var nodeID: String
+    /// How important the line is.
+    public var level: Level
+    /// The text, with control characters escaped.
+    public var message: String
+
+    /// Creates a line.
+    public init(
+        id: String, timeMilliseconds: Int64, node: String = "", nodeID: String = "", level: Level, message: String
+    ) {
+        (self.id, self.timeMilliseconds, self.node, self.nodeID) = (id, timeMilliseconds, node, nodeID)
+        (self.level, self.message) = (level, message)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case id, node, level, message
+        case timeMilliseconds = "time_ms"
+        case nodeID = "node_id"
+    }
+}

@@ -1,0 +1,50 @@
+/// A request for the latest log lines of the daemon, an app or a tunnel's connector.
+public struct LogRequest: Codable, Hashable, Sendable {
+    /// The number of lines by default.
+    public static let defaultLimit = 200
+    /// The maximum number of lines.
+    public static let maxLimit = 1000
+    /// The maximum length of `text` in bytes.
+    public static let maxTextLength = 200
+
+    /// Only this node (given by ID, ID prefix or name); nil for all.
+    public var node: String?
+    /// The log of this app instead of the daemon's.
+    public var app: String?
+    /// The log of this tunnel's connector instead of the daemon's.
+    public var tunnel: String?
+    /// Only lines of at least this level.
+    public var level: LogLine.Level?
+    /// Only lines that contain this text, in any case.
+    public var text: String?
+    /// At most this many lines, the latest; nil for `defaultLimit`.
+    public var limit: Int?
+    /// True if the node must answer only for itself. Nodes set this when they ask each other.
+    public var isLocal: Bool?
+
+    /// Creates a request.
+    public init(
+        node: String? = nil, app: String? = nil, tunnel: String? = nil, level: LogLine.Level? = nil,
+        text: String? = nil, limit: Int? = nil
+    ) {
+        (self.node, self.app, self.tunnel) = (node, app, tunnel)
+        (self.level, self.text, self.limit) = (level, text, limit)
+    }
+
+    /// What is wrong with the request; nil if it is valid.
+    public var problem: String? {
+        if app != nil, tunnel != nil { return "ask for the log of an app or of a tunnel, not both" }
+        if let limit, !(1...Self.maxLimit).contains(limit) { return "ask for 1 to \(Self.maxLimit) lines" }
+        if let text, text.utf8.count > Self.maxTextLength {
+            return "the text to search for is longer than \(Self.maxTextLength) bytes"
+        }
+        let maxLength = RequestPayload.maxArgumentLength
+        let isValid = [node, app, tunnel].compactMap { $0 }.allSatisfy { (1...maxLength).contains($0.utf8.count) }
+        return isValid ? nil : "the name of a node, an app or a tunnel has 1 to \(maxLength) bytes"
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case node, app, tunnel, level, text, limit
+        case isLocal = "local"
+    }
+}
