@@ -24,6 +24,8 @@ final class DaemonState: Sendable {
     let control = InProcessControl()
     /// The connection to other nodes. Services use it through `nodeRPC`.
     let exchange = ExchangeReference()
+    /// Where services add events.
+    let events = EventRecorder()
 
     /// All shared values at one moment.
     struct Snapshot: Sendable {
