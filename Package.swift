@@ -67,9 +67,7 @@ let layers: [Target] = [
         name: "Dashboard",
         dependencies: [
             "ControlAPI", "Settings", "Archives", "Releases", "ClusterState", "Wire", "CDashboardPages", crypto,
-            logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "Hummingbird", package: "hummingbird"),
-            .product(name: "HummingbirdCore", package: "hummingbird"),
-            .product(name: "HummingbirdTLS", package: "hummingbird"),
+            logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ],
         swiftSettings: strict),
     .target(name: "CDashboardPages", exclude: ["web"]),
@@ -206,6 +204,10 @@ let tests: [Target] = [
         name: "ControlAPITests",
         dependencies: ["TestSupport", "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "Releases", "Wire"],
         exclude: ["Snapshots"], swiftSettings: tested),
+    .testTarget(
+        name: "DashboardTests",
+        dependencies: ["TestSupport", "Dashboard", "ControlAPI", "Settings", "ClusterState", "Wire", logging, nioCore],
+        swiftSettings: tested),
     .testTarget(
         name: "OperatorToolsTests",
         dependencies: [

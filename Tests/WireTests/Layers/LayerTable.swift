@@ -18,6 +18,12 @@ struct Layer: Sendable {
             name: "OperatorTools",
             others: ["Crypto", "FoundationEssentials", "Glibc", "Subprocess", "Synchronization", "SystemPackage"]),
         Layer(
+            name: "Dashboard", butNot: ["NodeCore", "Exchange", "ReverseProxy"],
+            others: [
+                "CDashboardPages", "Crypto", "FoundationEssentials", "Glibc", "HTTPTypes", "HummingbirdCore", "Logging",
+                "NIOCore", "NIOHTTPTypes", "NIOPosix", "NIOSSL", "ServiceLifecycle", "Synchronization",
+            ]),
+        Layer(
             name: "ControlAPI", butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange"],
             others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
         Layer(

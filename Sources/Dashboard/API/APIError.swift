@@ -1,0 +1,66 @@
+/// An error that is sent as `{"error": {"code": "…", "message": "…"}}`. Any other error of a handler is a 500.
+public struct APIError: Error, Hashable, Sendable {
+    /// The HTTP status code.
+    public var status: Int
+    /// A stable snake_case name for programs.
+    public var code: String
+    /// What happened, what still works and what to do. It never contains a secret.
+    public var message: String
+    /// The value of the `Retry-After` header, in seconds.
+    public var retryAfter: Int?
+
+    /// Creates an error with a code of its own.
+    public init(status: Int, code: String, message: String, retryAfter: Int? = nil) {
+        (self.status, self.code, self.message, self.retryAfter) = (status, code, message, retryAfter)
+    }
+
+    /// 400: a parameter or the body is malformed.
+    public static func invalid(_ message: String) -> APIError {
+        APIError(status: 400, code: "invalid_request", message: message)
+    }
+
+    /// 401: the token is missing or no longer valid.
+    public static func unauthorized(_ message: String = "Sign in first.") -> APIError {
+        APIError(status: 401, code: "unauthorized", message: message)
+    }
+
+    /// 403: the principal or the client may not do this.
+    public static func forbidden(_ message: String) -> APIError {
+        APIError(status: 403, code: "forbidden", message: message)
+    }
+
+    /// 404: there is no such thing.
+    public static func notFound(_ message: String) -> APIError {
+        APIError(status: 404, code: "not_found", message: message)
+    }
+
+    /// 409: the request is valid, but the daemon can't do it in its present state.
+    public static func refused(_ message: String) -> APIError {
+        APIError(status: 409, code: "refused", message: message)
+    }
+
+    /// 413: the body is longer than `limit` bytes.
+    public static func tooLarge(limit: Int) -> APIError {
+        APIError(status: 413, code: "too_large", message: "The request is longer than \(limit) bytes.")
+    }
+
+    /// 429: the client must wait for `retryAfter` seconds.
+    public static func tooManyRequests(_ message: String, retryAfter: Int) -> APIError {
+        APIError(status: 429, code: "too_many_requests", message: message, retryAfter: retryAfter)
+    }
+
+    /// 503: it may work later, or on another node.
+    public static func unavailable(_ message: String) -> APIError {
+        APIError(status: 503, code: "unavailable", message: message)
+    }
+}
+
+/// The body of an error response.
+struct ErrorBody: Codable, Hashable, Sendable {
+    struct Detail: Codable, Hashable, Sendable {
+        var code: String
+        var message: String
+    }
+
+    var error: Detail
+}

@@ -1,0 +1,22 @@
+public import ControlAPI
+
+/// What the routes need from the daemon.
+///
+/// Whatever a command can do goes through ``control``. An area that needs more, such as a stream of bytes, declares a
+/// protocol in this target and adds a property here.
+public struct Backend: Sendable {
+    /// Executes a request as the control socket does for root. The principal is nil for a `public` route.
+    public var control: @Sendable (ControlRequest, Principal?) async -> ControlReply
+    /// Checks bearer tokens.
+    public var authenticator: any Authenticator
+    /// The events of `GET /api/stream`.
+    public var topics: [StreamTopic] = []
+
+    /// Creates a backend without topics.
+    public init(
+        authenticator: any Authenticator,
+        control: @escaping @Sendable (ControlRequest, Principal?) async -> ControlReply
+    ) {
+        (self.authenticator, self.control) = (authenticator, control)
+    }
+}

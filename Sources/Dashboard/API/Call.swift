@@ -1,0 +1,107 @@
+internal import ControlAPI
+internal import HTTPTypes
+internal import HummingbirdCore
+internal import NIOCore
+internal import Wire
+
+/// A request that has passed the guards and the check of its scope, as a handler sees it.
+struct Call: Sendable {
+    let backend: Backend
+    /// The client's address; never that of a proxy.
+    let clientAddress: IPAddress
+    /// Whether the connection uses TLS.
+    let isSecure: Bool
+    /// The owner of the bearer token; nil on a `public` route.
+    let principal: Principal?
+    /// The decoded path parameters and declared query parameters.
+    let parameters: [String: String]
+    let request: Request
+
+    /// The site or app for which the scope `publish` was checked.
+    var publishTarget: PublishTarget {
+        get throws(APIError) {
+            switch (parameters["app"], parameters["site"]) {
+            case (nil, nil): return .site(nil)
+            case (let app?, nil): return .app(app)
+            case (nil, let site?):
+                guard let host = HostName(site) else {
+                    throw .invalid("\"site\" must be the name of a host, such as blog.example.org.")
+                }
+                return .site(host)
+            case (_?, _?): throw .invalid("Give either \"site\" or \"app\".")
+            }
+        }
+    }
+
+    /// Returns a path parameter, or a query parameter that must be there.
+    func required(_ name: String) throws(APIError) -> String {
+        guard let value = parameters[name] else { throw .invalid("The parameter \"\(name)\" is missing.") }
+        return value
+    }
+
+    /// Returns a query parameter.
+    func string(_ name: String) -> String? { parameters[name] }
+
+    /// Returns a parameter that must be a whole number in `range`, if it is there.
+    func integer(_ name: String, in range: ClosedRange<Int> = 0...Int.max) throws(APIError) -> Int? {
+        guard let text = parameters[name] else { return nil }
+        guard let value = Int(text), range.contains(value) else {
+            throw .invalid("\"\(name)\" must be a whole number from \(range.lowerBound) to \(range.upperBound).")
+        }
+        return value
+    }
+
+    /// Returns whether a boolean query parameter is `true`.
+    func flag(_ name: String) -> Bool { parameters[name] == "true" }
+
+    /// Returns the first header with this name.
+    func header(_ name: String) -> String? { HTTPField.Name(name).flatMap { request.headers[values: $0].first } }
+
+    /// Validates a request as the control socket does (400), executes it, and throws if the daemon refuses it (409).
+    @discardableResult
+    func send(_ request: ControlRequest) async throws(APIError) -> ControlReply {
+        guard let line = try? request.line else { throw .invalid("The request can't be encoded.") }
+        let validated: ControlRequest
+        do { validated = try ControlRequest(line: line) } catch { throw .invalid(error.description) }
+        let reply = await backend.control(validated, principal)
+        guard reply.ok else { throw .refused(reply.error ?? "The node has refused the request.") }
+        return reply
+    }
+
+    /// Sends a request, and returns one part of its reply.
+    func send<Part>(_ request: ControlRequest, for part: KeyPath<ControlReply, Part?>) async throws(APIError) -> Part {
+        guard let value = try await send(request)[keyPath: part] else {
+            throw .unavailable("The node has no answer yet. Try again in a moment.")
+        }
+        return value
+    }
+
+    /// Passes the body to `consume` chunk by chunk. Nothing more is read while `consume` is suspended.
+    func readBody(limit: Int, _ consume: ([UInt8]) async throws -> Void) async throws {
+        if let length = request.headers[.contentLength].flatMap({ Int($0) }), length > limit {
+            throw APIError.tooLarge(limit: limit)
+        }
+        var count = 0
+        for try await buffer in request.body {
+            count += buffer.readableBytes
+            guard count <= limit else { throw APIError.tooLarge(limit: limit) }
+            try await consume(Array(buffer.readableBytesView))
+        }
+    }
+
+    /// Decodes a JSON body. An error names the field, but never repeats its value.
+    func decodeBody<Value: Decodable>(_ type: Value.Type, limit: Int) async throws -> Value {
+        var bytes: [UInt8] = []
+        try await readBody(limit: limit) { bytes += $0 }
+        do {
+            return try JSONCoding.decode(type, from: bytes)
+        } catch DecodingError.keyNotFound(let key, _) {
+            throw APIError.invalid("The field \"\(key.stringValue)\" is missing.")
+        } catch DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context) {
+            let field = context.codingPath.last.map { "The field \"\($0.stringValue.prefix(64))\"" } ?? "The body"
+            throw APIError.invalid("\(field) has the wrong type.")
+        } catch {
+            throw APIError.invalid("The body isn't the JSON that this route takes. See /api/openapi.json.")
+        }
+    }
+}

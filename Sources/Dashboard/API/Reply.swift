@@ -1,0 +1,37 @@
+internal import ControlAPI
+
+/// A handler's response.
+struct Reply: Sendable {
+    /// Sends a chunk. It suspends while the client is slow, and throws when the client has gone.
+    typealias Writer = ([UInt8]) async throws -> Void
+
+    enum Body: Sendable {
+        case bytes([UInt8])
+        case stream(@Sendable (Writer) async throws -> Void)
+    }
+
+    var status = 200
+    var mediaType: String
+    /// More headers, by name.
+    var headers: [String: String] = [:]
+    var body: Body
+
+    /// Encodes a value as JSON.
+    static func json(_ value: some Encodable, status: Int = 200) throws -> Reply {
+        Reply(status: status, mediaType: "application/json", body: .bytes(try JSONCoding.encode(value)))
+    }
+
+    /// Sends what `produce` writes, with backpressure. If it throws, the client sees an incomplete response.
+    ///
+    /// With a `fileName`, browsers save the response. Unusual characters in the name are replaced.
+    static func stream(
+        _ mediaType: String, fileName: String? = nil, _ produce: @escaping @Sendable (Writer) async throws -> Void
+    ) -> Reply {
+        var reply = Reply(mediaType: mediaType, body: .stream(produce))
+        if let fileName {
+            let safe = fileName.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == ".") ? $0 : "-" }
+            reply.headers["Content-Disposition"] = "attachment; filename=\"\(String(safe))\""
+        }
+        return reply
+    }
+}
