@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover fuzz \
-        lab conformance test-slow test-homes test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-homes bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-homes bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -105,6 +105,9 @@ test-slow: setup-lab ## the lab's slow tests: floods of junk, a link that loses 
 test-homes: setup-lab ## linked homes, DNS, tunnels and routers in a small Internet of network namespaces
 	@.ci/setup-providers
 	@SWIFT="$(SWIFT)" Tests/run build lab-homes
+
+test-dashboard: setup-lab ## the dashboard in Chromium, its API under schemathesis, and alerts
+	@SWIFT="$(SWIFT)" Tests/run build lab-dashboard
 
 # The oldest version that today's must work with. It is built once.
 OLD_COMMIT := 9aff1511
