@@ -70,7 +70,7 @@ let layers: [Target] = [
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ],
         swiftSettings: strict),
-    .target(name: "CDashboardPages", exclude: ["web"]),
+    .target(name: "CDashboardPages", exclude: ["web", "jsconfig.json"]),
     .target(
         name: "ControlAPI",
         dependencies: [
