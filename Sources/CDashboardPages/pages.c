@@ -29,11 +29,29 @@ static const dashboard_file files[] = {
     BEGIN("pages/events.js")
 #embed "web/pages/events.js"
     END
+    BEGIN("pages/events/list.js")
+#embed "web/pages/events/list.js"
+    END
     BEGIN("pages/guides.js")
 #embed "web/pages/guides.js"
     END
+    BEGIN("pages/logs/viewer.js")
+#embed "web/pages/logs/viewer.js"
+    END
+    BEGIN("pages/nodes.css")
+#embed "web/pages/nodes.css"
+    END
     BEGIN("pages/nodes.js")
 #embed "web/pages/nodes.js"
+    END
+    BEGIN("pages/nodes/actions.js")
+#embed "web/pages/nodes/actions.js"
+    END
+    BEGIN("pages/nodes/joining.js")
+#embed "web/pages/nodes/joining.js"
+    END
+    BEGIN("pages/nodes/members.js")
+#embed "web/pages/nodes/members.js"
     END
     BEGIN("pages/overview.js")
 #embed "web/pages/overview.js"

@@ -1,0 +1,95 @@
+// Letting new Pis in: one by its fingerprint, or all that are plugged in during three minutes.
+import { api } from "../../api.js";
+import { subscribe } from "../../stream.js";
+import { button, card, details, dialog, format, formDialog, h, icon, notice, row, toast, update } from "../../ui/index.js";
+
+/** @typedef {import("../../types.js").Status} Status */
+/** @typedef {{name: string, address: string, fingerprint: string, has_private_pages?: boolean}} JoinRequest */
+
+/** @param {JoinRequest} request */
+async function admit({ name, address, fingerprint, has_private_pages: hasPrivatePages }) {
+  const page = `http://${address.includes(":") ? `[${address}]` : address}/`;
+  const onsubmit = () => api.post("/api/pairing/admit", { fingerprint });
+  const isAdmitted = await formDialog(
+    { title: `Admit ${name}?`, submit: "It's mine: admit it", onsubmit },
+    h(
+      "p",
+      { class: "quiet" },
+      "Any device on your network can ask, under any name. Check that ",
+      h("a", { href: page, target: "_blank", rel: "noreferrer" }, address),
+      " is the Pi that you plugged in, and that its page shows this fingerprint:",
+    ),
+    h("p", { class: "fingerprint mono" }, fingerprint),
+    h("p", { class: "quiet" }, "It gets the cluster's key, your sites, and all settings and passwords."),
+    hasPrivatePages && notice("warn", "It has private pages and brings its site along. They become public, unless the same paths are private here."),
+  );
+  if (isAdmitted) toast(`${name} gets the key and joins in a moment.`);
+}
+
+/**
+ * The Pis that ask to join, and the notice that pairing is open.
+ * @param {Status} status
+ */
+export function joinRequests({ pairing }) {
+  /** @type {JoinRequest[]} */
+  const requests = pairing?.asking ?? [];
+  /** @param {JoinRequest} request */
+  const item = (request) =>
+    h(
+      "li",
+      { class: "node-row", key: request.fingerprint },
+      h("span", { class: "tile accent" }, icon("plus")),
+      h(
+        "div",
+        { class: "grow" },
+        h("h3", null, request.name),
+        h("p", { class: "quiet small" }, request.address, " · ", h("code", { class: "nowrap" }, request.fingerprint)),
+      ),
+      row(button("Admit", { kind: "primary", icon: "check", small: true, label: `Admit ${request.name}`, onclick: () => admit(request) })),
+    );
+  const close = button("Stop now", { small: true, onclick: () => api.post("/api/pairing/close", undefined, { retry: true }) });
+  const title = requests.length === 1 ? "A Pi asks to join" : `${requests.length} Pis ask to join`;
+  return [
+    pairing?.standing === "open" &&
+      h(
+        "div",
+        { key: "pairing" },
+        notice("accent", `Every new Pi on your network can join for another ${format.duration(pairing.closes_in_seconds ?? 0)}.`, row(close)),
+      ),
+    requests.length > 0 && card({ title, key: "asking" }, h("ul", { class: "plain-list" }, requests.map(item))),
+  ];
+}
+
+/** Explains how a Pi joins. The dialog closes when one asks. */
+export function addPi() {
+  return dialog({ title: "Add a Pi" }, (close, signal) => {
+    const content = h("div", { class: "stack" });
+    async function openPairing() {
+      await api.post("/api/pairing/open", undefined, { retry: true });
+      close();
+    }
+    const steps = () => [
+      h(
+        "ol",
+        { class: "steps-list" },
+        h("li", null, "Write the Bramble image to its card."),
+        h("li", null, "Connect it to the same network, and plug it in."),
+        h("li", null, "It appears on this page. Choose Admit, and compare the fingerprint with the one on the Pi's own page."),
+      ),
+      h("p", { class: "row quiet", role: "status" }, h("span", { class: "spinner" }), "Waiting for a new Pi"),
+      details(
+        "Several at once?",
+        h("p", { class: "quiet" }, "They would form a cluster of their own. Let them in first, then plug them in. For three minutes, any device on your network can join without a check."),
+        button("Let new Pis in", { onclick: openPairing }),
+      ),
+    ];
+    /** @type {number | undefined} */
+    let known;
+    subscribe("status", (/** @type {Status} */ { pairing }) => {
+      known ??= pairing?.asking.length ?? 0;
+      if (pairing?.asking.length > (known ?? 0)) close();
+      update(content, pairing ? steps() : notice("warn", "Pairing is switched off in this node's bramble.toml. Give the new Pi's card the cluster's key."));
+    }, signal);
+    return content;
+  });
+}
