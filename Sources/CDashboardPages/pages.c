@@ -128,6 +128,39 @@ static const dashboard_file files[] = {
     BEGIN("ui/tokens.css")
 #embed "web/ui/tokens.css"
     END
+    BEGIN("upload.js")
+#embed "web/upload.js"
+    END
+    BEGIN("upload/hashes.js")
+#embed "web/upload/hashes.js"
+    END
+    BEGIN("upload/progress.js")
+#embed "web/upload/progress.js"
+    END
+    BEGIN("upload/send.js")
+#embed "web/upload/send.js"
+    END
+    BEGIN("upload/sha256.js")
+#embed "web/upload/sha256.js"
+    END
+    BEGIN("upload/sources.js")
+#embed "web/upload/sources.js"
+    END
+    BEGIN("upload/tar.js")
+#embed "web/upload/tar.js"
+    END
+    BEGIN("upload/transfer.js")
+#embed "web/upload/transfer.js"
+    END
+    BEGIN("upload/upload.css")
+#embed "web/upload/upload.css"
+    END
+    BEGIN("upload/worker.js")
+#embed "web/upload/worker.js"
+    END
+    BEGIN("upload/zip.js")
+#embed "web/upload/zip.js"
+    END
 };
 
 const dashboard_file *dashboard_file_at(size_t index) {

@@ -1,0 +1,224 @@
+// The box that publishes a dropped or chosen folder or archive. An upload goes on while other pages are shown.
+import { advice } from "./advice.js";
+import { APIError } from "./api.js";
+import { latest, subscribe } from "./stream.js";
+import { announce, button, errorMessage, field, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
+import { nodeChips, previewURL, releasesOf, siteURL, steps } from "./upload/progress.js";
+import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
+import { publish } from "./upload/transfer.js";
+
+export { siteURL };
+
+/** @typedef {import("./upload/sources.js").Source} Source */
+/** @typedef {import("./upload/transfer.js").Report} Report */
+/**
+ * @typedef {object} Upload
+ * @property {import("./upload/transfer.js").Target} target
+ * @property {AbortController} controller
+ * @property {import("./upload/transfer.js").Progress} progress
+ * @property {Set<string>} known the releases that were there before
+ * @property {Source} [source]
+ * @property {{files?: number, bytes: number}} [sent]
+ * @property {boolean} [wasRetried]
+ * @property {Report} [report]
+ * @property {unknown} [error]
+ */
+
+/**
+ * The uploads that run, or whose result is still to be seen, by site or app.
+ * @type {Map<string, Upload>}
+ */
+const uploads = new Map();
+/** Has an event "change" for any upload, and one named after the key for a finished one. */
+const changes = new EventTarget();
+
+/** @param {Upload} upload */
+const isRunning = (upload) => !upload.report && !upload.error;
+/** @param {import("./upload/progress.js").Release} release */
+const identity = (release) => `${release.number} ${release.release}`;
+
+addEventListener("beforeunload", (event) => {
+  if ([...uploads.values()].some(isRunning)) event.preventDefault();
+});
+
+/**
+ * @param {string} key @param {Upload["target"]} target
+ * @param {(signal: AbortSignal) => Source | Promise<Source>} read @param {Upload["sent"]} [sent] by an earlier attempt
+ */
+async function run(key, target, read, sent) {
+  const known = new Set(releasesOf(latest("status"), target).map(identity));
+  /** @type {Upload} */
+  const upload = { target, known, sent, controller: new AbortController(), progress: { step: "read", fraction: 0 } };
+  const notify = () => changes.dispatchEvent(new Event("change"));
+  /** @param {Upload["progress"]} progress */
+  function onprogress(progress) {
+    upload.progress = progress;
+    upload.sent = progress.missing ?? upload.sent;
+    upload.wasRetried ||= progress.isRetrying;
+    notify();
+  }
+  uploads.set(key, upload);
+  notify();
+  announce("Publishing.");
+  try {
+    upload.source = await read(upload.controller.signal);
+    upload.report = await publish(upload.source, target, onprogress, upload.controller.signal);
+    upload.source = undefined;
+  } catch (error) {
+    if (isAbort(error)) return;
+    upload.error = error;
+  }
+  notify();
+  // A box that is on the screen cancels the event.
+  const isUnseen = changes.dispatchEvent(new Event(key, { cancelable: true }));
+  if (isUnseen) toast(upload.error ? errorMessage(upload.error) : headline(upload), upload.error ? "bad" : "good");
+  else if (upload.report) announce(headline(upload));
+}
+
+/** @param {Upload} upload */
+function headline({ target, report, wasRetried }) {
+  if (report?.outcome.unchanged && !wasRetried) return "Nothing has changed";
+  return target.app ? "The Pis have your program" : report?.outcome.draft ? "Your draft is ready" : "Your site is live";
+}
+
+/** @param {Upload} upload @param {Report} report @param {import("./ui/dom.js").Child} again */
+function success(upload, { outcome, files, bytes, warnings = [], left_out: leftOut }, again) {
+  const { target, sent } = upload;
+  const name = outcome.number ? `Release ${outcome.number}` : `Draft ${outcome.release.slice(0, 8)}`;
+  const size = target.app ? format.bytes(bytes) : `${format.count(files, "file")}, ${format.bytes(bytes)}`;
+  const saved = !sent ? " No file had to be sent." : sent.files && sent.files < files ? ` Only ${format.count(sent.files, "file")} had to be sent.` : "";
+  const next = outcome.draft ? " Visitors don't see it yet." : target.app && !outcome.unchanged ? " They start it one after the other." : "";
+  const skipped = [leftOut?.faults, leftOut?.others].flatMap((list) => list?.files ?? []).map((file) => `${file.path} (${file.reason})`);
+  const link = outcome.draft ? previewURL(outcome.draft) : siteURL(target.site);
+  return [
+    h("span", { class: "tile large good" }, icon("check")),
+    h("p", { class: "state-title" }, headline(upload)),
+    h("p", { class: "quiet" }, `${name}: ${size}.${saved}${next}`),
+    nodeChips(releasesOf(latest("status"), target).find((release) => release.release === outcome.release)),
+    warnings.map((/** @type {string} */ text) => notice("warn", advice(format.sentence(text)))),
+    skipped.length > 0 && notice("neutral", `Left out: ${format.list(skipped)}.`),
+    row(!target.app && button(outcome.draft ? "Open the preview" : "Open your site", { href: link, kind: "primary", icon: "external" }), again),
+  ];
+}
+
+/**
+ * Returns the box for a site, or for an app's program. Create it once for a page.
+ * @param {{site?: string, app?: string, title?: string, allowsDraft?: boolean, onpublished?: (report: Report) => void}} options
+ * @param {AbortSignal} signal
+ */
+export function publisher({ site, app, title, allowsDraft, onpublished }, signal) {
+  const key = app ? `app ${app}` : `site ${site ?? ""}`;
+  const isLeftOut = app ? isVersionControl : isHidden;
+  const element = h("div", { class: "upload", tabindex: -1, ondragover, ondrop, ondragleave: () => element.classList.remove("over") });
+  let isDraft = false;
+  let frame = 0;
+
+  const isBusy = () => [uploads.get(key)].some((upload) => upload && isRunning(upload));
+  /** @param {Parameters<typeof run>[2]} read */
+  const start = (read) => run(key, { site, app, draft: isDraft }, read);
+
+  /** @param {DragEvent} event */
+  function ondragover(event) {
+    if (!isBusy() && event.dataTransfer?.types.includes("Files")) element.classList.add("over");
+  }
+
+  /** @param {DragEvent} event */
+  function ondrop({ dataTransfer }) {
+    element.classList.remove("over");
+    if (!isBusy() && dataTransfer?.files.length) start((cancel) => fromDrop(dataTransfer, isLeftOut, cancel));
+  }
+
+  /** @param {Event} event */
+  function onchange(event) {
+    const input = /** @type {HTMLInputElement} */ (event.currentTarget);
+    const files = [...(input.files ?? [])];
+    input.value = "";
+    if (files.length > 0) start(() => fromFiles(files, isLeftOut));
+  }
+
+  function reset() {
+    uploads.get(key)?.controller.abort();
+    uploads.delete(key);
+    render();
+  }
+
+  /** @param {string} name */
+  const pick = (name) => () => /** @type {HTMLElement | null} */ (element.querySelector(`[name=${name}]`))?.click();
+  /** @param {Event} event */
+  function setDraft(event) {
+    isDraft = /** @type {HTMLInputElement} */ (event.currentTarget).checked;
+  }
+
+  const invitation = () => [
+    h("span", { class: "tile large accent" }, icon("upload")),
+    h("p", { class: "state-title" }, title ?? (app ? "Drop your program here" : "Drop your site here")),
+    h("p", { class: "quiet" }, app ? "A folder or an archive, with a program called run in it." : "A folder or a zip. Only new files are sent."),
+    row(
+      button("Choose a folder", { icon: "folder", kind: "primary", onclick: pick("folder") }),
+      button("Choose a zip", { icon: "file", onclick: pick("archive") }),
+    ),
+    allowsDraft && field("As a draft, to look at it first", { type: "checkbox", name: "draft", checked: isDraft, onchange: setDraft }),
+    h("input", { type: "file", name: "folder", hidden: true, webkitdirectory: true, onchange }),
+    h("input", { type: "file", name: "archive", hidden: true, accept: [...archiveExtensions, ".html"].join(), onchange }),
+  ];
+
+  /** @param {Upload} upload */
+  function failure({ error, source, target, sent }) {
+    const isIncomplete = error instanceof APIError && error.code === "looks_incomplete";
+    // The last sentence of that message is advice for scripts.
+    const text = isIncomplete ? error.message.replace(/(?<=\.) (If it's|To publish these) .*$/, "") : errorMessage(error);
+    const mayRetry = source && error instanceof APIError && error.status !== 422;
+    const retry = () => void (source && run(key, { ...target, force: isIncomplete || target.force }, () => source, sent));
+    return [
+      h("span", { class: ["tile large", isIncomplete ? "warn" : "bad"] }, icon(isIncomplete ? "warning" : "error")),
+      h("p", { class: "state-title" }, isIncomplete ? "Is this the right folder?" : "This wasn't published"),
+      h("p", { class: "quiet", role: "alert" }, advice(format.sentence(text))),
+      row(button("Choose other files", { kind: "primary", onclick: reset }), mayRetry && button(isIncomplete ? "Publish anyway" : "Try again", { onclick: retry })),
+    ];
+  }
+
+  /** @param {Upload} upload */
+  const working = ({ source, progress, target, known }) => [
+    h("p", { class: "state-title" }, `Publishing ${source?.name ?? "your files"}`),
+    steps(progress, releasesOf(latest("status"), target).find((release) => !known.has(identity(release)))),
+    // From the last step on, the nodes carry on by themselves.
+    progress.step !== "copy" && button("Cancel", { onclick: reset }),
+  ];
+
+  function render() {
+    frame = 0;
+    const upload = uploads.get(key);
+    const hadFocus = element.contains(document.activeElement);
+    const [state, content] = !upload
+      ? ["idle", invitation()]
+      : upload.report
+        ? ["done", success(upload, upload.report, button("Publish again", { onclick: reset }))]
+        : upload.error
+          ? ["failed", failure(upload)]
+          : ["working", working(upload)];
+    element.dataset.state = state;
+    update(element, h("div", { key: state }, content));
+    if (hadFocus && !element.contains(document.activeElement)) element.focus({ preventScroll: true });
+  }
+
+  function scheduleRender() {
+    frame ||= requestAnimationFrame(render);
+  }
+
+  /** @param {Event} event */
+  function onfinished(event) {
+    event.preventDefault();
+    const report = uploads.get(key)?.report;
+    if (report) onpublished?.(report);
+  }
+
+  if (uploads.get(key)?.report) uploads.delete(key);
+  changes.addEventListener("change", scheduleRender, { signal });
+  changes.addEventListener(key, onfinished, { signal });
+  subscribe("status", () => uploads.has(key) && scheduleRender(), signal);
+  // This allows the drop. It also keeps the browser from leaving the page for a file that lands beside the box.
+  for (const type of ["dragover", "drop"]) addEventListener(type, (event) => event.preventDefault(), { signal });
+  signal.addEventListener("abort", () => isBusy() || uploads.delete(key));
+  render();
+  return element;
+}

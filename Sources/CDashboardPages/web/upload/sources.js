@@ -1,0 +1,86 @@
+// Turns what the user has dropped or chosen into an archive or a list of files.
+
+/**
+ * A file. For one in a zip, `blob` is the whole zip.
+ * @typedef {{path: string, blob: Blob, size: number, zip?: import("./zip.js").ZipEntry}} Entry
+ */
+/** @typedef {{name: string, archive?: File, entries?: Entry[]}} Source */
+/** @typedef {(name: string) => boolean} Filter whether a file or folder is left out */
+
+export const archiveExtensions = [".zip", ".tar", ".tgz", ".gz", ".bz2", ".xz", ".zst"];
+/** The limit of a release. */
+const maxFiles = 100_000;
+
+/**
+ * The node leaves these out of a site, so they aren't even read.
+ * @type {Filter}
+ */
+export const isHidden = (name) => name.startsWith(".") && name !== ".well-known";
+/**
+ * The node leaves these out of a program.
+ * @type {Filter}
+ */
+export const isVersionControl = (name) => [".git", ".hg", ".svn"].includes(name);
+
+/** @param {number} count */
+function checkCount(count) {
+  if (count > maxFiles) throw new Error("There are more than 100,000 files. Nothing was published. Is this the right folder?");
+}
+
+/** @param {string} path @param {Blob} blob @returns {Entry} */
+const entry = (path, blob) => ({ path: `./${path}`, blob, size: blob.size });
+
+/**
+ * The source for files that aren't in a folder.
+ * @param {File[]} files @returns {Source | undefined}
+ */
+function asArchive([file, ...others]) {
+  const isArchive = file && others.length === 0 && archiveExtensions.some((end) => file.name.toLowerCase().endsWith(end));
+  return isArchive ? { name: file.name, archive: file } : undefined;
+}
+
+/**
+ * The source for the files of an input element.
+ * @param {File[]} files @param {Filter} isLeftOut @returns {Source}
+ */
+export function fromFiles(files, isLeftOut) {
+  const folder = files[0].webkitRelativePath.split("/")[0];
+  const archive = !folder && asArchive(files);
+  if (archive) return archive;
+  const entries = files.flatMap((file) => {
+    const path = folder ? file.webkitRelativePath.slice(folder.length + 1) : file.name;
+    return path.split("/").some(isLeftOut) ? [] : entry(path, file);
+  });
+  checkCount(entries.length);
+  return { name: folder || files[0].name, entries };
+}
+
+/**
+ * The source for a drop: the content of one folder, one archive, or else the dropped things side by side.
+ * Call it in the event's handler, because the browser empties `transfer` afterwards.
+ * @param {DataTransfer} transfer @param {Filter} isLeftOut @param {AbortSignal} signal @returns {Promise<Source>}
+ */
+export async function fromDrop(transfer, isLeftOut, signal) {
+  const roots = [...transfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
+  if (!roots.some((root) => root.isDirectory)) return fromFiles([...transfer.files], isLeftOut);
+  /** @type {Entry[]} */
+  const entries = [];
+  /** @param {any} item a FileSystemEntry @param {string} path @returns {Promise<void>} */
+  async function visit(item, path) {
+    if (signal.aborted || (path && isLeftOut(item.name))) return;
+    const message = `Your browser can't read ${path || item.name}. Nothing was published.`;
+    /** @param {(resolve: (value: any) => void, reject: () => void) => void} start @returns {Promise<any>} */
+    const read = (start) => new Promise((resolve, reject) => start(resolve, () => reject(new Error(message))));
+    if (item.isFile) return checkCount(entries.push(entry(path, await read((...callbacks) => item.file(...callbacks)))));
+    const reader = item.createReader();
+    for (;;) {
+      /** @type {FileSystemEntry[]} */
+      const children = await read((...callbacks) => reader.readEntries(...callbacks));
+      if (children.length === 0) return;
+      await Promise.all(children.map((child) => visit(child, path ? `${path}/${child.name}` : child.name)));
+    }
+  }
+  for (const root of roots) await visit(root, roots.length === 1 ? "" : root.name);
+  signal.throwIfAborted();
+  return { name: roots.length === 1 ? roots[0].name : "your files", entries };
+}
