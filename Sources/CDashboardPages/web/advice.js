@@ -1,5 +1,11 @@
-// Turns the daemon's advice, which names commands, into text that names buttons.
+// Shows a message of the daemon with links to buttons in place of commands.
+import { findAdvice } from "./advice-rules.js";
+import { session } from "./session.js";
 import { h } from "./ui/dom.js";
 
 /** @param {string} text @returns {import("./ui/dom.js").Child} */
-export const advice = (text) => text.split("`").map((part, index) => (index % 2 ? h("code", null, part) : part));
+export const advice = (text) =>
+  findAdvice(text).map((part) => {
+    if (part.href === undefined) return part.isCode ? h("code", null, part.text) : part.text;
+    return session.isAdmin ? h("a", { href: part.href }, part.text) : part.text;
+  });

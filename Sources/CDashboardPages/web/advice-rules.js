@@ -1,0 +1,117 @@
+// Rewrites the commands in the daemon's messages as the pages and buttons that do the same.
+// It uses no DOM, so that Tests/Manual/test_advice.py can run it on every message in the sources.
+
+/** The pages that advice links to: fragment, name in a sentence, and the text of a button that leads there. */
+export const places = {
+  overview: ["#/", "the Overview", "Show the overview"],
+  sites: ["#/sites", "the Sites page", "Show the sites"],
+  apps: ["#/apps", "the Apps page", "Show the apps"],
+  nodes: ["#/nodes", "the Nodes page", "Show the nodes"],
+  logs: ["#/events?tab=logs", "the Logs page", "Read the logs"],
+  events: ["#/events", "the Events page", "Show the events"],
+  settings: ["#/settings", "the Settings page", "Open the settings"],
+  toml: ["#/settings/toml", "the TOML editor", "Edit the settings"],
+  history: ["#/settings/history", "the History page", "Show the history"],
+  tokens: ["#/settings/tokens", "the Tokens page", "Show the tokens"],
+  passwords: ["#/settings/passwords", "the Passwords page", "Show the passwords"],
+  private: ["#/settings/private", "the page “Private pages”", "Show the private pages"],
+  certificates: ["#/settings/certificates", "the Certificates page", "Show the certificates"],
+  homes: ["#/settings/homes", "the Homes page", "Show the homes"],
+  dns: ["#/settings/dns", "the DNS page", "Show DNS"],
+  tunnels: ["#/settings/tunnels", "the Tunnels page", "Show the tunnels"],
+  alerts: ["#/settings/alerts", "the Alerts page", "Show the alerts"],
+};
+
+/**
+ * The start of a command after "bramble", its page, and the button there. The first match applies.
+ * A command without a page stays a command: the dashboard can't do it.
+ * @type {[string, (keyof typeof places)?, string?][]}
+ */
+export const rules = [
+  ["status --visits", "sites"],
+  ["status", "overview"],
+  ["admit", "nodes", "Admit"],
+  ["identify", "nodes", "Identify"],
+  ["drain --app", "apps", "Drain"],
+  ["resume --app", "apps", "Resume"],
+  ["drain", "nodes", "Drain"],
+  ["resume", "nodes", "Resume"],
+  ["forget", "nodes", "Forget"],
+  ["publish", "sites"],
+  ["releases", "sites"],
+  ["sites", "sites"],
+  ["rollback", "sites", "Roll back"],
+  ["checkout", "sites", "Download"],
+  ["app", "apps"],
+  ["config edit", "toml"],
+  ["config apply", "toml"],
+  ["config history", "history"],
+  ["config diff", "history"],
+  ["config undo", "history", "Undo"],
+  ["config", "settings"],
+  ["logs", "logs"],
+  ["events", "events"],
+  ["support", "logs"],
+  ["reboot", "nodes", "Restart"],
+  ["poweroff", "nodes", "Switch off"],
+  ["alert", "alerts"],
+  ["token", "tokens"],
+  ["password --admin"],
+  ["password --read-only", "passwords"],
+  ["password", "private"],
+  ["certificate", "certificates"],
+  ["home", "homes"],
+  ["dns", "dns"],
+  ["tunnel", "tunnels"],
+  // The cluster key never leaves the nodes, and these others need a node's own files or network.
+  ["key"],
+  ["pair"],
+  ["check"],
+  ["ssh-key"],
+  ["image"],
+];
+
+/**
+ * A part of a message: plain text, code, or a link with the text of a button that leads to the same page.
+ * @typedef {{text: string, isCode?: boolean, href?: undefined} | {text: string, href: string, action: string}} Part
+ */
+
+/** @param {string} command the words after "bramble" */
+export const findRule = (command) => rules.find(([start]) => `${command} `.startsWith(`${start} `));
+
+/** The verb before a command, the command, and the words after it that say on which node to run it. */
+const pattern = /(?:\b([Rr]un|ran|[Uu]se) )?`([^`]*)`( (?:here|on this node|on a member)\b| there\b| on that node\b)?/g;
+
+/** @param {string | undefined} verb @param {string} code @param {string} where @returns {Part[]} */
+function rewrite(verb, code, where) {
+  const command = /^journalctl /.test(code) ? "logs" : /^(?:sudo )?(?:bramble |(?=config ))(.*)$/.exec(code)?.[1];
+  const [, name, control] = findRule(command ?? "") ?? [];
+  if (!name) return [{ text: verb ? `${verb} ` : "" }, { text: code, isCode: true }, { text: where }];
+  const [href, page, action] = places[name];
+  const setting = /^config (?:un)?set '?([a-z][^\s']*)/.exec(command ?? "")?.[1];
+  // One dashboard acts on all nodes of its cluster, but not on another cluster, and shows one node's warnings.
+  const isElsewhere = /there|that/.test(where) && !["logs", "settings"].includes(name);
+  const text = setting ? `the setting ${setting}` : control ? `“${control}” on ${page}` : page;
+  const infinitive = setting ? "change" : control || /^use$/i.test(verb ?? "") ? "use" : "open";
+  const newVerb = verb === "ran" ? "used " : verb ? `${/^[A-Z]/.test(verb) ? capitalized(infinitive) : infinitive} ` : "";
+  return [{ text: newVerb }, isElsewhere ? { text: `${text} of the dashboard there` } : { text, href, action }];
+}
+
+/** @param {string} text */
+const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** @param {string} message @returns {Part[]} */
+export function findAdvice(message) {
+  /** @type {Part[]} */
+  const parts = [];
+  let end = 0;
+  for (const match of message.matchAll(pattern)) {
+    const [whole, verb, code, where = ""] = match;
+    const start = match.index ?? 0;
+    const [prefix, main, ...rest] = rewrite(verb, code, where);
+    const startsSentence = !verb && !("isCode" in main) && /(^|[.!?]"? )$/.test(message.slice(0, start));
+    parts.push({ text: message.slice(end, start) }, prefix, startsSentence ? { ...main, text: capitalized(main.text) } : main, ...rest);
+    end = start + whole.length;
+  }
+  return [...parts, { text: message.slice(end) }].filter((part) => part.text);
+}

@@ -1,0 +1,72 @@
+"""The dashboard names buttons where the daemon's messages name commands."""
+
+import json
+import re
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+
+import pytest
+from pages import PROJECT
+
+WEB = PROJECT / "Sources/CDashboardPages/web"
+# Their messages are printed by commands, and never pass through the daemon.
+COMMAND_TARGETS = {"bramble", "OperatorTools"}
+COMMAND = re.compile(r"`(?:sudo )?bramble ([^`\n]+)`")
+
+
+def evaluate(expression: str, argument: object = None) -> object:
+    """Evaluates JavaScript with the exports of advice-rules.js as `advice`, and `argument`."""
+    with tempfile.TemporaryDirectory() as folder:
+        module = shutil.copy(WEB / "advice-rules.js", Path(folder) / "rules.mjs")
+        script = f"""import * as advice from "{module}"; import fs from "node:fs";
+            const argument = JSON.parse(fs.readFileSync(0, "utf8")); console.log(JSON.stringify({expression}));"""
+        done = subprocess.run(["node", "--input-type=module", "--eval", script], input=json.dumps(argument),
+                              capture_output=True, text=True, check=True)
+    return json.loads(done.stdout)
+
+
+def commands_in_messages() -> dict[str, str]:
+    """Each command that a string in the daemon's sources names, with one file that has it."""
+    found = {}
+    for path in (PROJECT / "Sources").rglob("*.swift"):
+        if path.relative_to(PROJECT).parts[1] in COMMAND_TARGETS:
+            continue
+        code = re.sub(r"^\s*//.*$", "", path.read_text(encoding="utf-8"), flags=re.MULTILINE)
+        code = re.sub(r'"\s*\+\s*"', "", code).replace("\\n", " ")
+        for command in COMMAND.findall(code):
+            found[command.split("\\(")[0].strip()] = path.name
+    return found
+
+
+def test_each_command_in_a_message_has_a_rule():
+    commands = commands_in_messages()
+    assert {"status", "token revoke", "resume"} <= commands.keys()
+    missing = evaluate("argument.filter(command => !advice.findRule(command))", [name for name in commands if name])
+    assert not {command: commands[command] for command in missing}, "add rules to advice-rules.js"
+
+
+def test_each_button_that_advice_names_exists():
+    pages = [path.read_text(encoding="utf-8") for path in (WEB / "pages").rglob("*.js") if "overview" not in path.parts]
+    for control in evaluate("advice.rules.flatMap(rule => rule[2] ?? [])"):
+        assert any(f'"{control}"' in page for page in pages), control
+
+
+@pytest.mark.parametrize(("message", "shown"), [
+    ("n2 stays out of service until you run `bramble resume n2`.",
+     "n2 stays out of service until you use [“Resume” on the Nodes page](#/nodes)."),
+    ("until you run `bramble resume --app shop`", "until you use [“Resume” on the Apps page](#/apps)"),
+    ("Nothing was changed. `bramble config history` lists it.",
+     "Nothing was changed. [The History page](#/settings/history) lists it."),
+    ("Run `sudo bramble config edit` on this node.", "Open [the TOML editor](#/settings/toml)."),
+    ("To get one, run `bramble config set https.names NAME`.",
+     "To get one, change [the setting https.names](#/settings)."),
+    ("To see why, run `journalctl -u bramble` there", "To see why, open [the Logs page](#/events?tab=logs)"),
+    ("Run `bramble status` there to see why.", "Open the Overview of the dashboard there to see why."),
+    ("Or run `sudo bramble key show` there.", "Or run <sudo bramble key show> there."),
+    ("a mistake in `bramble.toml`, and a lone ` sign", "a mistake in <bramble.toml>, and a lone ` sign"),
+])
+def test_advice_reads_naturally(message, shown):
+    render = "part.href ? `[${part.text}](${part.href})` : part.isCode ? `<${part.text}>` : part.text"
+    assert evaluate(f"advice.findAdvice(argument).map(part => {render}).join('')", message) == shown
