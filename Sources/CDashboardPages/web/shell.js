@@ -27,6 +27,9 @@ function navigation(current) {
   );
 }
 
+/** @param {import("./ui/icons.js").IconName} name @param {string} text which a phone doesn't show */
+const tool = (name, text) => [icon(name), h("span", null, text)];
+
 function connection() {
   const [state, name] = [latest("connection"), latest("status")?.node.name];
   const [tone, text] = state === "live" ? ["good", "Live"] : state ? ["warn", "Reconnecting"] : ["neutral", "Connecting"];
@@ -54,24 +57,19 @@ export function showShell(parent, signal) {
   let [current, timer] = ["", 0];
 
   function render() {
-    const small = /** @type {const} */ ({ kind: "quiet", iconOnly: true });
     update(
       header,
       h("button", { class: "button primary skip", type: "button", onclick: () => main.focus() }, "Skip to the content"),
       h("a", { class: "brand", href: "#/" }, h("img", { src: "bramble.svg", alt: "", width: 34, height: 34 }), "Bramble"),
       navigation(current),
-      connection(),
       h(
         "div",
         { class: "tools" },
-        session.isAdmin ? button("Guides", { ...small, icon: "book", href: "#/guides" }) : badge("Read-only"),
-        button(`Switch to the ${otherTheme()} theme`, {
-          ...small,
-          icon: otherTheme() === "dark" ? "moon" : "sun",
-          onclick: () => [switchTheme(), render()],
-        }),
-        button("Sign out", { ...small, icon: "leave", onclick: signOut }),
+        session.isAdmin ? h("a", { href: "#/guides", "aria-current": current === "guides" ? "page" : null }, tool("book", "Guides")) : badge("Read-only"),
+        h("button", { type: "button", onclick: () => [switchTheme(), render()] }, otherTheme() === "dark" ? tool("moon", "Dark theme") : tool("sun", "Light theme")),
+        h("button", { type: "button", onclick: signOut }, tool("leave", "Sign out")),
       ),
+      connection(),
     );
   }
 
@@ -94,6 +92,7 @@ export function showShell(parent, signal) {
   parent.replaceChildren(h("div", { class: "shell" }, header, h("div", { class: "content" }, banner, main)));
   subscribe("connection", onConnection, signal);
   subscribe("status", render, signal);
+  signal.addEventListener("abort", () => clearTimeout(timer));
   startRouter(
     main,
     (name) => {
