@@ -8,6 +8,9 @@
 
 // Every file of the folder `web`, sorted by path. A test checks that none is missing.
 static const dashboard_file files[] = {
+    BEGIN("advice-rules.js")
+#embed "web/advice-rules.js"
+    END
     BEGIN("advice.js")
 #embed "web/advice.js"
     END
@@ -53,14 +56,38 @@ static const dashboard_file files[] = {
     BEGIN("pages/nodes/members.js")
 #embed "web/pages/nodes/members.js"
     END
+    BEGIN("pages/overview.css")
+#embed "web/pages/overview.css"
+    END
     BEGIN("pages/overview.js")
 #embed "web/pages/overview.js"
+    END
+    BEGIN("pages/overview/chart.js")
+#embed "web/pages/overview/chart.js"
+    END
+    BEGIN("pages/overview/lights.js")
+#embed "web/pages/overview/lights.js"
+    END
+    BEGIN("pages/overview/pis.js")
+#embed "web/pages/overview/pis.js"
+    END
+    BEGIN("pages/overview/problems.js")
+#embed "web/pages/overview/problems.js"
+    END
+    BEGIN("pages/overview/summary.js")
+#embed "web/pages/overview/summary.js"
+    END
+    BEGIN("pages/overview/traffic.js")
+#embed "web/pages/overview/traffic.js"
     END
     BEGIN("pages/settings.js")
 #embed "web/pages/settings.js"
     END
     BEGIN("pages/sites.js")
 #embed "web/pages/sites.js"
+    END
+    BEGIN("pages/start.css")
+#embed "web/pages/start.css"
     END
     BEGIN("pages/start.js")
 #embed "web/pages/start.js"
@@ -79,6 +106,9 @@ static const dashboard_file files[] = {
     END
     BEGIN("signin.js")
 #embed "web/signin.js"
+    END
+    BEGIN("site-url.js")
+#embed "web/site-url.js"
     END
     BEGIN("stream.js")
 #embed "web/stream.js"

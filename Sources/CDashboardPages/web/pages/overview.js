@@ -1,6 +1,11 @@
-import { pageHeader, update } from "../ui/index.js";
+// The Overview: one sentence, the Pis, and the traffic.
+import { h, update } from "../ui/index.js";
+import { pis } from "./overview/pis.js";
+import { summary } from "./overview/summary.js";
+import { traffic } from "./overview/traffic.js";
 
 /** @param {import("../router.js").Page} page */
-export function show({ root }) {
-  update(root, pageHeader("Overview"));
+export function show({ root, signal }) {
+  root.classList.add("overview");
+  update(root, h("h1", { class: "visually-hidden" }, "Overview"), summary(signal), pis(signal), traffic(signal));
 }

@@ -1,6 +1,59 @@
-import { pageHeader, update } from "../ui/index.js";
+// The first five minutes after the password: publish a site, see it, and choose what comes next.
+import { button, h, icon, keep, pageHeader, update } from "../ui/index.js";
+import { publisher } from "../upload.js";
+
+/** @type {[string, import("../ui/icons.js").IconName, string, string][]} */
+const guides = [
+  ["name", "lock", "Your own name, with HTTPS", "Serve your site under a name like example.org."],
+  ["tunnel", "tunnel", "A tunnel", "Let the Internet in without changing your router."],
+  ["home", "home", "A second home", "Keep your site up through a power cut."],
+];
+
+/** @param {number} done how many steps are done */
+const steps = (done) =>
+  h(
+    "ol",
+    { class: "plain-list start-steps" },
+    ["Choose a password", "Drop your site", "See it live"].map((text, index) =>
+      h(
+        "li",
+        { class: index < done && "done", "aria-current": index === done ? "step" : null },
+        h("span", index < done ? { role: "img", "aria-label": "Done:" } : null, index < done ? icon("check") : index + 1),
+        text,
+      ),
+    ),
+  );
+
+const nextSteps = () => [
+  h("h2", null, "What next?"),
+  h(
+    "div",
+    { class: "grid" },
+    guides.map(([name, symbol, title, text]) =>
+      h("a", { class: "card", href: `#/guides/${name}` }, h("span", { class: "tile accent" }, icon(symbol)), h("div", null, h("h3", null, title), h("p", { class: "quiet" }, text))),
+    ),
+  ),
+];
 
 /** @param {import("../router.js").Page} page */
-export function show({ root }) {
-  update(root, pageHeader("Make it yours"));
+export function show({ root, signal }) {
+  const upload = keep(publisher({ onpublished: () => render(true) }, signal));
+
+  /** @param {boolean} isPublished */
+  function render(isPublished) {
+    const text = isPublished
+      ? "Now pull any plug. Your site stays up, and the overview shows who takes over."
+      : "Your site takes the place of the welcome page. All it needs is a file called index.html.";
+    update(
+      root,
+      pageHeader(isPublished ? "It's yours" : "Make it yours", { text }),
+      steps(isPublished ? 3 : 1),
+      upload,
+      isPublished && nextSteps(),
+      button(isPublished ? "Go to the overview" : "Not now", { href: "#/", kind: isPublished ? undefined : "quiet" }),
+    );
+  }
+
+  root.classList.add("start");
+  render(false);
 }

@@ -16,7 +16,8 @@ export const count = (value, noun, plural = `${noun}s`) => `${number(value)} ${v
  * "33 %"
  * @param {number} fraction from 0 to 1
  */
-export const percent = (fraction) => `${number(fraction * 100, fraction < 0.01 ? 1 : 0)}\u00a0%`;
+export const percent = (fraction) =>
+  fraction > 0 && fraction < 0.001 ? "under 0.1\u00a0%" : `${number(fraction * 100, fraction < 0.01 ? 1 : 0)}\u00a0%`;
 
 /**
  * "1.5 MB"
