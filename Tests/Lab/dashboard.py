@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from playwright.sync_api import ConsoleMessage, Locator, LocatorAssertions, Page, Route
 
 PROJECT = Path(__file__).resolve().parents[2]
+WEB = PROJECT / "Sources/CDashboardPages/web"
 PORT = 7380
 PASSWORD = "seven ripe berries"
 READ_ONLY_PASSWORD = "look, but do not pick"
@@ -98,7 +99,13 @@ class Dashboard:
 
     def go(self, fragment: str = "") -> None:
         """Opens a page, such as "settings/tokens", and waits until it has loaded."""
-        self.page.goto(f"{self.origin}/#/{fragment}")
+        url = f"{self.origin}/#/{fragment}"
+        if self.page.url.startswith(f"{self.origin}/#") and self.page.url != url:
+            # The old page stays until the event has been handled.
+            script = "url => new Promise(done => { addEventListener('hashchange', () => done()); location = url; })"
+            self.page.evaluate(script, url)
+        else:
+            self.page.goto(url)
         self.wait_loaded()
 
     def wait_loaded(self) -> None:
@@ -153,13 +160,18 @@ class Dashboard:
         self.page.screenshot(path=path)
         self.page.set_viewport_size(size)
 
-    def check(self, name: str) -> None:
-        """Fails if axe finds anything in any size or theme. `name` is for messages and screenshots."""
+    def findings(self, name: str) -> list[str]:
+        """The violations in all sizes and themes. `name` is for messages and screenshots."""
         found = []
         for look in self.looks():
             if folder := os.environ.get("DASHBOARD_SCREENSHOTS"):
-                self.screenshot(Path(folder) / f"{name.replace('/', '-')}-{look}.png")
+                self.screenshot(Path(folder) / f"{re.sub('[/?=&]', '-', name)}-{look}.png")
             found += [f"{name}, {look}: {violation}" for violation in self.violations()]
+        return found
+
+    def check(self, name: str) -> None:
+        """Fails if there are any `findings`."""
+        found = self.findings(name)
         assert not found, "\n".join(found)
 
 
