@@ -24,7 +24,9 @@ public enum Daemon {
         while true {
             do {
                 let bootstrap = try Bootstrap(file, threshold: threshold, logger: logger)
-                guard try await bootstrap.run() else { return logger.notice("bramble has stopped") }
+                guard try await bootstrap.run(logHistory: writer.history) else {
+                    return logger.notice("bramble has stopped")
+                }
                 // The shutdown has extended the watchdog interval.
                 if let interval = Systemd.watchdogInterval() { Systemd.notify(.watchdog, .watchdogInterval(interval)) }
             } catch let startupError as StartupError {

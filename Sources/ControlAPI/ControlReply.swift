@@ -42,6 +42,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var homes: HomesReport?
     /// The log lines, if requested.
     public var logs: LogReport?
+    /// The support file, if requested.
+    public var support: SupportFile?
     /// The code of a new invitation, which is a secret.
     public var invitationCode: String?
     /// The private pages that a join may make public.

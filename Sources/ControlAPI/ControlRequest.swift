@@ -62,6 +62,10 @@ public enum ControlRequest: Hashable, Sendable {
     case home(HomeRequest)
     /// Returns the latest log lines of one or all nodes.
     case logs(LogRequest)
+    /// Restarts a node's machine, or switches it off.
+    case power(PowerRequest)
+    /// Returns the support file.
+    case support
 
     /// The action of a `pair` request.
     public enum PairingAction: Hashable, Sendable {

@@ -23,11 +23,12 @@ struct RequestPayload: Codable {
     var config: SettingsRequestPayload?
     var home: HomeRequest?
     var logs: LogRequest?
+    var power: PowerRequest?
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
         case home
-        case logs
+        case logs, power
         case pairingAction = "wish"
     }
 
@@ -60,6 +61,11 @@ struct RequestPayload: Codable {
         case "logs":
             if let problem = logs?.problem { throw ParseError(description: problem) }
             return .logs(logs ?? LogRequest())
+        case "power":
+            guard let power else { throw ParseError(description: "the \"power\" with its \"action\" is missing") }
+            _ = try power.node.map(Self.validateNode)
+            return .power(power)
+        case "support": return .support
         case "forget": return .forget(node: try Self.validateNode(node))
         case "roll_back": return .rollBack(release: try release.map(Self.validateRelease))
         case "remove_release": return .removeRelease(release: try Self.validateRelease(release))
@@ -101,7 +107,7 @@ struct RequestPayload: Codable {
                     "unknown command \(quoted). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
                     + "route53_setup, route53_remove, "
                     + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
-                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, home, check_outside, config and reload"
+                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, home, logs, power, support, check_outside, config and reload"
             )
         }
     }
@@ -185,6 +191,8 @@ extension RequestPayload {
         case .renewCertificate: self.init(command: "renew_certificate")
         case .checkOutside(let name): self.init(command: "check_outside", site: name?.description)
         case .home(let request): self.init(command: "home", home: request)
+        case .power(let request): self.init(command: "power", power: request)
+        case .support: self.init(command: "support")
         case .logs(let request): self.init(command: "logs", logs: request)
         case .reload: self.init(command: "reload")
         case .settings(let request): self.init(command: "config", config: SettingsRequestPayload(request))

@@ -93,7 +93,7 @@ final class CommandDispatcher {
         case .settings: return .failure("the node thread doesn't handle settings")
         case .checkOutside: return .failure("the node thread doesn't run checks")
         case .home: return .failure("the node thread doesn't handle homes")
-        case .logs: return .failure("the node thread doesn't read logs")
+        case .logs, .power, .support: return .failure("the node thread doesn't handle maintenance")
         case .reload:
             reloader.requestReload()
             return .success("reloading the settings; the log shows the result")

@@ -158,6 +158,7 @@ private final class ControlSocketWorker {
         case .settings(let settingsRequest):
             settingsRequests[connection] = settingsRequest
             setup.settingsCommands.enqueue(settingsRequest, from: userID, respond: respond)
+        case .logs, .power, .support: setup.maintenance.enqueue(request, respond: respond)
         default: setup.mailbox.post(.controlRequest(request, respond: respond))
         }
         return nil

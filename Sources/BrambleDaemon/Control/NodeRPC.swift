@@ -23,7 +23,9 @@ struct NodeRPC: Sendable {
             let (id, name) = ("\(member.id)", member.info.name)
             switch result {
             case .success(let reply):
-                return reply.ok ? nil : NodeFailure(id: id, name: name, reason: .failed, message: reply.error ?? "")
+                return reply.ok
+                    ? nil
+                    : NodeFailure(id: id, name: name, reason: .failed, message: LogLine.sanitize(reply.error ?? ""))
             case .failure(let error):
                 return NodeFailure(id: id, name: name, reason: error.reason, message: error.message(node: name))
             }

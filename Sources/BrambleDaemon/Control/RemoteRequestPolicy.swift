@@ -9,6 +9,8 @@ enum RemoteRequestPolicy {
     static func allows(_ request: ControlRequest) -> Bool {
         switch request {
         case .status: true
+        case .settings(.show): true
+        case .power(let request): request.isLocal == true
         case .logs(let request): request.isLocal == true
         default: false
         }

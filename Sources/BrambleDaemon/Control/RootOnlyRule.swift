@@ -29,6 +29,8 @@ enum RootOnlyRule {
         // The daemon's own user can read the secrets anyway.
         case .home(let home) where [.invite, .join].contains(home.action) && userID != 0 && userID != geteuid():
             return "Nothing was changed. Linked homes share their secrets, so only root may link them. Use sudo."
+        case .power where userID != 0 && userID != geteuid():
+            return "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
         default: return nil
         }
         guard userID != 0 else { return nil }

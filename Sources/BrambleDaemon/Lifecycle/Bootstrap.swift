@@ -28,7 +28,7 @@ struct Bootstrap {
     /// Runs all services until the daemon is told to stop. They stop in reverse order, so the node thread resigns
     /// before the web server finishes its requests.
     /// - Returns: Whether the daemon has to start again, for a setting that needs a restart.
-    func run() async throws -> Bool {
+    func run(logHistory: LogHistory) async throws -> Bool {
         let (configuration, readResult, settings) = (startup.configuration, startup.readResult, startup.settings)
         let (session, keys, files, store) = (startup.session, startup.keys, startup.files, startup.store)
         let daemonState = DaemonState()
@@ -163,6 +163,7 @@ struct Bootstrap {
         let homeSync = HomeSyncService(
             settings: settingsService, releaseManager: releaseManager, exchange: fetcher.exchange, mailbox: mailbox,
             daemonState: daemonState, logger: logger)
+        let maintenance = MaintenanceService(history: logHistory, daemonState: daemonState, logger: logger)
         let nodeThread = NodeThread(
             NodeSetup(
                 configuration: configuration, nodeConfiguration: startup.nodeConfiguration, session: session,
@@ -171,7 +172,8 @@ struct Bootstrap {
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
                 mdns: mdns, internet: internet, drain: drain, site: site,
                 activator: activator,
-                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns, shutdown: shutdown,
+                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns, maintenance: maintenance,
+                shutdown: shutdown,
                 logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
             .init(service: KeptAliveService(StopSignalMonitor(shutdown: shutdown))),
@@ -202,6 +204,7 @@ struct Bootstrap {
             .init(service: KeptAliveService(fileWatcher)),
             .init(service: reload),
             .init(service: homeSync),
+            .init(service: maintenance),
             // Stops after `settingsService`, which ends the change that it may be waiting for.
             .init(service: settingsCommands),
             .init(service: homeLinks),

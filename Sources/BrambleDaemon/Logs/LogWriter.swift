@@ -16,6 +16,10 @@ final class LogWriter: Sendable {
         var metadata: Logger.Metadata = [:]
         /// The Unix time in seconds, for display only.
         var time = Glibc.time(nil)
+        var instant = MonotonicClock.now()
+
+        /// The message with its metadata.
+        var text: String { message + metadata.sorted { $0.key < $1.key }.map { " \($0.key)=\($0.value)" }.joined() }
     }
 
     private struct Queue {
@@ -29,6 +33,8 @@ final class LogWriter: Sendable {
     /// How long `finish` waits by default for the last lines.
     static let flushTimeout = Duration.seconds(1)
 
+    /// The latest lines, for `bramble logs`.
+    let history = LogHistory()
     private let queue = Mutex(Queue())
     private let capacity: Int
     private let descriptor: Int32
@@ -75,6 +81,7 @@ final class LogWriter: Sendable {
                 defer { (queue.entries, queue.droppedCount) = ([], 0) }
                 return queue
             }
+            for entry in batch.entries { history.add(entry.text, level: entry.level, at: entry.instant) }
             // Write line by line, so that a full disk loses as few lines as possible.
             for entry in batch.entries {
                 if lostCount > 0, write(Self.droppedLinesEntry(count: lostCount)) { lostCount = 0 }
@@ -96,9 +103,8 @@ final class LogWriter: Sendable {
     /// Formats an entry as one line: time, level, message and metadata. Terminal control characters are neutralized,
     /// because the text may contain untrusted names.
     static func format(_ entry: Entry) -> String {
-        let details = entry.metadata.sorted { $0.key < $1.key }.map { " \($0.key)=\($0.value)" }.joined()
-        return
-            "\(LogOutput.timestamp(of: entry.time, "%Y-%m-%dT%H:%M:%S%z") ?? "?") \(entry.level) \(TerminalText.escape("\(entry.message)\(details)"))\n"
+        let time = LogOutput.timestamp(of: entry.time, "%Y-%m-%dT%H:%M:%S%z") ?? "?"
+        return "\(time) \(entry.level) \(TerminalText.escape(entry.text))\n"
     }
 
     /// Writes an entry and returns whether that succeeded.

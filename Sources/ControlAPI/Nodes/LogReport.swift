@@ -4,16 +4,20 @@ public struct LogReport: Codable, Hashable, Sendable {
     public var lines: [LogLine]
     /// The nodes whose lines are missing.
     public var missing: [NodeFailure]
+    /// The number of nodes that have answered.
+    public var answeredCount: Int
     /// The reporting node's Unix time in milliseconds. The times of all lines are by this clock.
     public var nowMilliseconds: Int64
 
     /// Creates a report.
-    public init(lines: [LogLine], missing: [NodeFailure] = [], nowMilliseconds: Int64) {
-        (self.lines, self.missing, self.nowMilliseconds) = (lines, missing, nowMilliseconds)
+    public init(lines: [LogLine], missing: [NodeFailure] = [], answeredCount: Int = 1, nowMilliseconds: Int64) {
+        (self.lines, self.missing) = (lines, missing)
+        (self.answeredCount, self.nowMilliseconds) = (answeredCount, nowMilliseconds)
     }
 
     enum CodingKeys: String, CodingKey {
         case lines, missing
+        case answeredCount = "answered"
         case nowMilliseconds = "now_ms"
     }
 }

@@ -6,6 +6,10 @@ public struct LogRequest: Codable, Hashable, Sendable {
     public static let maxLimit = 1000
     /// The maximum length of `text` in bytes.
     public static let maxTextLength = 200
+    /// The maximum of `maxAgeSeconds`: a year.
+    public static let maxAgeLimit = 365 * 86400
+    /// How long a client should wait. Of 50 nodes, all may be slow.
+    public static let timeout = Duration.seconds(60)
 
     /// Only this node (given by ID, ID prefix or name); nil for all.
     public var node: String?
@@ -19,6 +23,8 @@ public struct LogRequest: Codable, Hashable, Sendable {
     public var text: String?
     /// At most this many lines, the latest; nil for `defaultLimit`.
     public var limit: Int?
+    /// Only lines of the last so many seconds, for a client that follows the log.
+    public var maxAgeSeconds: Int?
     /// True if the node must answer only for itself. Nodes set this when they ask each other.
     public var isLocal: Bool?
 
@@ -35,6 +41,9 @@ public struct LogRequest: Codable, Hashable, Sendable {
     public var problem: String? {
         if app != nil, tunnel != nil { return "ask for the log of an app or of a tunnel, not both" }
         if let limit, !(1...Self.maxLimit).contains(limit) { return "ask for 1 to \(Self.maxLimit) lines" }
+        if let maxAgeSeconds, !(1...Self.maxAgeLimit).contains(maxAgeSeconds) {
+            return "the age of the lines must be from 1 to \(Self.maxAgeLimit) seconds"
+        }
         if let text, text.utf8.count > Self.maxTextLength {
             return "the text to search for is longer than \(Self.maxTextLength) bytes"
         }
@@ -45,6 +54,7 @@ public struct LogRequest: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case node, app, tunnel, level, text, limit
+        case maxAgeSeconds = "max_age_seconds"
         case isLocal = "local"
     }
 }

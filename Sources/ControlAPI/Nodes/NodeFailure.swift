@@ -1,3 +1,5 @@
+internal import Settings
+
 /// A node whose part is missing from a report about all nodes.
 public struct NodeFailure: Codable, Hashable, Sendable {
     /// Why a node's part is missing.
@@ -25,4 +27,7 @@ public struct NodeFailure: Codable, Hashable, Sendable {
     public init(id: String, name: String, reason: Reason, message: String) {
         (self.id, self.name, self.reason, self.message) = (id, name, reason, message)
     }
+
+    /// The node and the reason, escaped for a terminal.
+    public var text: String { TerminalText.escape("\(name): \(message)") }
 }

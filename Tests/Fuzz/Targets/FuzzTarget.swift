@@ -40,6 +40,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         invitationCode, homeMessage, linkFrames,
         settingsMessage, sharedSettings, storedSettings,
         syncState, syncRecords, objectMessage,
+        journalEntry, logReply,
     ]
 }
 

@@ -1,0 +1,85 @@
+internal import ControlAPI
+internal import Logging
+internal import ServiceLifecycle
+internal import Synchronization
+
+/// Executes the requests for logs, for the support file, and to restart or switch off. Idle without a request.
+///
+/// Requests run concurrently, because one about all nodes sends another to this node.
+final class MaintenanceService: Service {
+    /// The kinds of requests, each with its own concurrency limit so that none starves another.
+    private enum Queue {
+        case localLogs, mergedLogs, power, support
+
+        var maxConcurrent: Int {
+            switch self {
+            case .localLogs: 8
+            case .mergedLogs, .power: 4
+            case .support: 2
+            }
+        }
+    }
+
+    private typealias Respond = @Sendable (ControlReply) -> Void
+
+    private struct Job: Sendable {
+        let queue: Queue
+        let work: @Sendable (Respond) async -> Void
+        let respond: Respond
+    }
+
+    private let logs: LogCollector
+    private let power: PowerCommand
+    private let support: SupportFileBuilder
+    private let jobs = AsyncStream.makeStream(of: Job.self)
+    private let running = Mutex([Queue: Int]())
+
+    init(history: LogHistory, daemonState: DaemonState, logger: Logger) {
+        let helper = SystemHelper()
+        logs = LogCollector(history: history, helper: helper, daemonState: daemonState)
+        power = PowerCommand(helper: helper, daemonState: daemonState, logger: logger)
+        support = SupportFileBuilder(daemonState: daemonState)
+    }
+
+    /// Queues a `logs`, `power` or `support` request. Doesn't block.
+    func enqueue(_ request: ControlRequest, respond: @escaping @Sendable (ControlReply) -> Void) {
+        switch request {
+        case .logs(let request):
+            enqueue(request.isLocal == true ? .localLogs : .mergedLogs, respond) { [logs] respond in
+                respond(await logs.reply(to: request))
+            }
+        case .power(let request): enqueue(.power, respond) { [power] in await power.execute(request, respond: $0) }
+        case .support: enqueue(.support, respond) { [support] respond in respond(await support.reply()) }
+        default: respond(.failure("this is no maintenance request"))
+        }
+    }
+
+    private func enqueue(
+        _ queue: Queue, _ respond: @escaping Respond, work: @escaping @Sendable (Respond) async -> Void
+    ) {
+        let isAdmitted = running.withLock { running in
+            guard running[queue, default: 0] < queue.maxConcurrent else { return false }
+            running[queue, default: 0] += 1
+            return true
+        }
+        guard isAdmitted else {
+            return respond(.failure("the node is busy with other requests like this one. Try again in a moment"))
+        }
+        if case .terminated = jobs.continuation.yield(Job(queue: queue, work: work, respond: respond)) {
+            respond(InProcessControl.unavailable)
+        }
+    }
+
+    func run() async {
+        await cancelWhenGracefulShutdown {
+            await withDiscardingTaskGroup { group in
+                for await job in self.jobs.stream {
+                    group.addTask {
+                        await job.work(job.respond)
+                        self.running.withLock { $0[job.queue, default: 0] -= 1 }
+                    }
+                }
+            }
+        }
+    }
+}

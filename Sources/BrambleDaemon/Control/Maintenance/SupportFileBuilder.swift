@@ -1,0 +1,104 @@
+internal import Archives
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Makes the support file.
+///
+/// It only contains replies to control requests that never have secrets, and reads no file. The logs of apps and
+/// connectors are left out, because Bramble doesn't know what these print.
+struct SupportFileBuilder: Sendable {
+    private struct File: Sendable {
+        let path: String
+        let text: String
+    }
+
+    /// The size of all nodes' logs together, before compression.
+    private static let logBudget = 4 << 20
+
+    let daemonState: DaemonState
+
+    func reply() async -> ControlReply {
+        let members = daemonState.snapshot.node?.members ?? []
+        let parts = await NodeRPC.map(members) { await nodeFiles(of: $0, maxLogSize: Self.logBudget / members.count) }
+        let missing = parts.compactMap(\.failure)
+        let files = await [File(path: "README.txt", text: readme(missing))] + clusterFiles() + parts.flatMap(\.files)
+        do {
+            let thread = try NamedThread(name: "bramble-support") { Result { try Self.zip(files) } }
+            let bytes = try await thread.value().get()
+            guard bytes.count <= SupportFile.maxSize else {
+                return .failure(
+                    "the support file would be larger than \(SupportFile.maxSize) bytes. Save the output of "
+                        + "`bramble status --json` and `bramble logs` instead")
+            }
+            var reply = ControlReply.success()
+            reply.support = SupportFile(bytes: bytes, missing: missing)
+            return reply
+        } catch {
+            return .failure("can't make the support file: \(error)")
+        }
+    }
+
+    private func readme(_ missing: [NodeFailure]) -> String {
+        """
+        The support file of a Bramble cluster, made by version \(Version.current) on \
+        \(daemonState.snapshot.configuration.node.name).
+
+        Each node that answered has a folder with its status, its settings and its latest log lines. Times in a log are
+        by that node's own clock. Keys, passwords and tokens are left out, and so are the logs of apps and tunnels.
+
+        """ + missing.map { "\nMissing or incomplete: \($0.text)." }.joined() + "\n"
+    }
+
+    /// The reports that one node makes for the whole cluster.
+    private func clusterFiles() async -> [File] {
+        let requests: [(path: String, request: ControlRequest)] = [
+            ("settings-history.json", .settings(.history)), ("certificate.json", .certificate),
+        ]
+        return await NodeRPC.map(requests) {
+            File(path: $0.path, text: Self.json(await daemonState.control.execute($0.request, userID: nil)))
+        }
+    }
+
+    private func nodeFiles(of member: Member, maxLogSize: Int) async -> (files: [File], failure: NodeFailure?) {
+        var logRequest = LogRequest(limit: LogRequest.maxLimit)
+        logRequest.isLocal = true
+        let requests: [ControlRequest] = [
+            .status, .settings(.show(includingDefaults: false, includingNodeSettings: true)), .logs(logRequest),
+        ]
+        // Names come from the network, and two nodes may have the same.
+        let name = member.info.name.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" }
+        let folder = "nodes/\(String(name))-\(member.id.short)"
+        var files: [File] = []
+        for request in requests {
+            let result = await daemonState.nodeRPC.send(request, to: member.id)
+            let response = NodeRPC.Response(member: member, result: result)
+            guard let reply = response.reply else { return (files, response.failure) }
+            if let status = reply.status { files.append(File(path: folder + "/status.json", text: Self.json(status))) }
+            if let toml = reply.settings?.toml { files.append(File(path: folder + "/settings.toml", text: toml)) }
+            if let lines = reply.logs?.lines {
+                var size = 0
+                let latest = lines.map { $0.text() + "\n" }.reversed().prefix { line in
+                    size += line.utf8.count
+                    return size <= maxLogSize
+                }
+                files.append(File(path: folder + "/log.txt", text: latest.reversed().joined()))
+            }
+        }
+        return (files, nil)
+    }
+
+    private static func json(_ value: some Encodable) -> String {
+        ((try? JSONCoding.string(value, isPretty: true)) ?? "null") + "\n"
+    }
+
+    private static func zip(_ files: [File]) throws -> [UInt8] {
+        let writer = try ZipWriter()
+        for file in files { try writer.addFile("bramble-support/" + file.path, bytes: Array(file.text.utf8)) }
+        try writer.finish()
+        return writer.takeOutput()
+    }
+}

@@ -1,0 +1,36 @@
+internal import Glibc
+internal import Settings
+
+extension LogLine {
+    /// Escapes control characters, expands tabs, and cuts the text off after `maxMessageLength` bytes. Applying it
+    /// twice changes nothing more.
+    package static func sanitize(_ text: String) -> String {
+        let ellipsis = "…"
+        // Escaping never shortens a text, so the rest would be cut off anyway.
+        let start = text.unicodeScalars.prefix(maxMessageLength + 1)
+        let escaped = start.split(separator: "\t", omittingEmptySubsequences: false)
+            .map { TerminalText.escape(String($0)) }.joined(separator: "    ")
+        guard escaped.utf8.count > maxMessageLength else { return escaped }
+        var (kept, count) = ("", ellipsis.utf8.count)
+        for scalar in escaped.unicodeScalars {
+            count += UTF8.width(scalar)
+            guard count <= maxMessageLength else { break }
+            kept.unicodeScalars.append(scalar)
+        }
+        return kept + ellipsis
+    }
+
+    /// The line for a terminal or a text file: local time, node, level and message. The node's name is padded to
+    /// `nodeWidth`.
+    public func text(nodeWidth: Int = 0) -> String {
+        var (time, parts) = (time_t(clamping: timeMilliseconds / 1000), tm())
+        var buffer = [CChar](repeating: 0, count: 40)
+        let count = localtime_r(&time, &parts) == nil ? 0 : strftime(&buffer, buffer.count, "%F %T", &parts)
+        let date = String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        func pad(_ text: String, _ width: Int) -> String {
+            text + String(repeating: " ", count: max(0, width - text.count))
+        }
+        let columns = [date, pad(node, nodeWidth), pad(level.rawValue, 7), message].filter { !$0.isEmpty }
+        return TerminalText.escape(columns.joined(separator: "  "))
+    }
+}

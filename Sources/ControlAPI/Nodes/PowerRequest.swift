@@ -1,0 +1,30 @@
+/// A request to restart a node's machine, or to switch it off.
+public struct PowerRequest: Codable, Hashable, Sendable {
+    /// What to do. The raw value is also the command for the helper.
+    public enum Action: String, Codable, Hashable, Sendable {
+        /// Restarts the machine.
+        case reboot
+        /// Switches the machine off.
+        case poweroff
+    }
+
+    /// How long a client should wait.
+    public static let timeout = Duration.seconds(30)
+
+    /// What to do.
+    public var action: Action
+    /// The node (given by ID, ID prefix or name); nil for the local one.
+    public var node: String?
+    /// True if the request must not be passed on. Nodes set this when they ask each other.
+    public var isLocal: Bool?
+
+    /// Creates a request.
+    public init(_ action: Action, node: String? = nil, isLocal: Bool? = nil) {
+        (self.action, self.node, self.isLocal) = (action, node, isLocal)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case action, node
+        case isLocal = "local"
+    }
+}

@@ -1,0 +1,66 @@
+import ArgumentParser
+import ControlAPI
+import OperatorTools
+import Settings
+import SystemPackage
+
+struct Support: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Write a file that helps others to find a problem in your cluster.",
+        discussion: """
+            The file is a zip archive with the status, the settings, the events and the log of all nodes. It has no \
+            keys, passwords or tokens, and not the logs of your apps. It does have the names and addresses of your \
+            nodes and sites, and what your hooks have printed. Bramble sends it nowhere.
+
+            Exit status: 0 when the file is written, 1 if it can't be written or exists already, 2 if the daemon on \
+            this machine can't be reached.
+
+            EXAMPLES
+              bramble support support.zip
+              ssh root@pi-oak.local bramble support - > support.zip
+            """)
+
+    @Argument(help: "The file to write, or - for standard output.")
+    var file: String
+
+    @Flag(name: .long, help: "Print the result as JSON, on one line.")
+    var json = false
+
+    @OptionGroup var options: DaemonOptions
+
+    private struct Summary: Encodable {
+        let file: String
+        let bytes: Int
+        let missing: [NodeFailure]
+    }
+
+    func validate() throws {
+        if json, file == "-" { throw ValidationError("With --json, write the name of a file.") }
+    }
+
+    func run() throws {
+        guard let support = try options.send(.support, timeout: SupportFile.timeout).support else {
+            throw ControlClient.Failure.malformedResponse(path: options.controlPath).report()
+        }
+        let (bytes, name) = (support.bytes, TerminalText.escape(file))
+        do { try write(bytes) } catch {
+            throw Output.report(ValidationError("can't write \(name): \(error). Choose another file."))
+        }
+        if json {
+            return try Output.writeJSON(Summary(file: file, bytes: bytes.count, missing: support.missing), failure: nil)
+        }
+        for node in support.missing { Output.writeDiagnostic("bramble: the file lacks details of \(node.text)") }
+        if file != "-" { Output.writeMessage("\(name) is written. It has no keys, passwords or tokens.") }
+    }
+
+    private func write(_ bytes: [UInt8]) throws {
+        if file == "-" {
+            try FileDescriptor.standardOutput.writeAll(bytes)
+            return
+        }
+        // Never follow a link or replace a file, because this often runs as root in /tmp.
+        let descriptor = try FileDescriptor.open(
+            file, .writeOnly, options: [.create, .exclusiveCreate], permissions: FilePermissions(rawValue: 0o644))
+        try descriptor.closeAfter { _ = try descriptor.writeAll(bytes) }
+    }
+}
