@@ -1,0 +1,69 @@
+internal import ControlAPI
+
+/// The actions on nodes, and pairing. `{node}` is a node's name, its ID, or at least four digits of the ID.
+enum NodeRoutes {
+    /// The body of `/api/pairing/admit`.
+    struct Admission: Codable, Sendable {
+        /// Five groups of four hexadecimal digits, as the new node shows them.
+        var fingerprint: String
+    }
+
+    private static let identifyPollInterval = Duration.milliseconds(100)
+    /// Longer than the daemon keeps retrying its request to the other node.
+    private static let identifyTimeout = Duration.seconds(10)
+
+    static let all: [Route] = [
+        Route(
+            .post, "/api/nodes/{node}/identify", scope: .admin, summary: "Blinks a node's lights.",
+            query: [.init("seconds", .integer, "How long, up to 3600. 0 stops the blinking. Default: 30.")],
+            returns: ActionResult.self, handler: identify),
+        action(.post, "/api/nodes/{node}/drain", "Takes a node out of service until it is resumed.") {
+            .drain(node: try $0.required("node"))
+        },
+        action(.post, "/api/nodes/{node}/resume", "Puts a drained node back into service.") {
+            .resume(node: try $0.required("node"))
+        },
+        action(.post, "/api/nodes/{node}/restart", "Lets a node finish its requests, and restarts its machine.") {
+            .power(PowerRequest(.reboot, node: try $0.required("node")))
+        },
+        action(.post, "/api/nodes/{node}/poweroff", "Lets a node finish its requests, and switches its machine off.") {
+            .power(PowerRequest(.poweroff, node: try $0.required("node")))
+        },
+        action(.delete, "/api/nodes/{node}", "Forgets a node that is dead or stopped.") {
+            .forget(node: try $0.required("node"))
+        },
+        Route(
+            .post, "/api/pairing/admit", scope: .admin,
+            summary: "Gives the cluster's key to the node that asks to join with this fingerprint.",
+            body: Admission.self, returns: ActionResult.self
+        ) { call, admission in
+            ActionResult(try await call.send(.admit(fingerprint: admission.fingerprint)))
+        },
+        action(.post, "/api/pairing/open", "Lets any node without a key join for three minutes.") { _ in .pair(.open) },
+        action(.post, "/api/pairing/close", "Lets nodes join only if they are admitted.") { _ in .pair(.close) },
+    ]
+
+    private static func action(
+        _ method: Route.Method, _ path: String, _ summary: String,
+        request: @escaping @Sendable (Call) throws -> ControlRequest
+    ) -> Route {
+        Route(method, path, scope: .admin, summary: summary, returns: ActionResult.self) { call in
+            ActionResult(try await call.send(try request(call)))
+        }
+    }
+
+    /// Waits until the node has confirmed the request.
+    @Sendable private static func identify(_ call: Call) async throws -> ActionResult {
+        let seconds = try call.integer("seconds", in: 0...3600).map { UInt16($0) }
+        var reply = try await call.send(.identify(node: try call.required("node"), seconds: seconds))
+        let deadline = ContinuousClock.now + identifyTimeout
+        while let number = reply.pending {
+            guard ContinuousClock.now < deadline else {
+                throw APIError.unavailable("This node is busy and doesn't know yet if it has reached the other one.")
+            }
+            try await Task.sleep(for: identifyPollInterval)
+            reply = try await call.send(.identifyResult(number: number))
+        }
+        return ActionResult(reply)
+    }
+}
