@@ -277,6 +277,8 @@ public struct Configuration: Hashable, Sendable {
     public var http = HTTP()
     /// `[https]`
     public var https = HTTPS()
+    /// `[dashboard]`
+    public var dashboard = DashboardSettings()
     /// `[internet]`
     public var internet = Internet()
     /// `[dns]`

@@ -1,7 +1,7 @@
 /// An error or warning in a configuration file, with its location, the allowed values and a suggested fix.
 public struct ConfigurationProblem: Error, Hashable, Sendable, CustomStringConvertible {
     /// The severity of a problem.
-    public enum Severity: String, Hashable, Sendable, Codable {
+    public enum Severity: String, CaseIterable, Hashable, Sendable, Codable {
         /// The file is rejected.
         case error
         /// The file is applied, but a setting won't have its intended effect.
