@@ -1,7 +1,7 @@
 /// A request of `bramble home`. The daemon validates the fields that the action uses.
 public struct HomeRequest: Codable, Hashable, Sendable {
     /// What to do.
-    public enum Action: String, Codable, Hashable, Sendable {
+    public enum Action: String, CaseIterable, Codable, Hashable, Sendable {
         /// Returns the homes and the open invitations.
         case list
         /// Makes an invitation code for the home `name`.

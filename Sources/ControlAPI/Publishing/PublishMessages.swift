@@ -42,7 +42,7 @@ public struct PublishOptions: Codable, Hashable, Sendable {
 /// The progress of publishing a site.
 public struct PublishProgress: Codable, Hashable, Sendable {
     /// A phase of publishing.
-    public enum Step: String, Codable, Hashable, Sendable {
+    public enum Step: String, CaseIterable, Codable, Hashable, Sendable {
         /// The files are being imported into this node's object store.
         case reading
         /// The nodes are receiving the complete release.
@@ -109,7 +109,7 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     }
 
     /// Why a node couldn't store a site.
-    public enum Fault: String, Codable, Sendable {
+    public enum Fault: String, CaseIterable, Codable, Sendable {
         /// The disk is full.
         case noSpace = "no_space"
         /// The disk has failed.
@@ -186,7 +186,7 @@ public struct PublishReply: Codable, Hashable, Sendable {
 /// passed with it.
 public struct PublishRequest: Codable, Hashable, Sendable {
     /// The form in which the site is transferred.
-    public enum Source: String, Codable, Hashable, Sendable {
+    public enum Source: String, CaseIterable, Codable, Hashable, Sendable {
         /// A folder; ``FolderUploadLine`` messages follow.
         case folder
         /// An archive, which the daemon reads itself.

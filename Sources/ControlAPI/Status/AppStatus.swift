@@ -3,7 +3,7 @@ public struct AppStatus: Codable, Hashable, Sendable {
     /// The running instance of the app on one node, or a backup server outside the cluster.
     public struct Upstream: Codable, Hashable, Sendable {
         /// Whether an upstream receives requests.
-        public enum State: String, Codable, Sendable {
+        public enum State: String, CaseIterable, Codable, Sendable {
             /// Healthy and receiving requests.
             case up
             /// Unhealthy and receiving no requests.

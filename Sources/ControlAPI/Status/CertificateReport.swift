@@ -3,7 +3,7 @@ internal import ClusterState
 /// The certificate that clients get, as `bramble certificate --json` prints it. Times are Unix time in seconds.
 public struct CertificateReport: Codable, Hashable, Sendable {
     /// Where a certificate comes from.
-    public enum Source: String, Codable, Sendable {
+    public enum Source: String, CaseIterable, Codable, Sendable {
         /// The cluster's own CA.
         case cluster
         /// The owner's files, on this node or sent by another.

@@ -24,7 +24,7 @@ public struct ClusterStatus: Codable, Hashable, Sendable {
 /// A member of the cluster.
 public struct MemberStatus: Codable, Hashable, Sendable {
     /// A member's SWIM liveness state.
-    public enum State: String, Codable, Sendable {
+    public enum State: String, CaseIterable, Codable, Sendable {
         case alive, suspect, dead, left
     }
 

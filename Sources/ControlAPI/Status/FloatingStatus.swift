@@ -3,7 +3,7 @@ internal import Wire
 /// A floating address as one node sees it.
 public struct FloatingStatus: Codable, Hashable, Sendable {
     /// The VRRP states (RFC 9568 §6.4).
-    public enum State: String, Codable, Sendable {
+    public enum State: String, CaseIterable, Codable, Sendable {
         case initialize = "Initialize"
         case backup = "Backup"
         case active = "Active"

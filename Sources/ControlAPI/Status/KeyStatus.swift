@@ -4,7 +4,7 @@ internal import Settings
 /// tag in each datagram.
 public struct KeyStatus: Codable, Hashable, Sendable {
     /// The phase of a key rotation.
-    public enum Phase: String, Codable, Sendable {
+    public enum Phase: String, CaseIterable, Codable, Sendable {
         /// There is one key, and every live node has it.
         case settled
         /// A new key is being distributed; messages to all nodes are still sealed with an older one.

@@ -3,7 +3,7 @@ internal import Settings
 /// The state of the cluster's DHCP lease, as one node sees it.
 public struct LeaseReport: Codable, Hashable, Sendable {
     /// The DHCP client's state.
-    public enum State: String, Codable, Sendable {
+    public enum State: String, CaseIterable, Codable, Sendable {
         /// The cluster has a lease.
         case leased
         /// A node is requesting a lease.

@@ -3,7 +3,7 @@ internal import Settings
 /// The state of the cluster's mDNS name, as one node sees it.
 public struct MDNSReport: Codable, Hashable, Sendable {
     /// The publishing state of the name.
-    public enum State: String, Codable, Sendable {
+    public enum State: String, CaseIterable, Codable, Sendable {
         /// The node is checking whether another device has the name.
         case starting
         /// The node publishes the name.

@@ -43,6 +43,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var drops: DroppedDatagramStatus
     /// The web server's status.
     public var http: WebServerStatus
+    /// Where this node serves the dashboard; nil if it doesn't.
+    public var dashboard: DashboardStatus?
     /// The status of the lights.
     public var lights: LightStatus
     /// One entry per configured hook; nil if there are none.
@@ -84,7 +86,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case forwarding
         case tunnels
         case problems = "troubles"
-        case dns
+        case dns, dashboard
         case realTime = "real_time"
     }
 

@@ -3,7 +3,7 @@ public struct TunnelStatus: Codable, Hashable, Sendable {
     /// The connector on one node.
     public struct Connector: Codable, Hashable, Sendable {
         /// What a connector does.
-        public enum State: String, Codable, Sendable {
+        public enum State: String, CaseIterable, Codable, Sendable {
             /// It is ready for visitors. For a `command`, that means that it has run for three seconds.
             case connected
             /// It runs, but isn't ready.
@@ -25,7 +25,7 @@ public struct TunnelStatus: Codable, Hashable, Sendable {
         }
 
         /// Where a node is in changing to new settings or a new program.
-        public enum Update: String, Codable, Sendable {
+        public enum Update: String, CaseIterable, Codable, Sendable {
             /// The node waits for its turn.
             case waiting
             /// The new connector isn't ready yet.

@@ -165,6 +165,7 @@ public struct StatusRenderer: Sendable {
             ),
             ("node thread", report.realTime ? "real-time priority" : "normal priority"),
         ]
+        if let dashboard = report.dashboard { rows.insert(("dashboard", dashboard.url), at: 1) }
         if let pairing = report.pairing?.text { rows.insert(("pairing", pairing), at: 1) }
         if let forwarding = report.forwarding { rows.insert(("router", forwarding.text), at: 1) }
         if let mdns = report.mdns { rows.insert(("name", mdns.text), at: 1) }
