@@ -66,7 +66,8 @@ let layers: [Target] = [
     .target(
         name: "Dashboard",
         dependencies: [
-            "ControlAPI", "Settings", "Archives", "Releases", "ClusterState", "Wire", "CDashboardPages", crypto,
+            "ControlAPI", "Settings", "WebServer", "HTTPCore", "Archives", "Releases", "ClusterState", "Wire",
+            "CDashboardPages", crypto,
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ],
         swiftSettings: strict),
@@ -206,7 +207,9 @@ let tests: [Target] = [
         exclude: ["Snapshots"], swiftSettings: tested),
     .testTarget(
         name: "DashboardTests",
-        dependencies: ["TestSupport", "Dashboard", "ControlAPI", "Settings", "ClusterState", "Wire", logging, nioCore],
+        dependencies: [
+            "TestSupport", "Dashboard", "ControlAPI", "Settings", "HTTPCore", "ClusterState", "Wire", logging, nioCore,
+        ],
         swiftSettings: tested),
     .testTarget(
         name: "OperatorToolsTests",
@@ -258,6 +261,7 @@ let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
+    "Dashboard",
     "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1, hpack,
     .product(name: "NIOEmbedded", package: "swift-nio"),
 ]

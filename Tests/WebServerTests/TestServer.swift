@@ -107,7 +107,8 @@ extension NodeEndpoints {
             nodeName: "pi <1>", isTrustedClient: isInsider, isClockSet: knowsTime,
             health: { (serving, serving ? "serving" : "draining") }, isLeader: { leader },
             isBackup: { !leader }, metrics: { "bramble_test 1\n" },
-            warnings: { serving ? [] : ["the card is <old>"] }, status: { Array("{\"node\":1}".utf8) })
+            overview: { ClusterOverview(warnings: serving ? [] : ["the card is <old>"]) },
+            status: { Array("{\"node\":1}".utf8) })
     }
 }
 

@@ -18,6 +18,10 @@ final class DaemonState: Sendable {
     let settingsCommits = LatestValue(0)
     /// Which node does the home's outside work. Services use it through `WorkerRole`.
     let worker = LatestValue(WorkerStatus())
+    /// Counts the calls of `update`.
+    let updateCount = LatestValue<UInt64>(0)
+    /// The floating addresses that this node doesn't hold.
+    let releasedAddresses = LatestValue<Set<IPAddress>>([])
     /// The linked homes, and the links to them.
     let homeLinks = HomeLinks()
     /// Executes control requests for code in the daemon.
@@ -50,6 +54,8 @@ final class DaemonState: Sendable {
         var wrongPortDeadline: Instant?
         /// Why HTTPS is enabled but not on the configured port. It may still be on the previous one.
         var httpsProblem: String?
+        /// The ports on which the dashboard listens.
+        var dashboard = DashboardPorts()
         /// Why the access log can't be written.
         var accessLogProblem: String?
         /// Why the configured certificate can't be used.
@@ -160,6 +166,7 @@ final class DaemonState: Sendable {
             return oldSnapshot
         }
         withExtendedLifetime(oldSnapshot) {}
+        updateCount.update { $0 &+= 1 }
     }
 
     /// Records the configuration file's problems, and whether the file was rejected.

@@ -126,6 +126,8 @@ struct Bootstrap {
             endpoints: endpoints,
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
+        let dashboard = DashboardService(
+            certificates: certificates.certificates, daemonState: daemonState, logger: logger)
         let internet = InternetServices(daemonState: daemonState, logger: logger)
         let tunnels = TunnelService(
             store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)
@@ -139,6 +141,8 @@ struct Bootstrap {
         let settingsService = SettingsService(
             settings,
             subscribers: [
+                // First, because it gives up a port that an app or the site gets.
+                dashboard,
                 privatePages, daemonState, threshold, internet, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
                 certificates, accessLog, web, tunnels, dns,
@@ -185,6 +189,7 @@ struct Bootstrap {
             .init(service: KeptAliveService(StartupMemoryCleanup())),
             .init(service: KeptAliveService(siteSettingsMonitor)),
             .init(service: web),
+            .init(service: dashboard),
             .init(service: KeptAliveService(apps)),
             .init(service: KeptAliveService(programs)),
             .init(service: KeptAliveService(services)),

@@ -35,7 +35,7 @@ struct FallbackMode {
             nodeName: configuration.node.name, isTrustedClient: { daemonState.snapshot.trustedClients.contains($0) },
             isClockSet: { WallClock.isSynchronized }, health: { (false, text) }, isLeader: { false },
             isBackup: { false },
-            metrics: { "" }, warnings: { problems },
+            metrics: { "" }, overview: { ClusterOverview(warnings: problems) },
             status: { NodeEndpointProvider.json(StatusBuilder.notRunningReport(problems, configuration)) })
         Systemd.notify(.ready, .status(text))
         // Reset the watchdog interval, which the preceding shutdown may have extended.

@@ -11,7 +11,8 @@ enum SiteURL {
         "http://\(host(state))\(state.httpPort == 80 ? "" : ":\(state.httpPort)")"
     }
 
-    private static func host(_ state: DaemonState.Snapshot) -> String {
+    /// The host of the base URL.
+    static func host(_ state: DaemonState.Snapshot) -> String {
         switch state.mdnsName {
         case (let name, .published)?: return name
         case (let name, .watching(let addresses))? where !addresses.isEmpty: return name

@@ -22,6 +22,9 @@ enum ListenerCheck {
             if isClusterPort {
                 return "port \(port) is one that the nodes use to talk to each other"
             }
+            if port != oldPort, DashboardPorts(old).includes(port) {
+                return "port \(port) is the dashboard's. Give the dashboard another port first"
+            }
             if port != oldPort || hasNewAddresses, let problem = bindProblem(port, at: new.http.addresses) {
                 return problem
             }

@@ -24,6 +24,9 @@ public struct APIError: Error, Hashable, Sendable {
         APIError(status: 401, code: "unauthorized", message: message)
     }
 
+    /// 401: the token is unknown, expired or revoked.
+    static let signedOut = unauthorized("This session or token isn't valid any more. Sign in again.")
+
     /// 403: the principal or the client may not do this.
     public static func forbidden(_ message: String) -> APIError {
         APIError(status: 403, code: "forbidden", message: message)
@@ -63,4 +66,6 @@ struct ErrorBody: Codable, Hashable, Sendable {
     }
 
     var error: Detail
+
+    init(_ error: APIError) { self.error = Detail(code: error.code, message: error.message) }
 }

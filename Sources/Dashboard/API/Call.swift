@@ -16,6 +16,12 @@ struct Call: Sendable {
     /// The decoded path parameters and declared query parameters.
     let parameters: [String: String]
     let request: Request
+    let router: Router
+    /// Whether a stream must end, because the connection is to be closed or its client is no longer trusted.
+    let isClosing: @Sendable () -> Bool
+
+    /// How long a client may take to send a JSON body.
+    private static let bodyTimeout = Duration.seconds(30)
 
     /// The site or app for which the scope `publish` was checked.
     var publishTarget: PublishTarget {
@@ -29,6 +35,20 @@ struct Call: Sendable {
                 }
                 return .site(host)
             case (_?, _?): throw .invalid("Give either \"site\" or \"app\".")
+            }
+        }
+    }
+
+    /// Whether the principal has a scope; for `publish`, on the `publishTarget`.
+    func isAllowed(_ scope: Scope) throws(APIError) -> Bool {
+        switch scope {
+        case .public: return true
+        case .read: return principal?.mayRead == true
+        case .admin: return principal?.isAdmin == true
+        case .publish:
+            switch try publishTarget {
+            case .site(let host): return principal?.mayPublish(site: host) == true
+            case .app(let name): return principal?.mayPublish(app: name) == true
             }
         }
     }
@@ -55,7 +75,7 @@ struct Call: Sendable {
     func flag(_ name: String) -> Bool { parameters[name] == "true" }
 
     /// Returns the first header with this name.
-    func header(_ name: String) -> String? { HTTPField.Name(name).flatMap { request.headers[values: $0].first } }
+    func header(_ name: String) -> String? { request.head.header(name) }
 
     /// Validates a request as the control socket does (400), executes it, and throws if the daemon refuses it (409).
     @discardableResult
@@ -91,8 +111,12 @@ struct Call: Sendable {
 
     /// Decodes a JSON body. An error names the field, but never repeats its value.
     func decodeBody<Value: Decodable>(_ type: Value.Type, limit: Int) async throws -> Value {
-        var bytes: [UInt8] = []
-        try await readBody(limit: limit) { bytes += $0 }
+        // Without a preflight, which always fails here, a browser doesn't send this type to another origin.
+        guard header("Content-Type")?.prefix(while: { $0 != ";" }).lowercased() == "application/json" else {
+            throw APIError(
+                status: 415, code: "unsupported_media_type", message: "The body must be sent as application/json.")
+        }
+        let bytes = try await collectBody(limit: limit)
         do {
             return try JSONCoding.decode(type, from: bytes)
         } catch DecodingError.keyNotFound(let key, _) {
@@ -102,6 +126,22 @@ struct Call: Sendable {
             throw APIError.invalid("\(field) has the wrong type.")
         } catch {
             throw APIError.invalid("The body isn't the JSON that this route takes. See /api/openapi.json.")
+        }
+    }
+
+    private func collectBody(limit: Int) async throws -> [UInt8] {
+        try await withThrowingTaskGroup(of: [UInt8].self) { group in
+            group.addTask {
+                var bytes: [UInt8] = []
+                try await readBody(limit: limit) { bytes += $0 }
+                return bytes
+            }
+            group.addTask {
+                try await Task.sleep(for: Self.bodyTimeout)
+                throw APIError(status: 408, code: "timeout", message: "The request's body has taken too long.")
+            }
+            defer { group.cancelAll() }
+            return try await group.next() ?? []
         }
     }
 }

@@ -15,6 +15,8 @@ struct Reply: Sendable {
     /// More headers, by name.
     var headers: [String: String] = [:]
     var body: Body
+    /// Whether the request's body has been read. If not, the connection is closed.
+    var hasReadRequest = false
 
     /// Encodes a value as JSON.
     static func json(_ value: some Encodable, status: Int = 200) throws -> Reply {
@@ -32,6 +34,29 @@ struct Reply: Sendable {
             let safe = fileName.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == ".") ? $0 : "-" }
             reply.headers["Content-Disposition"] = "attachment; filename=\"\(String(safe))\""
         }
+        return reply
+    }
+}
+
+extension Reply {
+    /// Creates the JSON response for an error.
+    init(_ error: APIError) {
+        let body = (try? JSONCoding.encode(ErrorBody(error))) ?? []
+        self.init(status: error.status, mediaType: "application/json", body: .bytes(body))
+        headers["Retry-After"] = error.retryAfter.map { String($0) }
+        if error.status == 401 { headers["WWW-Authenticate"] = "Bearer" }
+    }
+
+    /// Creates a response with one line of text, for a person who has opened a page.
+    init(text: String, status: Int) {
+        self.init(status: status, mediaType: "text/plain; charset=utf-8", body: .bytes(Array((text + "\n").utf8)))
+    }
+
+    /// The 405 response.
+    static func methodNotAllowed(_ allowed: [String]) -> Reply {
+        let list = allowed.joined(separator: ", ")
+        var reply = Reply(APIError(status: 405, code: "method_not_allowed", message: "This path takes only \(list)."))
+        reply.headers["Allow"] = list
         return reply
     }
 }

@@ -4,4 +4,9 @@ public enum OnTheFlyCompression {
     public static func gzip(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? {
         Compression.compress(bytes, .gzip, .quick, limit: bytes.count - bytes.count / 10)
     }
+
+    /// Compresses a small file that is sent many times. Returns nil unless that makes it smaller.
+    package static func compressThoroughly(_ bytes: [UInt8], _ coding: CompressedVariants.Coding) -> [UInt8]? {
+        bytes.withUnsafeBytes { Compression.compress($0, coding, .thorough, limit: $0.count) }
+    }
 }

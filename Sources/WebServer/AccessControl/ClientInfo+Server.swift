@@ -1,5 +1,5 @@
-internal import HTTPCore
-internal import NIOCore
+package import HTTPCore
+package import NIOCore
 internal import SiteRules
 internal import Wire
 
@@ -9,7 +9,7 @@ extension ClientInfo {
     var usesHTTPS: Bool { forwardedScheme.map { $0 == "https" } ?? (isSecure || cameThroughProxy) }
 
     /// Describes the remote end of `channel`. A tunnel's connector is a proxy, whatever headers it sends.
-    init(_ channel: any Channel, connector: ConnectorTrust? = nil) {
+    package init(_ channel: any Channel, connector: ConnectorTrust? = nil) {
         let address = Self.unmappedAddress(channel.remoteAddress)
         let localAddress = Self.unmappedAddress(channel.localAddress)
         let ownAddresses = [.v4(0x7F00_0001), .v6(0, 1), localAddress]

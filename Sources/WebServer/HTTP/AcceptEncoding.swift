@@ -1,9 +1,9 @@
 internal import HTTPCore
-internal import Releases
+package import Releases
 
 extension CompressedVariants.Coding {
     /// The coding's token in `Accept-Encoding` and `Content-Encoding`, from the IANA registry.
-    var token: String {
+    package var token: String {
         switch self {
         case .brotli: "br"
         case .zstd: "zstd"

@@ -17,23 +17,6 @@ enum BuiltInPages {
         return Response(head, .memory(content))
     }
 
-    /// The overview page at `/.bramble/`: the node's warnings and a list of the status endpoints.
-    static func overview(node: String, warnings: [String]) -> String {
-        let items = warnings.map { "<li>\(htmlEscaped($0))</li>\n" }.joined()
-        return page(
-            title: "Node \(htmlEscaped(node))",
-            """
-            \(items.isEmpty ? "" : "<p>What you should know:</p>\n<ul>\n\(items)</ul>")
-            <ul>
-            <li><a href="api/status">api/status</a>: the cluster as this node sees it (JSON)</li>
-            <li><a href="health">health</a>: 200 if this node can serve the site, otherwise 503 and the reason</li>
-            <li><a href="leader">leader</a>: 200 if this node has the floating address, otherwise 503</li>
-            <li><a href="backup">backup</a>: 200 if this node is on standby, otherwise 503</li>
-            <li><a href="metrics">metrics</a>: for Prometheus</li>
-            </ul>
-            """)
-    }
-
     private static func footer(_ node: String) -> String { "Answered by node \(htmlEscaped(node))" }
 
     /// Builds a complete page. `title` and `body` must already be HTML-escaped.

@@ -101,8 +101,8 @@ struct Responder: Sendable {
             guard isRead else { return endpoints.methodNotAllowedResponse(at: path) }
             return draftCookieResponse(at: path) ?? homeLinkResponse(at: path)
                 ?? endpoints.respond(
-                    to: path, query: bytes.text(head.query), apps: apps, for: client.withUnverifiedHost(head, in: bytes)
-                )
+                    to: path, query: bytes.text(head.query), authority: head.host.map { bytes.text($0) }, apps: apps,
+                    for: client.withUnverifiedHost(head, in: bytes))
         }
         var response = serveSite(head, in: bytes, at: path, for: client)
         addSiteHeaders(to: &response, for: head, in: bytes, at: path)

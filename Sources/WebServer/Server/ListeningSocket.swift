@@ -1,18 +1,18 @@
 internal import Glibc
 internal import NIOCore
-internal import Wire
+package import Wire
 
 /// A listening TCP socket. Opening one is synchronous, so that a port can be tested without an event loop.
 ///
 /// The caller closes the descriptor, or passes it to a channel.
-struct ListeningSocket: Sendable {
-    let descriptor: Int32
+package struct ListeningSocket: Sendable {
+    package let descriptor: Int32
     /// The bound address, with the actual port if 0 was requested.
-    let address: Wire.SocketAddress
+    package let address: Wire.SocketAddress
     /// Whether this IPv6 wildcard socket accepts IPv4 connections too.
     let isDualStack: Bool
 
-    func close() { Glibc.close(descriptor) }
+    package func close() { Glibc.close(descriptor) }
 
     /// Sets how many connections the kernel queues for `accept`.
     func setBacklog(_ backlog: Int32) { listen(descriptor, backlog) }
@@ -26,7 +26,7 @@ struct ListeningSocket: Sendable {
     ///
     /// An address need not be assigned yet, because the server must already listen when a floating address arrives.
     /// Loopback is always included, for the node's own health checks.
-    static func open(_ addresses: [IPAddress], port: UInt16) throws(BindError) -> [ListeningSocket] {
+    package static func open(_ addresses: [IPAddress], port: UInt16) throws(BindError) -> [ListeningSocket] {
         guard !addresses.isEmpty else { return [try openWildcard(port: port)] }
         let addresses = includingLoopback(addresses)
         for _ in 0..<10 where port == 0 {

@@ -27,8 +27,10 @@ public struct NodeEndpoints: Sendable {
     public var isHeldByOtherNode: @Sendable (IPAddress) -> Bool = { _ in false }
     /// The node's metrics in Prometheus' text format 0.0.4. The server appends its own, named `bramble_http_…`.
     public var metrics: @Sendable () -> String
-    /// The node's user-facing warnings, one sentence each; empty if all is well.
-    public var warnings: @Sendable () -> [String]
+    /// What the page `/.bramble/` shows.
+    public var overview: @Sendable () -> ClusterOverview
+    /// The ports on which this node serves the dashboard; nil for one that is closed.
+    public var dashboardPorts: @Sendable () -> (http: UInt16?, https: UInt16?) = { (nil, nil) }
     /// The status report as JSON.
     public var status: @Sendable () -> [UInt8]
     /// The certificate of the cluster's own CA, for browsers to trust; nil if there is none.
@@ -47,7 +49,7 @@ public struct NodeEndpoints: Sendable {
         isLeader: @escaping @Sendable () -> Bool,
         isBackup: @escaping @Sendable () -> Bool,
         metrics: @escaping @Sendable () -> String,
-        warnings: @escaping @Sendable () -> [String] = { [] },
+        overview: @escaping @Sendable () -> ClusterOverview = { ClusterOverview() },
         status: @escaping @Sendable () -> [UInt8],
         decideUpload: @escaping @Sendable (UploadRequest) -> UploadDecision = { _ in
             .reject(UploadResponse(.unavailable, "This node can't take uploads now."))
@@ -60,7 +62,7 @@ public struct NodeEndpoints: Sendable {
         self.isLeader = isLeader
         self.isBackup = isBackup
         self.metrics = metrics
-        self.warnings = warnings
+        self.overview = overview
         self.status = status
         self.decideUpload = decideUpload
     }

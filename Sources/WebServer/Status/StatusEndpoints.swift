@@ -16,7 +16,9 @@ struct StatusEndpoints: Sendable {
 
     /// Responds to a GET of `path`. Untrusted clients get only the health, leader and backup states, which load
     /// balancers need.
-    func respond(to path: String, query: String, apps: AppRegistry, for client: ClientInfo) -> Response {
+    func respond(to path: String, query: String, authority: String?, apps: AppRegistry, for client: ClientInfo)
+        -> Response
+    {
         let isTrusted = node.isTrustedClient(client)
         switch path {
         case "/.bramble/health":
@@ -31,10 +33,8 @@ struct StatusEndpoints: Sendable {
         case _ where !isTrusted: return forbiddenResponse(to: client)
         case _ where UploadRequest.isUploadPath(path): return methodNotAllowedResponse(at: path)
         case "/.bramble": return Self.trailingSlashRedirect
-        case "/.bramble/":
-            return makeResponse(
-                .ok, "text/html; charset=utf-8",
-                BuiltInPages.overview(node: node.nodeName, warnings: node.warnings()))
+        case "/.bramble/": return overviewResponse(for: client)
+        case "/.bramble/dashboard": return dashboardRedirect(authority: authority, for: client)
         case "/.bramble/authority": return node.caCertificate().map(certificateDownload) ?? noCACertificateResponse
         case "/.bramble/metrics":
             return makeResponse(.ok, "text/plain; version=0.0.4; charset=utf-8", metrics())
@@ -43,6 +43,27 @@ struct StatusEndpoints: Sendable {
         default:
             return makeResponse(.notFound, "text/plain; charset=utf-8", "This page doesn't exist. See \(Self.prefix)\n")
         }
+    }
+
+    private func overviewResponse(for client: ClientInfo) -> Response {
+        let hasDashboard = !client.cameThroughProxy && node.dashboardPorts() != (nil, nil)
+        let page = OverviewPage.render(node.overview(), node: node.nodeName, hasDashboard: hasDashboard)
+        return makeResponse(.ok, "text/html; charset=utf-8", ByteBuffer(string: page)) {
+            $0.add("Content-Security-Policy", OverviewPage.contentSecurityPolicy)
+        }
+    }
+
+    /// Redirects to the dashboard at the same host, with the same scheme if that has a port.
+    private func dashboardRedirect(authority: String?, for client: ClientInfo) -> Response {
+        let (ports, host) = (node.dashboardPorts(), authority.map(RequestHeaderRules.host) ?? "")
+        let (http, https) = (ports.http.map { "http://\(host):\($0)/" }, ports.https.map { "https://\(host):\($0)/" })
+        guard !client.cameThroughProxy, !host.isEmpty, let url = client.isSecure ? https ?? http : http ?? https else {
+            let text =
+                "There is no dashboard at this address. It opens only in the cluster's own network, and while the "
+                + "setting dashboard.enabled is true.\n"
+            return makeResponse(.notFound, "text/plain; charset=utf-8", text)
+        }
+        return makeResponse(.found, "text/plain; charset=utf-8", ByteBuffer()) { $0.add("Location", url) }
     }
 
     /// The node's health, and that of each app that the query names, as in `?app=shop&app=book`.
@@ -134,8 +155,12 @@ struct StatusEndpoints: Sendable {
         makeResponse(status, type, ByteBuffer(string: text))
     }
 
-    private func makeResponse(_ status: ResponseStatus, _ type: String, _ content: ByteBuffer) -> Response {
+    private func makeResponse(
+        _ status: ResponseStatus, _ type: String, _ content: ByteBuffer,
+        addHeaders: (inout ResponseHead) -> Void = { _ in }
+    ) -> Response {
         var head = ResponseHead(status)
+        addHeaders(&head)
         head.add("Content-Length", String(content.readableBytes))
         head.add("Content-Type", type)
         head.add("Cache-Control", "no-store")

@@ -83,12 +83,14 @@ public struct ServerCertificate: Hashable, Sendable {
     ]
 
     /// Builds a TLS context with this certificate as the default. `sniCertificates` override it for their host names.
-    func makeSSLContext(overriddenBy sniCertificates: SNICertificates? = nil) throws -> NIOSSLContext {
+    func makeSSLContext(overriddenBy sniCertificates: SNICertificates? = nil, offersHTTP2: Bool = true) throws
+        -> NIOSSLContext
+    {
         let (certificates, key) = try sslSources()
         var configuration = TLSConfiguration.makeServerConfiguration(certificateChain: certificates, privateKey: key)
         configuration.minimumTLSVersion = .tlsv12
         configuration.cipherSuiteValues = Self.ciphers
-        configuration.applicationProtocols = ["h2", "http/1.1"]
+        configuration.applicationProtocols = offersHTTP2 ? ["h2", "http/1.1"] : ["http/1.1"]
         if let sniCertificates {
             configuration.sslContextCallback = {
                 $1.succeed(sniCertificates.configurationOverride(for: $0.serverHostname))

@@ -1,4 +1,4 @@
-internal import NIOSSL
+package import NIOSSL
 internal import SiteRules
 internal import Synchronization
 public import Wire
@@ -9,9 +9,14 @@ public final class ServerCertificateStore: Sendable {
     /// and a usable result is cached per address.
     public typealias Source = @Sendable (IPAddress?) -> ServerCertificate?
 
+    private struct ContextKey: Hashable {
+        let address: IPAddress?
+        let offersHTTP2: Bool
+    }
+
     private struct State {
         var source: Source
-        var contexts: [IPAddress?: NIOSSLContext] = [:]
+        var contexts: [ContextKey: NIOSSLContext] = [:]
         var hasSource = false
     }
 
@@ -41,13 +46,13 @@ public final class ServerCertificateStore: Sendable {
     public var hasSource: Bool { state.withLock { $0.hasSource } }
 
     /// The cached TLS context for connections to a local address; nil if there is no usable certificate.
-    func sslContext(for address: IPAddress?) -> NIOSSLContext? {
-        state.withLock { state in
-            if let cached = state.contexts[address] { return cached }
-            guard let context = try? state.source(address)?.makeSSLContext(overriddenBy: sniCertificates) else {
-                return nil
-            }
-            state.contexts[address] = context
+    package func sslContext(for address: IPAddress?, offersHTTP2: Bool = true) -> NIOSSLContext? {
+        let key = ContextKey(address: address, offersHTTP2: offersHTTP2)
+        return state.withLock { state in
+            if let cached = state.contexts[key] { return cached }
+            let context = try? state.source(address)?.makeSSLContext(
+                overriddenBy: sniCertificates, offersHTTP2: offersHTTP2)
+            state.contexts[key] = context
             return context
         }
     }

@@ -39,6 +39,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         ownerRecord, failoverReport,
         invitationCode, homeMessage, linkFrames,
         settingsMessage, sharedSettings, storedSettings,
+        dashboardTarget,
         syncState, syncRecords, objectMessage,
         journalEntry, logReply,
     ]

@@ -30,12 +30,16 @@ struct NodeEndpointProvider {
                     && Self.hasAddressInState(.backup, daemonState.snapshot)
             },
             metrics: { Metrics.render(daemonState.snapshot, at: MonotonicClock.now()) },
-            warnings: { StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now()).warnings },
+            overview: { ClusterOverview(StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now())) },
             status: { Self.json(StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now())) })
         endpoints.isHeldByOtherNode = { ip in
             daemonState.snapshot.node?.floatingAddresses.contains {
                 $0.address.ip == ip && $0.isHeld && $0.state != .active
             } ?? false
+        }
+        endpoints.dashboardPorts = {
+            let ports = daemonState.snapshot.dashboard
+            return (ports.http, ports.https)
         }
         return endpoints
     }

@@ -2,6 +2,7 @@ internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Settings
+internal import VRRP
 internal import WebServer
 internal import Wire
 
@@ -49,6 +50,8 @@ final class StatePublisher {
             $0.nodeUpdatedAt = now
         }
         daemonState.worker.publish(snapshot.workerStatus)
+        daemonState.releasedAddresses.publish(
+            Set(snapshot.floatingAddresses.lazy.filter { $0.state != .active }.map(\.address.ip)))
     }
 
     /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives

@@ -47,7 +47,7 @@ enum StatusBuilder {
         warnings += snapshot.settingsWarnings + snapshot.sharedFileWarnings + SettingsWarnings.clusterWarnings(node)
         warnings += SyncProblems.warnings(node) + (HomeBackupRule(node.members)?.warnings(configuration.apps) ?? [])
         warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
-        warnings += snapshot.internet.warnings
+        warnings += snapshot.internet.warnings + snapshot.dashboard.warnings
         warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)
         let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
         warnings += AppStatusBuilder.warnings(apps ?? [])
@@ -94,6 +94,7 @@ enum StatusBuilder {
         report.cluster.keys = keys
         HomeStatusBuilder.addHomes(of: snapshot, at: now, to: &report)
         report.dns = dns
+        report.dashboard = DashboardStatus(snapshot)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report
     }

@@ -56,6 +56,13 @@ struct TrustedClients: Sendable {
         }
     }
 
+    /// Whether this client may reach the dashboard. The audience `everyone` opens only the status to the Internet.
+    func mayOpenDashboard(_ client: ClientInfo) -> Bool {
+        var policy = self
+        if audience == .everyone { policy.audience = .local(extraNetworks: []) }
+        return policy.contains(client)
+    }
+
     /// Whether a host name can't belong to an attacker. This guards against DNS rebinding, in which a web page points
     /// its own name at a node so that the browser lets it read the responses.
     private func isTrustedHost(_ host: String) -> Bool {

@@ -1,0 +1,62 @@
+internal import ControlAPI
+internal import Dashboard
+internal import LinuxPlatform
+internal import Logging
+internal import ServiceLifecycle
+internal import Settings
+internal import WebServer
+internal import Wire
+
+/// Runs the dashboard's server, and connects its routes to the daemon.
+struct DashboardService: Service {
+    private let server: DashboardServer
+    private let listeners: DashboardListeners
+    private let backend: Backend
+    private let daemonState: DaemonState
+
+    init(certificates: ServerCertificateStore, daemonState: DaemonState, logger: Logger) {
+        server = DashboardServer(
+            addresses: daemonState.snapshot.configuration.http.addresses, certificates: certificates, logger: logger
+        ) { daemonState.snapshot.trustedClients.mayOpenDashboard($0) }
+        listeners = DashboardListeners(server, daemonState: daemonState, logger: logger)
+        backend = Self.makeBackend(daemonState)
+        self.daemonState = daemonState
+    }
+
+    private static func makeBackend(_ daemonState: DaemonState) -> Backend {
+        var backend = Backend(authenticator: RefusingAuthenticator()) { request, _ in
+            // Pages ask for the status often, so it involves neither the node thread nor the control socket's thread.
+            if request == .status {
+                return .report(StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now()))
+            }
+            return await daemonState.control.execute(request, userID: 0)
+        }
+        backend.topics.append(StatusFeed(daemonState: daemonState).topic)
+        return backend
+    }
+
+    func run() async throws {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await server.run(backend) }
+            group.addTask {
+                for await addresses in daemonState.releasedAddresses.values() { server.setReleasedAddresses(addresses) }
+            }
+            await cancelWhenGracefulShutdown { await listeners.run() }
+            await server.stop()
+            group.cancelAll()
+        }
+    }
+}
+
+extension DashboardService: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.self) { await listeners.apply($0) }] }
+}
+
+/// Knows no token.
+private struct RefusingAuthenticator: Authenticator {
+    func authenticate(_ bearer: String?, from client: IPAddress) async throws(AuthenticationError) -> Principal {
+        throw bearer == nil ? .missing : .invalid
+    }
+
+    func isValid(_ principal: Principal) -> Bool { false }
+}
