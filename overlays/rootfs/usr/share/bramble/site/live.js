@@ -59,12 +59,25 @@ function showStatus(status) {
   byID("summary").textContent =
     `${alive} of ${members.length} nodes alive` + (addresses ? `. Floating address: ${addresses}` : "");
   byID("warnings").replaceChildren(...(status.warnings ?? []).map(text => {
+    const fingerprint = status.pairing?.fingerprint;
+    if (fingerprint && text.includes(`admit ${fingerprint}`)) return admissionNotice(fingerprint);
     const item = document.createElement("li");
     item.textContent = text;
     return item;
   }));
   const holders = new Set((status.floating ?? []).map(floating => floating.holder_id));
   byID("members").replaceChildren(...members.map(member => row(member, holders.has(member.id))));
+}
+
+// Replaces the warning of a node that waits to be admitted.
+function admissionNotice(fingerprint) {
+  const [item, code] = [document.createElement("li"), document.createElement("code")];
+  item.className = "asking";
+  code.className = "fingerprint";
+  code.textContent = fingerprint;
+  item.append("This Pi asks to join a cluster on your network. Its fingerprint is", code,
+              "If that cluster is yours, open Nodes in its dashboard, and choose Admit.");
+  return item;
 }
 
 function row(member, holds) {
