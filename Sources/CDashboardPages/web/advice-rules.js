@@ -31,6 +31,8 @@ export const rules = [
   ["status --visits", "sites"],
   ["status", "overview"],
   ["admit", "nodes", "Admit"],
+  ["pair open", "nodes", "Add a Pi"],
+  ["pair close", "nodes", "Stop now"],
   ["identify", "nodes", "Identify"],
   ["drain --app", "apps", "Drain"],
   ["resume --app", "apps", "Resume"],

@@ -23,10 +23,11 @@ const keyOf = (line) => `${line.node_id} ${line.id}`;
 function lineView(line) {
   const tone = line.level === "error" ? "bad" : line.level === "warning" && "warn";
   const time = line.time_ms / 1000;
+  const isToday = new Date(line.time_ms).toDateString() === new Date().toDateString();
   return h(
     "div",
     { class: ["log-line", tone], key: keyOf(line) },
-    h("span", { class: "quiet", title: format.dateTime(time) }, format.clock(time, true)),
+    h("span", { class: "quiet" }, !isToday && `${format.date(time)} `, format.clock(time, true)),
     h("strong", null, line.node),
     h("span", { class: "log-text" }, tone && h("strong", { class: "toned" }, `${line.level} `), line.message),
   );
@@ -72,14 +73,20 @@ export function logViewer({ app, tunnel, node = "", choosesSource, signal: outer
    * @type {{at: number, missing: string[]} | undefined}
    */
   let last;
-  let [generation, timer, choices, isFollowing] = [0, 0, "", true];
+  /** Counts the requests, so that only the latest one's reply is used. */
+  let generation = 0;
+  let isFollowing = true;
+  let debounceTimer = 0;
+  let ticks = 0;
+  let shownChoices = "";
+  let shownQuery = "";
 
   /** @param {Event} event */
   function oninput(event) {
     const { name, value } = /** @type {HTMLInputElement} */ (event.currentTarget);
     Object.assign(filter, { [name]: value });
-    clearTimeout(timer);
-    timer = setTimeout(restart, name === "text" ? 300 : 0);
+    clearTimeout(debounceTimer);
+    debounceTimer = setTimeout(restart, name === "text" ? 300 : 0);
   }
 
   function restart() {
@@ -101,8 +108,8 @@ export function logViewer({ app, tunnel, node = "", choosesSource, signal: outer
     const nodes = (status?.cluster.members ?? []).map((/** @type {Missing} */ { id, name }) => [id, name]);
     nodes.sort((one, other) => one[1].localeCompare(other[1], "en", { numeric: true }));
     // The status changes every second, the choices rarely.
-    if (choices === JSON.stringify([sources, nodes])) return;
-    choices = JSON.stringify([sources, nodes]);
+    if (shownChoices === JSON.stringify([sources, nodes])) return;
+    shownChoices = JSON.stringify([sources, nodes]);
     update(
       controls,
       choosesSource && sources.length > 0 && field("Log of", { name: "source", value: filter.source, options: [["", "Bramble"], ...sources], oninput }),
@@ -160,8 +167,6 @@ export function logViewer({ app, tunnel, node = "", choosesSource, signal: outer
     }
   }
 
-  let shownQuery = "";
-  let ticks = 0;
   renderControls();
   render();
   subscribe("status", renderControls, signal);
