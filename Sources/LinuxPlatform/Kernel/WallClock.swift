@@ -21,6 +21,13 @@ public enum WallClock {
         isSynchronized(time(nil), kernelStatus: bramble_clock_is_synchronized(), timesyncDirectory: timesyncDirectory)
     }
 
+    /// The milliseconds since 1970; nil if the clock is not synchronized.
+    public static var unixMilliseconds: Int64? {
+        var now = timespec()
+        guard isSynchronized, clock_gettime(CLOCK_REALTIME, &now) == 0 else { return nil }
+        return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
+    }
+
     /// The local minute of the day (0 to 1439); nil if the clock is not synchronized.
     public static func minuteOfDay() -> Int? { isSynchronized ? minuteOfDay(at: time(nil)) : nil }
 
