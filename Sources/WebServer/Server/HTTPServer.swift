@@ -144,6 +144,9 @@ public struct HTTPServer: Service {
     /// The counters since the server last started; all zero before that.
     public var traffic: TrafficStatistics { shared.traffic }
 
+    /// The responses to visitors since the server last started; nil before that.
+    public var responseCounts: ResponseCounts? { shared.counters.withLock { $0 }.map { ResponseCounts($0.loops) } }
+
     /// Starts draining: idle connections close, and all others close after their next response, so that clients
     /// reconnect to whichever node holds the address.
     ///

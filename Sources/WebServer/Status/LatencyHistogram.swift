@@ -36,14 +36,21 @@ final class LatencyHistogram: Sendable {
         buckets[Self.bounds.firstIndex { time.nanoseconds <= $0.nanoseconds } ?? Self.bounds.count].add()
     }
 
+    static var boundsInMilliseconds: [Double] { bounds.map { Double($0.nanoseconds) / 1e6 } }
+
+    /// Returns each bucket's sum over all event loops.
+    static func bucketCounts(_ loops: [LatencyHistogram]) -> [UInt64] {
+        (0...bounds.count).map { index in loops.reduce(0) { $0 + $1.buckets[index].read() } }
+    }
+
     /// The sum of all event loops' histograms in the Prometheus text format.
     static func prometheusText(_ loops: [LatencyHistogram]) -> String {
         let name = "bramble_http_response_latency_seconds"
         var text = "# HELP \(name) Time from a request to the beginning of its answer, without uploads.\n"
         text += "# TYPE \(name) histogram\n"
         var count: UInt64 = 0
-        for index in 0...bounds.count {
-            count = loops.reduce(count) { $0 + $1.buckets[index].read() }
+        for (index, bucket) in bucketCounts(loops).enumerated() {
+            count += bucket
             let bound = index < bounds.count ? "\(bounds[index].label)" : "+Inf"
             text += "\(name)_bucket{le=\"\(bound)\"} \(count)\n"
         }

@@ -30,6 +30,15 @@ final class StatusCounters: Sendable {
         counts[httpProtocol.rawValue * Self.codeCount + index].add()
     }
 
+    /// Returns the number of responses with these codes, which must be from 100 to 599, over all protocols.
+    func count(of codes: Range<Int>) -> UInt64 {
+        var sum: UInt64 = 0
+        for httpProtocol in HTTPProtocolLabel.allCases {
+            for code in codes { sum += counts[httpProtocol.rawValue * Self.codeCount + code - Self.firstCode].read() }
+        }
+        return sum
+    }
+
     /// The sum of all event loops' counters in the Prometheus text format. Codes that were never sent are omitted.
     static func prometheusText(_ loops: [StatusCounters]) -> String {
         let name = "bramble_http_responses_total"
