@@ -50,7 +50,7 @@ let layers: [Target] = [
         name: "BrambleDaemon",
         dependencies: [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
-            "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership",
+            "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", logging, lifecycle, signals,
         ],
         swiftSettings: strict),
@@ -72,6 +72,13 @@ let layers: [Target] = [
         ],
         swiftSettings: strict),
     .target(name: "CDashboardPages", exclude: ["web", "jsconfig.json"]),
+    .target(
+        name: "Telemetry",
+        dependencies: [
+            "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "ClusterState",
+            "Wire",
+        ],
+        swiftSettings: strict),
     .target(
         name: "ControlAPI",
         dependencies: [
@@ -162,6 +169,13 @@ let tests: [Target] = [
         name: "HomeLinkTests",
         dependencies: ["TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "Releases", "Wire"],
         swiftSettings: tested),
+    .testTarget(
+        name: "TelemetryTests",
+        dependencies: [
+            "Telemetry", "ControlAPI", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "Releases",
+            "ClusterState", "Wire",
+        ],
+        exclude: ["Fixtures"], swiftSettings: tested),
     .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
     .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: tested),
     .testTarget(
@@ -259,6 +273,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
+    "Telemetry",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",

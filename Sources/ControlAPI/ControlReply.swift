@@ -22,6 +22,14 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var tokens: [TokenStatus]?
     /// The certificate report, if requested.
     public var certificate: CertificateReport?
+    /// The vitals of all nodes, if requested.
+    public var vitals: VitalsReport?
+    /// The traffic of all nodes, if requested.
+    public var traffic: TrafficReport?
+    /// One node's part of the traffic, for another node.
+    public var series: TrafficSeries?
+    /// The events, if requested.
+    public var events: EventsReport?
     /// The facts for `bramble check --outside`, if requested.
     public var outside: OutsideFacts?
     /// The number of an `identify` request that another node hasn't confirmed yet. Poll `identifyResult` with it.

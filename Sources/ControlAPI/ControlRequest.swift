@@ -54,6 +54,8 @@ public enum ControlRequest: Hashable, Sendable {
     case renewCertificate
     /// Finds out whether visitors from the Internet reach the site with this name; nil for the first in the settings.
     case checkOutside(name: HostName?)
+    /// Returns the vitals, the traffic or the events of all nodes.
+    case telemetry(TelemetryRequest)
     /// Reloads the configuration.
     case reload
     /// Reads or changes the cluster's settings.

@@ -20,6 +20,7 @@ struct RequestPayload: Codable {
     var site: String?
     var name: String?
     var digest: String?
+    var telemetry: TelemetryRequest?
     var config: SettingsRequestPayload?
     var home: HomeRequest?
     var logs: LogRequest?
@@ -30,6 +31,7 @@ struct RequestPayload: Codable {
         case home
         case logs, power
         case pairingAction = "wish"
+        case telemetry
     }
 
     /// The maximum length in bytes of a node, app or address argument.
@@ -40,6 +42,12 @@ struct RequestPayload: Codable {
         switch command {
         case "status": return .status
         case "visits": return .visits
+        case "telemetry":
+            guard let telemetry else {
+                throw ParseError(description: "the \"telemetry\" with its \"action\" is missing")
+            }
+            if let problem = telemetry.problem { throw ParseError(description: problem) }
+            return .telemetry(telemetry)
         case "drain": return .drain(node: try node.map(Self.validateNode))
         case "resume": return .resume(node: try node.map(Self.validateNode))
         // Separate commands, because an older daemon would ignore `app` and drain the whole node.
@@ -161,6 +169,7 @@ extension RequestPayload {
         switch request {
         case .status: self.init(command: "status")
         case .visits: self.init(command: "visits")
+        case .telemetry(let request): self.init(command: "telemetry", telemetry: request)
         case .identify(let node, let seconds): self.init(command: "identify", node: node, seconds: seconds)
         case .identifyResult(let number): self.init(command: "identified", number: number)
         case .drain(let node): self.init(command: "drain", node: node)

@@ -105,6 +105,8 @@ public enum Action: Sendable {
     case recordPrograms([ProgramReport], of: NodeID)
     /// Record the state of a peer's tunnel connectors.
     case recordConnectors(ConnectorMessage, of: NodeID)
+    /// Handle a peer's message about vitals or events.
+    case receiveTelemetry([UInt8], from: NodeID)
     /// Replace the list of floating addresses.
     case setFloatingAddresses([FloatingAddress])
     /// Show this signal on the status lights.

@@ -43,6 +43,8 @@ enum MessageKind {
     static let programs: UInt8 = 0x72
     /// The state of a node's tunnel connectors, decoded by `ConnectorMessage`.
     static let connectors: UInt8 = 0x73
+    /// A message about vitals or events, which the daemon decodes as a `TelemetryMessage`.
+    static let telemetry: UInt8 = 0x74
 }
 
 /// Identifies a virtual router in the body of a handover message.

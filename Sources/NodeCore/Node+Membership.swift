@@ -34,7 +34,11 @@ extension Node {
             case .broadcast(let payload): send(payload, to: .broadcast, into: &actions)
             case .changed(let member, let before):
                 if member.info.isForgotten {
-                    perform(site.updateRecords(at: now) { $0.removeDrains(of: member.id) }, into: &actions)
+                    let siteActions = site.updateRecords(at: now) {
+                        $0.removeDrains(of: member.id)
+                        $0.removeHardwareProblems(of: member.id)
+                    }
+                    perform(siteActions, into: &actions)
                 }
                 guard member.id != session.node, member.state != before else { continue }
                 // Stop using a peer's upstreams as soon as it is suspect: clients cannot wait for confirmation.

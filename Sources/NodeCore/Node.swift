@@ -150,6 +150,7 @@ public struct Node: Sendable {
         case MessageKind.settings: receiveSettings(payload, sender: sender, at: now)
         case MessageKind.apps: receiveApps(payload, from: source, sender: sender, at: now, into: &actions)
         case MessageKind.connectors: receiveConnectors(payload, sender: sender, into: &actions)
+        case MessageKind.telemetry: actions.append(.receiveTelemetry(Array(payload.dropFirst()), from: sender.node))
         case MessageKind.programs: receivePrograms(payload, sender: sender, into: &actions)
         case MessageKind.appTraffic: receiveTraffic(payload, sender: sender, into: &actions)
         case MessageKind.shareAnnouncement: receiveShareAnnouncement(payload, sender: sender, at: now)

@@ -165,6 +165,9 @@ final class AppHealthMonitor: Service {
     private func applyDrain(_ key: RecordKey<AppDrain>, _ drain: AppDrain?) {
         // The node's ID changes while the daemon runs if another node turns out to have the same one.
         guard let app = key.app(on: daemonState.snapshot.node?.session.node ?? node), let drain else { return }
+        if state.withLock({ $0.drainedApps.contains(app) }) != drain.isDrained {
+            (drain.isDrained ? AppEvent.drained : .resumed).record(app: app, in: daemonState)
+        }
         let drained = state.withLock { state in
             if drain.isDrained { state.drainedApps.insert(app) } else { state.drainedApps.remove(app) }
             return state.drainedApps
@@ -256,6 +259,10 @@ final class AppHealthMonitor: Service {
         }
         registry.recordHealthCheck(report, since: startedAt, at: MonotonicClock.now())
         if previous?.problem != problem { logHealthChange(report, of: app) }
+        // An app that is starting or being updated hasn't failed.
+        if let previous, !report.isDraining, (previous.problem == nil) != (problem == nil) {
+            (problem == nil ? AppEvent.up : .down).record(app: name, in: daemonState)
+        }
         reportStatus()
         return problem == nil
     }

@@ -185,6 +185,7 @@ struct ACMEWorker: Sendable {
             let previous = history
             let history = previous.recordingSuccess(at: Int64(Glibc.time(nil)), names: issued.names)
             logNewFailure(history, after: previous)
+            daemonState.events.record(.certificate, "There is a new certificate for \(HumanFormat.list(issued.names)).")
             return await replicate(
                 { $0.recordAttempt(history, issued: issued, endsOrder: true) },
                 until: { $0.issued == issued && $0.order == nil })
@@ -218,6 +219,7 @@ struct ACMEWorker: Sendable {
     private func logNewFailure(_ next: IssuanceHistory, after previous: IssuanceHistory) {
         guard let failure = next.failure, previous.failure?.reason != failure.reason else { return }
         logger.warning("\(CertificateWarning(failure, desiredCertificate, failed: next.failedNames).text)")
+        daemonState.events.record(.certificate, "The order of a certificate has failed.", level: .warning)
     }
 
     /// Applies a change to the replicated state, and waits up to ten seconds until it is visible locally, because the

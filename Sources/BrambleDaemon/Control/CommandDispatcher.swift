@@ -81,6 +81,7 @@ final class CommandDispatcher {
         case .tokens: return TokenCommands.list(driver.node.records)
         case .revokeToken(let name): return updateRecords(at: now) { TokenCommands.revoke(name, in: &$0) }
         case .route53Failover: return .failure("the node thread doesn't handle DNS")
+        case .telemetry: return .failure("the node thread doesn't handle telemetry")
         case .certificate: return makeCertificateHandler(at: now).statusReply
         case .renewCertificate:
             let handler = makeCertificateHandler(at: now)

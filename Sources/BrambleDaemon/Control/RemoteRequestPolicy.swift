@@ -11,6 +11,7 @@ enum RemoteRequestPolicy {
         case .status: true
         case .settings(.show): true
         case .power(let request): request.isLocal == true
+        case .telemetry(let request): request.isLocal
         case .logs(let request): request.isLocal == true
         default: false
         }

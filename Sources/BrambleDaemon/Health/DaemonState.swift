@@ -1,9 +1,11 @@
+internal import ClusterState
 internal import ControlAPI
 internal import DHCP
 internal import NodeCore
 internal import Releases
 internal import Settings
 internal import Synchronization
+internal import Telemetry
 internal import WebServer
 internal import Wire
 
@@ -30,6 +32,8 @@ final class DaemonState: Sendable {
     let exchange = ExchangeReference()
     /// Where services add events.
     let events = EventRecorder()
+    /// The input of the services for vitals, traffic and events.
+    let telemetry = TelemetryInbox()
 
     /// All shared values at one moment.
     struct Snapshot: Sendable {
@@ -92,6 +96,12 @@ final class DaemonState: Sendable {
         var quietHours: (status: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
         /// Reads the web server's traffic counters; nil without a server.
         var readTraffic: (@Sendable () -> HTTPServer.TrafficStatistics)?
+        /// Reads the web server's counts of responses to visitors; nil without a server.
+        var readResponseCounts: (@Sendable () -> ResponseCounts?)?
+        /// The sensors' latest readings.
+        var hardware = HardwareState()
+        /// This node's hardware problems.
+        var hardwareProblems = HardwareProblems()
         /// The state of the apps.
         var apps = AppsSnapshot()
         /// The state of the tunnels' connectors.

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
@@ -30,6 +31,7 @@ final class SelfCheckLoop: ThreadService {
     private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let stopSignal: EventFD
+    private let telemetry: TelemetryServices?
 
     /// The interval between rounds after startup; short, so that a recovered node soon serves again.
     static let interval = Duration.seconds(1)
@@ -39,7 +41,11 @@ final class SelfCheckLoop: ThreadService {
     private static let stopToken = Poller.Token(0)
     private static let readFinishedToken = Poller.Token(1)
 
-    init(nodeName: String, probe: StoreProbe?, daemonState: DaemonState, mailbox: Mailbox) throws(SystemError) {
+    init(
+        nodeName: String, probe: StoreProbe?, telemetry: TelemetryServices? = nil, daemonState: DaemonState,
+        mailbox: Mailbox
+    ) throws(SystemError) {
+        self.telemetry = telemetry
         self.nodeName = nodeName
         self.probe = probe
         self.daemonState = daemonState
@@ -68,6 +74,7 @@ final class SelfCheckLoop: ThreadService {
                     _ = try poller.wait(until: now.advanced(by: Self.startupInterval))
                 }
                 probe?.readFinished.clear()
+                telemetry?.tick(isDiskReadable: probe?.unhealthyReason(at: now) == nil, at: MonotonicClock.now())
                 let result = runChecks(floating: &floating)
                 mailbox.post(.selfCheckFinished(result))
                 // A slow read wakes the thread when it finishes.
@@ -121,8 +128,10 @@ final class SelfCheckLoop: ThreadService {
             reasons.append(.starting)
         }
         if let reason = probe?.unhealthyReason(at: MonotonicClock.now()) { reasons.append(reason) }
+        let isHotOrUnderpowered = state.hardwareProblems.all.contains { $0 == .heat || $0 == .undervoltage }
         return SelfCheckResult(
-            reasons: reasons, needsAttention: state.isConfigRejected || !notices.isEmpty || state.hasAppOutage,
+            reasons: reasons,
+            needsAttention: state.isConfigRejected || !notices.isEmpty || state.hasAppOutage || isHotOrUnderpowered,
             hasLostData: hasLostData,
             release: state.site?.shortRelease ?? 0, provesLiveness: provesLiveness)
     }

@@ -32,9 +32,10 @@ final class StoreProbe: Sendable {
         _ = try NamedThread(name: "bramble-card") { [self] in threadMain() }
     }
 
-    /// Creates a probe that reads from this store.
-    convenience init(_ store: ObjectStore) throws(SystemError) {
+    /// Creates a probe that reads from this store. Each read also calls `inspect`, which may wait for the same disk.
+    convenience init(_ store: ObjectStore, inspect: @escaping @Sendable () -> Void = {}) throws(SystemError) {
         try self.init {
+            inspect()
             do throws(StoreError) {
                 try store.probe()
                 return nil

@@ -52,6 +52,7 @@ struct Bootstrap {
         let publishServer: PublishSocketServer
         let mdns: MDNSService
         let fileWriter: NodeFileWriter
+        let telemetry: TelemetryServices
         do throws(SystemError) {
             mailbox = try Mailbox()
             fileWriter = try NodeFileWriter(files, logger: logger)
@@ -79,8 +80,11 @@ struct Bootstrap {
                 compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
                 publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
             releasePortMonitor = try ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)
+            telemetry = TelemetryServices(
+                files: files, fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox, logger: logger)
             selfCheckLoop = try SelfCheckLoop(
-                nodeName: configuration.node.name, probe: StoreProbe(store), daemonState: daemonState, mailbox: mailbox)
+                nodeName: configuration.node.name, probe: StoreProbe(store, inspect: telemetry.hardware.readDisk),
+                telemetry: telemetry, daemonState: daemonState, mailbox: mailbox)
         } catch {
             throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
         }
@@ -204,6 +208,8 @@ struct Bootstrap {
             .init(service: activator),
             .init(service: scrubber),
             .init(service: fileWriter),
+            // Stops before `fileWriter`, which writes its last events.
+            .init(service: KeptAliveService(telemetry)),
             .init(service: releasePortMonitor),
             .init(service: selfCheckLoop),
             .init(service: KeptAliveService(fileWatcher)),

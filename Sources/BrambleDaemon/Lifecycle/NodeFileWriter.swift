@@ -5,10 +5,11 @@ internal import NodeCore
 internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
+internal import Telemetry
 internal import Wire
 
-/// Writes the node's state files on its own thread: peers, keys, lease, pairing, shared records, drain state and
-/// identity. An SD card may take a second to sync, which is too long for the node thread to wait.
+/// Writes the node's state files on its own thread: peers, keys, lease, pairing, shared records, drain state, events
+/// and identity. An SD card may take a second to sync, which is too long for the node thread to wait.
 final class NodeFileWriter: ThreadService {
     private let files: NodeFiles
     private let logger: Logger
@@ -27,6 +28,7 @@ final class NodeFileWriter: ThreadService {
         var pairing: PairingWrite?
         var sharedState: SharedStateWrite?
         var settings: SharedStateWrite?
+        var events: EventsWrite?
         var identityCompletion: (@Sendable (RenewedIdentity) -> Void)?
         var isStopping = false
     }
@@ -47,6 +49,12 @@ final class NodeFileWriter: ThreadService {
     private struct SharedStateWrite: Sendable {
         let bytes: [UInt8]
         let completion: @Sendable (Bool) -> Void
+    }
+
+    /// A change of the event log's file, and the callback for a failure.
+    private struct EventsWrite: Sendable {
+        var change: EventStore.Write
+        let onFailure: @Sendable () -> Void
     }
 
     init(_ files: NodeFiles, logger: Logger) throws(SystemError) {
@@ -91,6 +99,17 @@ final class NodeFileWriter: ThreadService {
         return await results.cancelOnGracefulShutdown().first { _ in true } ?? false
     }
 
+    /// Queues a change of the event log's file, after any queued one.
+    func save(events change: EventStore.Write, onFailure: @escaping @Sendable () -> Void) {
+        enqueue { pending in
+            if pending.events == nil || change.replacesFile {
+                pending.events = EventsWrite(change: change, onFailure: onFailure)
+            } else {
+                pending.events?.change.bytes += change.bytes
+            }
+        }
+    }
+
     /// Queues the creation of a new node identity, which is passed to `completion`.
     func renewIdentity(then completion: @escaping @Sendable (RenewedIdentity) -> Void) {
         enqueue { $0.identityCompletion = completion }
@@ -133,8 +152,9 @@ final class NodeFileWriter: ThreadService {
         // Without its keys, the pairing record would name a different cluster than the stored keys do.
         let areKeysSaved = batch.keys.map(write) ?? true
         if let pairing = batch.pairing { areKeysSaved ? write(pairing) : pairing.completion(false) }
-        // Last, so that writes queued for the old identity can't undo the new one.
+        // After the state, so that writes queued for the old identity can't undo the new one.
         if let completion = batch.identityCompletion { completion(renewIdentity()) }
+        if let events = batch.events { write(events) }
         return batch.isStopping
     }
 
@@ -211,6 +231,15 @@ final class NodeFileWriter: ThreadService {
                 logger.error("\(error) Until then this node can't get new settings.")
             }
             settings.completion(false)
+        }
+    }
+
+    private func write(_ events: EventsWrite) {
+        do {
+            try files.save(events: events.change.bytes, appending: !events.change.replacesFile)
+        } catch {
+            logger.info("\(error) After a restart, this node may lack its latest events.")
+            events.onFailure()
         }
     }
 

@@ -71,10 +71,13 @@ final class WebService: Service {
     func run() async throws {
         // Both references would otherwise form retain cycles.
         defer {
-            daemonState.update { $0.readTraffic = nil }
+            daemonState.update { ($0.readTraffic, $0.readResponseCounts) = (nil, nil) }
             drain.server = nil
         }
-        daemonState.update { $0.readTraffic = { self.traffic } }
+        daemonState.update {
+            $0.readTraffic = { self.traffic }
+            $0.readResponseCounts = { self.server.responseCounts }
+        }
         drain.server = server
         try await server.run { self.publish($0) }
     }

@@ -131,6 +131,7 @@ actor SettingsService: Service {
         await verification?.value
         verifier.recordHeldAddresses()
         logUndoneChanges(in: newStore)
+        SettingsEvents.record(changesFrom: store, to: newStore, in: daemonState)
         warnings.storeChanged(from: store, to: newStore)
         store = newStore
         await apply()

@@ -4,7 +4,7 @@ import { request, retryPending, sleep } from "./api.js";
 /** The server sends a comment twice a second. An unplugged node doesn't close the connection: it only falls silent. */
 const maxSilenceMilliseconds = 1500;
 /** The topics whose values add to the earlier ones. All others are states, of which the latest is replayed. */
-const eventTopics = new Set(["event"]);
+const eventTopics = new Set(["event", "admin_event"]);
 
 /** @type {Map<string, Set<(value: any) => void>>} */
 const subscribers = new Map();

@@ -81,3 +81,10 @@ extension SharedRecords {
     /// Returns a node's hardware problems, most harmful first.
     public func hardwareProblems(of node: NodeID) -> [HardwareProblem] { self[.hardware(of: node)]?.all ?? [] }
 }
+
+extension RecordReplica {
+    /// Removes the record of a node that was removed permanently.
+    public mutating func removeHardwareProblems(of node: NodeID) {
+        if records[.hardware(of: node)] != nil { write(nil, to: .hardware(of: node)) }
+    }
+}

@@ -5,5 +5,6 @@ extension Route {
     private static let areas: [[Route]] = [
         StatusRoutes.all,
         NodeRoutes.all, LogRoutes.all,
+        TelemetryRoutes.all,
     ]
 }

@@ -73,7 +73,7 @@ public enum SignalTable {
         case .needsAttention:
             makeRow(
                 signal, "attention", .steady, .steady, .steady, act: .flashes(14),
-                "Serves the site, but needs your attention, for example because of a mistake in `bramble.toml`. `bramble status` says why."
+                "Serves the site, but needs your attention, for example because of heat, undervoltage or a mistake in `bramble.toml`. `bramble status` says why."
             )
         case .draining:
             makeRow(

@@ -33,6 +33,7 @@ public struct NodeFiles: Sendable {
     private var configurationPath: String { directory + "/bramble.toml.last" }
     private var drainingPath: String { directory + "/draining" }
     private var drainedAppsPath: String { directory + "/drained-apps" }
+    private var eventsPath: String { directory + "/events" }
 
     /// Loads the node ID, or creates one on first start, and durably increments the boot counter. No datagram may be
     /// sent before this returns.
@@ -208,6 +209,19 @@ public struct NodeFiles: Sendable {
 
     /// Saves the cluster's DHCP lease.
     public func save(_ lease: LeaseRecord) throws(NodeFilesError) { try write(lease.text, to: leasePath) }
+
+    /// Loads at most `limit` bytes of the event log; empty if there is none.
+    public func loadEvents(limit: Int) -> [UInt8] { (try? WholeFile.read(eventsPath, limit: limit)) ?? [] }
+
+    /// Replaces the event log, or appends to it. An append isn't synced: the kernel writes it within half a minute.
+    public func save(events bytes: [UInt8], appending: Bool) throws(NodeFilesError) {
+        guard appending else { return try write(bytes, to: eventsPath, mode: 0o600) }
+        let file = open(eventsPath, O_WRONLY | O_APPEND | O_CLOEXEC)
+        guard file >= 0 else { throw .fromErrno("write \(eventsPath)") }
+        defer { close(file) }
+        let written = Glibc.write(file, bytes, bytes.count)
+        guard written == bytes.count else { throw .system("write \(eventsPath)", written < 0 ? errno : ENOSPC) }
+    }
 
     private func randomNodeID() -> NodeID {
         var random = SystemRandomNumberGenerator()

@@ -36,6 +36,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         dnsMessage, xmlDocument, providerResponse,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
         connectorReports, tunnelInputs,
+        telemetryMessage, eventFile,
         ownerRecord, failoverReport,
         invitationCode, homeMessage, linkFrames,
         settingsMessage, sharedSettings, storedSettings,

@@ -23,6 +23,7 @@ struct Layer: Sendable {
                 "CDashboardPages", "Crypto", "FoundationEssentials", "Glibc", "HTTPTypes", "HummingbirdCore", "Logging",
                 "NIOCore", "NIOHTTPTypes", "NIOPosix", "NIOSSL", "ServiceLifecycle", "Synchronization",
             ]),
+        Layer(name: "Telemetry", isPure: true, butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange"]),
         Layer(
             name: "ControlAPI", butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange"],
             others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),

@@ -57,6 +57,8 @@ struct SupportFileBuilder: Sendable {
     private func clusterFiles() async -> [File] {
         let requests: [(path: String, request: ControlRequest)] = [
             ("settings-history.json", .settings(.history)), ("certificate.json", .certificate),
+            ("vitals.json", .telemetry(TelemetryRequest(.vitals))),
+            ("events.json", .telemetry(TelemetryRequest(.events, limit: 500))),
         ]
         return await NodeRPC.map(requests) {
             File(path: $0.path, text: Self.json(await daemonState.control.execute($0.request, userID: nil)))

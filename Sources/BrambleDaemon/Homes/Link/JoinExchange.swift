@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import ControlAPI
 internal import HomeLink
 internal import Homes
 internal import Logging
@@ -31,6 +32,7 @@ struct JoinExchange {
                     try $0.admit(publicKey, addresses: addresses, with: invitation.secret, at: SettingsProposal.now)
                 })
             context.logger.notice("the home \"\(invitation.name)\" has joined")
+            context.daemonState.events.record(.home, "The home \"\(invitation.name)\" has joined.")
         } catch {
             context.logger.notice("the invitation for \(invitation.name) was refused. \(error)")
             answer = .refused(.unavailable)

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import ControlAPI
 internal import Homes
 internal import Logging
 internal import NodeCore
@@ -51,6 +52,10 @@ final class LinkReporter: Sendable {
             let time = SettingsProposal.now
             if isReachable || record?.isReachable != false {
                 context.logger.notice("the link to the home \"\(name)\" is \(isReachable ? "up" : "down")")
+            }
+            if (record?.isReachable == true) != isReachable {
+                let text = "The link to the home \"\(name)\" is \(isReachable ? "up" : "down")."
+                context.daemonState.events.record(.home, text, level: isReachable ? .info : .warning)
             }
             update { record in
                 guard record.isReachable != isReachable || record.since == 0 else { return }

@@ -62,6 +62,8 @@ final class Mailbox: Sendable {
         case programReports([ProgramReport])
         /// The state of this node's tunnel connectors.
         case connectors(ConnectorMessage)
+        /// An encoded `TelemetryMessage` for these peers, or for all.
+        case telemetry([UInt8], to: [NodeID]?)
         /// The last hour's traffic from this node to the apps' upstreams.
         case trafficReports([UpstreamTraffic])
         /// Whether this node can't download releases from any other node.

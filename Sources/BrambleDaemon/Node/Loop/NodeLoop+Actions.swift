@@ -49,11 +49,14 @@ extension NodeLoop: ActionExecutor {
         case .removeUpstreams(let node): setup.apps.removeNode(node)
         case .recordPrograms(let programs, let node): setup.apps.receive(programs, of: node)
         case .recordConnectors(let message, let node): setup.tunnels.receive(message, of: node, at: now)
+        case .receiveTelemetry(let bytes, let node):
+            setup.daemonState.telemetry.messages.continuation.yield((bytes, node))
         case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)
         case .setFloatingAddresses: handleFloatingAddressChange(at: now)
         case .showSignal(let signal): lights.show(signal, at: now)
         case .log(let event):
             log(event)
+            publisher.enqueue(event)
             setup.hooks.enqueueHook(event, on: driver.node.session.node)
             if case .draining(let isDraining) = event { drain.applyState(isDraining) }
         case .restartWithNewID: requestNewIdentity()

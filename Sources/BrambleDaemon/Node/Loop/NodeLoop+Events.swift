@@ -47,6 +47,7 @@ extension NodeLoop {
         case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))
         case .programReports(let programs): driver.perform(driver.node.reportPrograms(programs, at: now))
         case .connectors(let message): driver.perform(driver.node.reportConnectors(message))
+        case .telemetry(let message, let peers): driver.perform(driver.node.sendTelemetry(message, to: peers))
         case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
         case .setReleasesUnreachable(let areUnreachable):
             driver.perform(driver.node.setReleaseSourcesUnreachable(areUnreachable, at: now))

@@ -59,6 +59,7 @@ enum Metrics {
                     Double(entry.count))
             }
         }
+        HardwareReporting.writeMetrics(snapshot, to: &page)
         writeHooks(snapshot.hooks, to: &page)
         page.write(snapshot.apps, of: node)
         if let lease = node.lease { LeaseReporting.writeMetrics(lease, to: &page, at: now) }

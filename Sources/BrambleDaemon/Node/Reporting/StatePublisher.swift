@@ -19,6 +19,8 @@ final class StatePublisher {
     private(set) var publishedAt = Instant.zero
     /// The key from which the salt for visitor hashes was derived.
     private var visitorSaltKey: ClusterKey?
+    /// The events since the last publication. The event log describes them with the help of the new state.
+    private var events: [Event] = []
 
     init(
         _ setup: NodeSetup, driver: NodeDriver, gossip: GossipSocket, addresses: LocalAddresses,
@@ -28,6 +30,9 @@ final class StatePublisher {
         (self.standardMode, self.gossipTransport, self.lifelines) = (standardMode, gossipTransport, lifelines)
         (daemonState, mdns) = (setup.daemonState, setup.mdns)
     }
+
+    /// Passes an event to the event log with the next publication.
+    func enqueue(_ event: Event) { events.append(event) }
 
     func publish(at now: Instant) {
         publishedAt = now
@@ -52,6 +57,9 @@ final class StatePublisher {
         daemonState.worker.publish(snapshot.workerStatus)
         daemonState.releasedAddresses.publish(
             Set(snapshot.floatingAddresses.lazy.filter { $0.state != .active }.map(\.address.ip)))
+        daemonState.telemetry.nodeDidPublish()
+        for event in events { daemonState.events.submit(.node(event), at: now) }
+        events.removeAll(keepingCapacity: true)
     }
 
     /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives

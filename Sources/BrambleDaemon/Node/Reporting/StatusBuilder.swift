@@ -32,6 +32,7 @@ enum StatusBuilder {
         warnings += AddressReporting.warnings(node, names, hasLeaseWarning: lease?.problem != nil)
         if snapshot.isNodeStale(at: now) { warnings.append(AddressReporting.staleWarning) }
         warnings += node.problems.map { sentence($0.text) }
+        warnings += HardwareReporting.warnings(node)
         let differences = ReleaseStatusBuilder.replicationWarnings(
             node, names, unreachablePeers: snapshot.unreachablePeers,
             port: ReleasePort.forGossipPort(configuration.cluster.port))
@@ -74,7 +75,7 @@ enum StatusBuilder {
             node: NodeStatus(
                 id: "\(node.session.node)", short: node.session.node.short, name: configuration.node.name,
                 version: Version.current, uptimeSeconds: node.startedAt.elapsedSeconds(to: now),
-                signal: signalName(node.signal), isDraining: node.isDraining),
+                signal: LightsReport.name(of: node.signal), isDraining: node.isDraining),
             cluster: ClusterStatus(
                 keyFingerprint: node.keyFingerprint,
                 members: node.members.map { memberStatus($0, of: node, at: now) }),
@@ -115,16 +116,11 @@ enum StatusBuilder {
         StatusReport(
             node: NodeStatus(
                 id: "", short: "", name: configuration.node.name, version: Version.current, uptimeSeconds: 0,
-                signal: signalName(.cannotServe), isDraining: false),
+                signal: LightsReport.name(of: .cannotServe), isDraining: false),
             cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
             health: HealthStatus(serving: false, reasons: problems), drops: DroppedDatagramStatus([:]),
             http: WebServerStatus(port: configuration.http.port, requests: 0, openConnections: 0),
             lights: LightStatus(output: configuration.lights.output.rawValue), realTime: false, warnings: [])
-    }
-
-    /// Returns a signal's machine-readable name.
-    private static func signalName(_ signal: Signal) -> String {
-        SignalTable.row(signal).name.split(separator: " ").joined(separator: "_")
     }
 
     private static func memberStatus(_ member: Member, of node: NodeSnapshot, at now: Instant) -> MemberStatus {

@@ -279,7 +279,8 @@ struct NodeHost: SimulatedHost {
         // Garbage collection, drafts and virtual hosts aren't simulated.
         case .removeReleases, .serveDrafts, .serveHosts: return []
         // Apps aren't simulated.
-        case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms, .recordConnectors: return []
+        case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms, .recordConnectors, .receiveTelemetry:
+            return []
         case .setSiteAccess(let access):
             store.isWithheld = access != .open
             return []

@@ -150,10 +150,12 @@ export function eventList(signal) {
   }
 
   render();
-  subscribe("event", (event) => {
-    add(event);
-    render();
-  }, signal);
+  for (const topic of ["event", "admin_event"]) {
+    subscribe(topic, (event) => {
+      add(event);
+      render();
+    }, signal);
+  }
   // The stream has no backlog, so fetch what it may have missed: after a takeover, and while the tab was hidden.
   let state = "live";
   subscribe("connection", (value) => {

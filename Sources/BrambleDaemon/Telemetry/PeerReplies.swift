@@ -1,0 +1,29 @@
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
+internal import Wire
+
+/// One part of the other members' replies to a request.
+struct PeerReplies<Part: Sendable> {
+    /// Pages wait for the slowest node, and a node that was just unplugged still counts as alive.
+    private static var timeout: Duration { .seconds(2) }
+
+    let replies: [(part: Part, receivedAt: Instant)]
+    /// The names of the members that have sent none, sorted.
+    let missingNodes: [String]
+
+    init(
+        to request: TelemetryRequest, _ daemonState: DaemonState, part: @escaping @Sendable (ControlReply) -> Part?
+    ) async {
+        let node = daemonState.snapshot.node
+        let peers = node?.members.filter { $0.id != node?.session.node } ?? []
+        let timeout = Self.timeout
+        let results = await NodeRPC.map(peers) { peer in
+            let reply = try? await daemonState.nodeRPC.send(.telemetry(request), to: peer.id, timeout: timeout).get()
+            return (name: peer.info.name, part: reply.flatMap(part), at: MonotonicClock.now())
+        }
+        replies = results.compactMap { result in result.part.map { ($0, result.at) } }
+        missingNodes = results.filter { $0.part == nil }.map { $0.name }.sorted(by: NameOrder.isBefore)
+    }
+}

@@ -1,0 +1,103 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+
+/// The options of `vitals`, `traffic` and `events`.
+struct TelemetryOptions: ParsableArguments {
+    @Flag(name: .long, help: "Print the result as JSON, on one line.")
+    var json = false
+
+    @OptionGroup var daemon: DaemonOptions
+
+    /// Sends a request, and prints one part of the reply.
+    func show<Report: Encodable>(
+        _ request: TelemetryRequest, _ part: KeyPath<ControlReply, Report?>,
+        render: (TelemetryTables, Report) -> String
+    ) throws {
+        guard let report = try daemon.send(.telemetry(request), timeout: .seconds(15))[keyPath: part] else {
+            Output.writeDiagnostic("bramble: the daemon's answer is empty. Try again.")
+            throw ExitCode(1)
+        }
+        if json { return Output.writeLine(try JSONCoding.string(report)) }
+        Output.write(render(TelemetryTables(terminal: .detect(descriptor: STDOUT_FILENO)), report))
+    }
+}
+
+struct Vitals: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Show each node's lights, temperature, power, memory and card.",
+        discussion: """
+            A question mark means that the node has no such sensor, is gone, or runs an older version.
+
+            EXAMPLES
+              bramble vitals
+              bramble vitals --json | jq '.nodes[].temperature_celsius'
+            """)
+
+    @OptionGroup var options: TelemetryOptions
+
+    func run() throws { try options.show(TelemetryRequest(.vitals), \.vitals) { $0.text($1) } }
+}
+
+struct Traffic: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Show the requests, errors and latency of all nodes in the last hour or day.",
+        discussion: """
+            Each node counts in memory. Its part is missing while it is gone, and starts at zero after a restart.
+
+            EXAMPLES
+              bramble traffic
+              bramble traffic --day --json | jq .total
+            """)
+
+    @Flag(name: .long, help: "Show the last day in steps of 15 minutes, instead of the last hour by the minute.")
+    var day = false
+
+    @OptionGroup var options: TelemetryOptions
+
+    func run() throws {
+        try options.show(TelemetryRequest(.traffic, range: day ? .day : .hour), \.traffic) { $0.text($1) }
+    }
+}
+
+struct Events: ParsableCommand {
+    private static let kindNames = ClusterEvent.Kind.allCases.map(\.rawValue).joined(separator: ", ")
+
+    static let configuration = CommandConfiguration(
+        abstract: "List what has happened on all nodes: takeovers, releases, changes and faults.",
+        discussion: """
+            The kinds are \(kindNames).
+
+            EXAMPLES
+              bramble events
+              bramble events --kind takeover --kind node_gone --hours 24
+              bramble events --limit 1000 --json
+            """)
+
+    @Option(name: .long, help: .init("The maximum number of events, up to 1000.", valueName: "count"))
+    var limit = 50
+
+    @Option(name: .long, help: .init("Only events of this kind. Can be repeated.", valueName: "kind"))
+    var kind: [String] = []
+
+    @Option(name: .long, help: .init("Only the events of this many hours.", valueName: "count"))
+    var hours: UInt16?
+
+    @OptionGroup var options: TelemetryOptions
+
+    func validate() throws {
+        guard TelemetryRequest.limits.contains(limit) else { throw ValidationError("--limit must be from 1 to 1000.") }
+        guard kind.allSatisfy({ ClusterEvent.Kind(rawValue: $0) != nil }) else {
+            throw ValidationError("--kind must be one of these: \(Self.kindNames).")
+        }
+    }
+
+    func run() throws {
+        let kinds = kind.isEmpty ? nil : ClusterEvent.Kind.allCases.filter { kind.contains($0.rawValue) }
+        let maxAge = hours.map { UInt32($0) * 3600 }
+        try options.show(TelemetryRequest(.events, limit: limit, kinds: kinds, maxAgeSeconds: maxAge), \.events) {
+            $0.text($1)
+        }
+    }
+}
