@@ -131,7 +131,7 @@ struct Bootstrap {
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
         let dashboard = DashboardService(
-            certificates: certificates.certificates, daemonState: daemonState, logger: logger)
+            certificates: certificates.certificates, topics: telemetry.topics, daemonState: daemonState, logger: logger)
         let internet = InternetServices(daemonState: daemonState, logger: logger)
         let tunnels = TunnelService(
             store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)

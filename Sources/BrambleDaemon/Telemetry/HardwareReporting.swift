@@ -11,7 +11,8 @@ internal import Wire
 enum HardwareReporting {
     /// Returns a warning for each problem of each present member.
     static func warnings(_ node: NodeSnapshot) -> [String] {
-        node.members.filter(\.state.isPresent).sorted { NameOrder.isBefore($0.info.name, $1.info.name) }
+        node.members.filter { $0.state.isPresent && !node.records.hardwareProblems(of: $0.id).isEmpty }
+            .sorted { NameOrder.isBefore($0.info.name, $1.info.name) }
             .flatMap { member in
                 node.records.hardwareProblems(of: member.id).map {
                     "\($0.summary(node: TerminalText.escape(member.info.name))) \($0.advice)"
