@@ -174,7 +174,7 @@ def test_the_support_file_has_all_nodes_and_no_secret(lab):
             assert (
                 f"{third.name} isn't running" in files["README.txt"] and "dns.secret" in files["settings-history.json"]
             )
-            assert json.loads(files["events.json"])["events"]
+            assert json.loads(files["events.json"])["events"]["events"]
             found = [
                 (kind, name)
                 for kind, secret in secrets.items()

@@ -56,6 +56,8 @@ struct SupportFileBuilder: Sendable {
     /// The reports that one node makes for the whole cluster.
     private func clusterFiles() async -> [File] {
         let requests: [(path: String, request: ControlRequest)] = [
+            ("events.json", .telemetry(TelemetryRequest(.events, limit: TelemetryRequest.limits.upperBound))),
+            ("vitals.json", .telemetry(TelemetryRequest(.vitals))),
             ("settings-history.json", .settings(.history)), ("certificate.json", .certificate),
             ("vitals.json", .telemetry(TelemetryRequest(.vitals))),
             ("events.json", .telemetry(TelemetryRequest(.events, limit: 500))),
