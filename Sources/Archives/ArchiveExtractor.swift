@@ -9,23 +9,25 @@ public struct ArchiveExtractor {
         case archive(ArchiveError)
         /// This entry's path is outside the folder.
         case pathOutsideFolder(String)
-        /// The extracted files exceed ``maxBytes``.
+        /// The extracted files exceed the limit.
         case tooLarge
         /// This entry can't be written; `code` is the `errno` value.
         case unwritable(String, code: Int32)
     }
 
-    /// The maximum total size of the extracted files.
+    /// The default limit on the total size of the extracted files.
     public static let maxBytes = 4 << 30
 
     private let folder: [UInt8]
-    private var bytesLeft = maxBytes
+    private var bytesLeft: Int
     /// Symbolic links are created last, when all folders exist, so that no entry is written through one.
     private var deferredSymlinks: [(path: [UInt8], target: [UInt8])] = []
 
     /// Extracts the archive read from `descriptor`. A zip from a pipe is first copied to the file at `spoolPath`.
-    public static func extract(_ descriptor: Int32, into folder: String, spool spoolPath: String) throws(Failure) {
-        var extractor = ArchiveExtractor(folder: Array(folder.utf8))
+    public static func extract(_ descriptor: Int32, into folder: String, spool spoolPath: String, limit: Int = maxBytes)
+        throws(Failure)
+    {
+        var extractor = ArchiveExtractor(folder: Array(folder.utf8), bytesLeft: limit)
         let source = ArchiveSource(descriptor) { true }
         var zipDescriptor =
             try wrappingArchiveError { () throws(ArchiveError) in try ArchiveImporter.validateAndDetectZip(source) }

@@ -80,10 +80,8 @@ struct App: ParsableCommand {
             let host = try App.pseudoHost(for: name)
             let app = try RolloutMonitor.fetchApp(name, from: options.client)
             let (previousRelease, allApps) = (app.release, (try? options.client.status())?.apps ?? [])
-            if let other = allApps.first(where: { $0.name != name && $0.port == app.port && $0.release != nil }) {
-                Output.writeDiagnostic(
-                    "bramble: the program of \(other.name) already uses port \(app.port), so nothing was published. "
-                        + "Give \(name) another port under [[app]].")
+            if let conflict = app.portConflict(among: allApps) {
+                Output.writeDiagnostic("bramble: \(conflict)")
                 throw ExitCode(1)
             }
             let package: AppPackage
