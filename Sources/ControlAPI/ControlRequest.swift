@@ -38,6 +38,8 @@ public enum ControlRequest: Hashable, Sendable {
     case rollBack(release: String?, site: HostName? = nil)
     /// Deletes a release and its files on all nodes.
     case removeRelease(release: String, site: HostName? = nil)
+    /// Returns the secret URL of a draft (given by ID prefix) as the reply's message.
+    case draftURL(release: String, site: HostName? = nil)
     /// Removes a host's own site, so that the host serves the main site again.
     case removeSite(site: HostName)
     /// Registers a publishing token by its SHA-256 digest in hexadecimal.

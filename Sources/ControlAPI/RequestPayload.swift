@@ -84,6 +84,8 @@ struct RequestPayload: Codable {
         case "remove_site_release":
             return .removeRelease(
                 release: try Self.validateRelease(release), site: try Self.validateHost(site ?? ""))
+        case "draft_url":
+            return .draftURL(release: try Self.validateRelease(release), site: try site.map(Self.validateHost))
         case "remove_site": return .removeSite(site: try Self.validateHost(site ?? ""))
         case "new_token":
             return .newToken(
@@ -113,7 +115,7 @@ struct RequestPayload: Codable {
             throw ParseError(
                 description:
                     "unknown command \(quoted). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
-                    + "route53_setup, route53_remove, "
+                    + "draft_url, route53_setup, route53_remove, "
                     + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
                     + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, home, logs, power, support, check_outside, config and reload"
             )
@@ -192,6 +194,8 @@ extension RequestPayload {
             self.init(
                 command: site == nil ? "remove_release" : "remove_site_release", release: release,
                 site: site?.description)
+        case .draftURL(let release, let site):
+            self.init(command: "draft_url", release: release, site: site?.description)
         case .removeSite(let site): self.init(command: "remove_site", site: site.description)
         case .newToken(let name, let digest): self.init(command: "new_token", name: name, digest: digest)
         case .tokens: self.init(command: "tokens")

@@ -9,6 +9,7 @@ struct ControlMessageTests {
         .status, .visits, .identify(node: "pi-oak"), .identify(node: "pi", seconds: 0), .identifyResult(number: 7),
         .drain(node: nil), .drain(node: "pi-oak"), .resume(node: nil),
         .resume(node: "3f2a"), .resign(address: nil), .resign(address: "10.0.0.250"), .reload,
+        .draftURL(release: "3fa9c1d2"), .draftURL(release: "3fa9c1d2", site: HostName("blog.example.org")),
         .forget(node: "pi-oak"), .newToken(name: "laptop", digest: String(repeating: "0a", count: 32)), .tokens,
         .revokeToken(name: "a b"), .drainApp("guestbook", node: nil), .resumeApp("guestbook", node: "pi-oak"),
     ]

@@ -74,6 +74,8 @@ final class CommandDispatcher {
         case .pair(let pairingRequest): return pairing.pair(pairingRequest, at: now)
         case .rollBack(let release, let host): return releases.rollBack(release, of: host, at: now)
         case .removeRelease(let release, let host): return releases.removeRelease(release, of: host, at: now)
+        case .draftURL(let release, let host):
+            return releases.draftURL(release, of: host, base: SiteURL.make(daemonState.snapshot))
         case .removeSite(let host): return HostCommands(driver: driver).removeSite(of: host, at: now)
         case .newToken(let name, let digest):
             let home = daemonState.homeLinks.homes?.own.id

@@ -5,7 +5,7 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// The commands that roll back or remove releases.
+/// The commands that roll back, remove or preview releases.
 struct ReleaseCommands {
     let driver: NodeDriver
 
@@ -64,6 +64,18 @@ struct ReleaseCommands {
         return .success(
             "\(Self.releaseSubject(of: release.edition.release, in: site.releases(of: host))) removed, with all files that no other release has. Nodes that "
                 + "are off remove the files when they come back")
+    }
+
+    /// Returns the URL of a draft's preview, below the site's URL `base`.
+    func draftURL(_ name: String, of host: HostName?, base: String) -> ControlReply {
+        switch ReleaseLookup.find(name, in: driver.node.snapshot.site, of: host) {
+        case .failed(let reason): return .failure(reason)
+        case .found(let release):
+            guard let key = release.draftKey else {
+                return .failure("release \(release.edition) isn't a draft, so it has no preview")
+            }
+            return .success("\(base)/.bramble/draft/\(key)")
+        }
     }
 
     /// Names a release at the start of a reply. After a rollback, one release has several numbers.

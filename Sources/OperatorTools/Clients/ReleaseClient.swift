@@ -1,9 +1,12 @@
+internal import Archives
 internal import ControlAPI
+internal import Glibc
 internal import LinuxPlatform
 internal import Releases
+internal import Settings
 public import Wire
 
-/// Compares and checks out releases through the local daemon's publish socket.
+/// Compares, checks out and downloads releases through the local daemon's publish socket.
 public struct ReleaseClient: Sendable {
     private let path: String
 
@@ -67,6 +70,41 @@ public struct ReleaseClient: Sendable {
             failure = .failed("\(error). \(advice)")
         }
         throw failure ?? .failed(Self.partialCheckoutAdvice)
+    }
+
+    /// Saves a release, by default the current one, as a new zip file. After an error, there is no file.
+    public func download(_ release: String?, of host: HostName? = nil, to file: String) throws(PublishClient.Failure)
+        -> DownloadReport
+    {
+        // Any folder but the site folder makes the daemon pass all files.
+        let stream = try ComparisonStream(path, ComparisonRequest(new: release, folder: "", site: host))
+        let name = TerminalText.escape(file)
+        let destination = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o666)
+        guard destination >= 0 else {
+            let code = errno
+            throw .failed("\(SystemError(operation: "make \(name)", code: code)). Name a new file that you can write.")
+        }
+        defer { close(destination) }
+        var report = DownloadReport(release: stream.header.new ?? "", file: file)
+        var failure: PublishClient.Failure?
+        do throws(ZipWriter.Failure) {
+            let zip = try ZipWriter()
+            while let entry = stream.next(storingErrorIn: &failure) {
+                guard let content = stream.channel.takeFile() else {
+                    failure = PublishClient.Failure.malformedResponse
+                    break
+                }
+                try zip.addFile(entry.path, from: content.rawValue, flushingTo: destination)
+                report.files += 1
+            }
+            try zip.finish()
+            try zip.flush(to: destination)
+        } catch {
+            failure = .failed("\(name) can't be written: \(error). Nothing was saved.")
+        }
+        guard let failure else { return report }
+        unlink(file)
+        throw failure
     }
 
     private static let unusableFolderAdvice = "Nothing was copied. Name a folder that you can write to."

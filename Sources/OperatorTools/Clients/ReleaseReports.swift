@@ -24,6 +24,21 @@ public struct ReleaseDifference: Codable, Hashable, Sendable {
     }
 }
 
+/// The result of `bramble releases download`.
+public struct DownloadReport: Codable, Hashable, Sendable {
+    /// The display name of the release.
+    public var release: String
+    /// The zip's path, as the user gave it.
+    public var file: String
+    /// The number of files in the zip.
+    public var files = 0
+
+    /// The user-facing output.
+    public var text: String {
+        TerminalText.escape("\(file) has release \(release): \(HumanFormat.count(files, "file")).")
+    }
+}
+
 /// The result of `bramble checkout`.
 public struct CheckoutReport: Codable, Hashable, Sendable {
     /// The release that was checked out.

@@ -17,9 +17,11 @@ struct Releases: ParsableCommand {
               bramble releases --json
               bramble releases remove 7
               bramble releases publish 3fa9c1d2
+              bramble releases preview 3fa9c1d2
+              bramble releases download site.zip
               bramble releases --site blog.example.org
             """,
-        subcommands: [List.self, Remove.self, Publish.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Remove.self, Publish.self, Preview.self, Download.self], defaultSubcommand: List.self)
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the releases, the current one first.")
