@@ -77,10 +77,11 @@ final class FolderPublisher: Service {
             reportProgress: reportProgress)
     }
 
+    var comparisons: ReleaseComparisonHandler { ReleaseComparisonHandler(clusterPublisher: clusterPublisher) }
+
     /// Sends a release diff or checkout to a command.
     func compare(_ request: ComparisonRequest, on channel: UnixChannel) {
-        ReleaseComparisonHandler(clusterPublisher: clusterPublisher).respond(
-            request, on: channel, siteFolder: siteFolder)
+        comparisons.respond(request, on: channel, siteFolder: siteFolder)
     }
 
     private var siteFolder: String { RealPath.resolve(inbox.withLock { $0.directory }) }

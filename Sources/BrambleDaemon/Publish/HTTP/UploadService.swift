@@ -23,10 +23,13 @@ final class UploadService: Service {
         var retained: [(files: PinnedFiles, until: Instant)] = []
     }
 
-    private let store: ObjectStore
+    /// There is no slot or no thread for another upload.
+    struct Busy: Error { let response: UploadResponse }
+
+    let store: ObjectStore
+    let publish: PublishHandler
     private let site: ServedSite
     private let daemonState: DaemonState
-    private let publish: PublishHandler
     private let logger: Logger
     private let state = Mutex(State())
 
@@ -60,6 +63,9 @@ final class UploadService: Service {
 
     /// Whether the daemon is shutting down.
     var isStopping: Bool { state.withLock { $0.isStopping } }
+
+    /// Whether this node has caught up with its cluster, and can take uploads.
+    var isReady: Bool { !isStopping && daemonState.snapshot.node != nil && site.suspensionReason == nil }
 
     /// Accepts or rejects an upload, based on its request head. Called on an event loop.
     func decide(_ request: UploadRequest) -> UploadDecision {
@@ -107,20 +113,25 @@ final class UploadService: Service {
         return .accept { [self] body in
             // The slot is taken only here, because the server may still reject an accepted upload. Another one may have
             // taken the last slot since the check above.
-            guard takeUploadSlot() else { return body.reply(UploadErrorResponses.response(Self.busy, to: request)) }
-            let session = UploadSession(
-                request: request, endpoint: endpoint, token: token, body: body, service: self, store: store,
-                publish: publish,
-                logger: logger)
-            do throws(SystemError) {
-                _ = try NamedThread(name: "bramble-upload") {
-                    session.run()
-                    self.uploadDidFinish()
-                }
-            } catch {
-                uploadDidFinish()
-                body.reply(UploadResponse(.unavailable, "\(error). Try again in a minute.", retryAfter: 60))
+            let upload = TokenUpload(
+                request: request, endpoint: endpoint, token: token, body: body, service: self, logger: logger)
+            do throws(Busy) { _ = try startThread { upload.run() } } catch {
+                body.reply(UploadErrorResponses.response(error.response, to: request))
             }
+        }
+    }
+
+    /// Runs an upload on a thread of its own, in one of the slots for concurrent uploads.
+    func startThread<Value: Sendable>(_ upload: @escaping @Sendable () -> Value) throws(Busy) -> NamedThread<Value> {
+        guard takeUploadSlot() else { throw Busy(response: Self.busy) }
+        do throws(SystemError) {
+            return try NamedThread(name: "bramble-upload") {
+                defer { self.uploadDidFinish() }
+                return upload()
+            }
+        } catch {
+            uploadDidFinish()
+            throw Busy(response: UploadResponse(.unavailable, "\(error). Try again in a minute.", retryAfter: 60))
         }
     }
 

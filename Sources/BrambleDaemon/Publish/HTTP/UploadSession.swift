@@ -1,29 +1,46 @@
 internal import Archives
-internal import ClusterState
 internal import ControlAPI
 internal import Glibc
-internal import Logging
-internal import Publishing
 internal import Releases
-internal import Settings
 internal import WebServer
-internal import Wire
 
-/// One HTTP upload, from the first byte of its body to the response. Runs on its own thread.
-struct UploadSession {
-    let request: UploadRequest
-    let endpoint: UploadEndpoint
-    let token: UploadToken
-    let body: UploadBody
+/// The body of an upload, for a thread that may block.
+protocol UploadInput: Sendable {
+    /// The descriptor to read from. End of file doesn't imply that the whole body has arrived.
+    var descriptor: Int32 { get }
+    /// Whether the whole body has arrived.
+    var isComplete: Bool { get }
+    /// Whether the client is still waiting for a response.
+    var isAwaitingResponse: Bool { get }
+}
+
+extension UploadBody: UploadInput {}
+
+/// One upload to the web server or the dashboard, from the first byte of its body to its result. Runs on its own
+/// thread.
+struct UploadSession: Sendable {
+    let options: PublishOptions
+    let body: any UploadInput
+    /// Checks the sender's credential again, right before publishing. May block.
+    let isAuthorized: @Sendable () -> Bool
     let service: UploadService
-    let store: ObjectStore
-    let publish: PublishHandler
-    let logger: Logger
+
+    /// The result of an upload whose body was valid.
+    enum Success: Sendable {
+        /// The store has these files now.
+        case stored(files: Int)
+        /// The paths that the store lacks, one per line.
+        case missing([UInt8])
+        /// The site was published, or the report says why not.
+        case report(PublishReport)
+    }
 
     /// The reason why an upload ended early.
-    private enum Failure: Error {
+    enum Failure: Error {
         /// The client has disconnected, or the daemon is shutting down.
         case stopped
+        /// The store lacks this many files of the list.
+        case filesMissing(Int)
         /// The response to send, and the error to pass to the store when the import is abandoned.
         case rejected(UploadResponse, ImportError?)
     }
@@ -32,76 +49,73 @@ struct UploadSession {
     /// The limit on data after the end of an archive. tar pads its last block with zeros.
     private static let maxTrailingBytes = 64 << 20
 
-    func run() {
-        let shouldContinue: @Sendable () -> Bool = { [body, service] in body.isAwaitingResponse && !service.isStopping }
-        var assembler = SiteAssembler(
-            of: Self.sourceName, into: store, allowsLosingPages: request.isForced, while: shouldContinue)
-        do throws(Failure) {
-            let response = try receive(into: &assembler, while: shouldContinue)
-            assembler.close()
-            body.reply(response)
-        } catch {
-            switch error {
-            case .stopped:
-                assembler.abandon(after: nil)
-                logger.notice("an upload with the token \(tokenName) broke off before its site was live")
-                body.reply(UploadErrorResponses.response(UploadErrorResponses.shuttingDown, to: request))
-            case .rejected(let response, let importError):
-                assembler.abandon(after: importError)
-                reject(response)
+    private var shouldContinue: @Sendable () -> Bool {
+        { [body, service] in body.isAwaitingResponse && !service.isStopping }
+    }
+
+    /// Reads the body as the endpoint requires.
+    func run(_ endpoint: UploadEndpoint) -> Result<Success, Failure> {
+        withAssembler { assembler throws(Failure) in try receive(endpoint, into: &assembler) }
+    }
+
+    /// Publishes the body as an app's program, packed as `bramble app publish` does.
+    func publishProgram() -> Result<Success, Failure> {
+        withAssembler { assembler throws(Failure) in
+            do throws(ProgramImporter.Failure) {
+                try ProgramImporter.read(body.descriptor, into: &assembler)
+            } catch {
+                guard shouldContinue() else { throw .stopped }
+                switch error {
+                case .importFailed(let reason): throw Self.failure(reason)
+                case .rejected(let response): throw .rejected(response, nil)
+                }
             }
+            try discardRemainingBody()
+            return try publish(&assembler)
         }
     }
 
-    private var tokenName: String { TerminalText.escape(token.name) }
-
-    private func reject(_ response: UploadResponse) {
-        let reason = String(decoding: response.body, as: UTF8.self).split(separator: "\n").first ?? ""
-        logger.notice("an upload with the token \(tokenName) was refused: \(reason)")
-        body.reply(UploadErrorResponses.response(response, to: request))
+    private func withAssembler(_ work: (inout SiteAssembler) throws(Failure) -> Success) -> Result<Success, Failure> {
+        var assembler = SiteAssembler(
+            of: Self.sourceName, into: service.store, allowsLosingPages: options.isForced, while: shouldContinue)
+        do throws(Failure) {
+            return .success(try work(&assembler))
+        } catch {
+            var importError: ImportError?
+            if case .rejected(_, let reason) = error { importError = reason }
+            assembler.abandon(after: importError)
+            return .failure(error)
+        }
     }
 
-    /// Reads the request body as the endpoint requires, and returns the response.
-    private func receive(
-        into assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
-    ) throws(Failure) -> UploadResponse {
+    private func receive(_ endpoint: UploadEndpoint, into assembler: inout SiteAssembler) throws(Failure) -> Success {
         switch endpoint {
         case .site:
-            try receiveArchive(into: &assembler, while: shouldContinue)
-            return try publish(&assembler, while: shouldContinue)
+            try receiveArchive(into: &assembler)
+            return try publish(&assembler)
         case .files:
-            let count = try receiveArchive(into: &assembler, while: shouldContinue)
-            do throws(ImportError) { service.retainFiles(try assembler.commitFiles()) } catch {
-                throw Self.failure(error)
-            }
-            return UploadResponse(
-                .ok,
-                "\(HumanFormat.count(count, "file")) received. They are kept for ten minutes, until you publish the list."
-            )
-        case .missing, .list:
-            let missing = try receiveList(into: &assembler, while: shouldContinue)
-            if endpoint == .missing {
-                // Keep the files that are already stored until the list is published.
-                do throws(ImportError) { service.retainFiles(try assembler.commitFiles()) } catch {
-                    throw Self.failure(error)
-                }
-                return UploadResponse(.ok, missing.lines)
-            }
-            guard missing.count == 0 else {
-                let text =
-                    "\(HumanFormat.count(missing.count, "file")) of the list missing here. Send the list to "
-                    + "\(UploadRequest.basePath)/missing to see which. \(PublishErrorMessage.nothingPublished)"
-                throw .rejected(UploadResponse(.conflict, text), nil)
-            }
-            return try publish(&assembler, while: shouldContinue)
+            let count = try receiveArchive(into: &assembler)
+            try retainFiles(of: &assembler)
+            return .stored(files: count)
+        case .missing:
+            let missing = try receiveList(into: &assembler)
+            try retainFiles(of: &assembler)
+            return .missing(missing.lines)
+        case .list:
+            let missing = try receiveList(into: &assembler)
+            guard missing.count == 0 else { throw .filesMissing(missing.count) }
+            return try publish(&assembler)
         }
+    }
+
+    /// Keeps the stored files until the list is published.
+    private func retainFiles(of assembler: inout SiteAssembler) throws(Failure) {
+        do throws(ImportError) { service.retainFiles(try assembler.commitFiles()) } catch { throw Self.failure(error) }
     }
 
     /// Imports the archive in the request body, and returns the number of files.
     @discardableResult
-    private func receiveArchive(
-        into assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
-    ) throws(Failure) -> Int {
+    private func receiveArchive(into assembler: inout SiteAssembler) throws(Failure) -> Int {
         var files = 0
         do throws(ArchiveError) {
             try ArchiveImporter.read(body.descriptor, into: &assembler, while: shouldContinue) { files = $0 }
@@ -111,14 +125,12 @@ struct UploadSession {
             guard shouldContinue() else { throw .stopped }
             throw .rejected(UploadErrorResponses.response(error), nil)
         }
-        try discardRemainingBody(while: shouldContinue)
+        try discardRemainingBody()
         return files
     }
 
     /// Imports the file list in the request body, and returns the files that the store lacks.
-    private func receiveList(
-        into assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
-    ) throws(Failure) -> FileListImporter.MissingFiles {
+    private func receiveList(into assembler: inout SiteAssembler) throws(Failure) -> FileListImporter.MissingFiles {
         let missing: FileListImporter.MissingFiles
         do throws(FileListImporter.Failure) {
             missing = try FileListImporter.read(body.descriptor, into: &assembler, while: shouldContinue)
@@ -127,13 +139,13 @@ struct UploadSession {
             guard shouldContinue() else { throw .stopped }
             throw .rejected(UploadErrorResponses.response(error), nil)
         }
-        try discardRemainingBody(while: shouldContinue)
+        try discardRemainingBody()
         return missing
     }
 
     /// Reads and discards the rest of the body. An archive can end before its request does, and only complete requests
     /// are accepted.
-    private func discardRemainingBody(while shouldContinue: () -> Bool) throws(Failure) {
+    private func discardRemainingBody() throws(Failure) {
         var buffer = [UInt8](repeating: 0, count: 64 << 10)
         var remaining = Self.maxTrailingBytes
         while shouldContinue() {
@@ -158,35 +170,17 @@ struct UploadSession {
         guard shouldContinue(), body.isComplete else { throw .stopped }
     }
 
-    private func publish(
-        _ assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
-    ) throws(Failure) -> UploadResponse {
+    private func publish(_ assembler: inout SiteAssembler) throws(Failure) -> Success {
         let site: ImportedSite
         do throws(ImportError) { site = try assembler.finish() } catch { throw Self.failure(error) }
-        guard service.isValid(token) else {
+        guard isAuthorized() else {
             throw .rejected(
                 UploadResponse(
                     .unauthorized, "This token was revoked meanwhile. \(PublishErrorMessage.nothingPublished)"), nil)
         }
-        let options = PublishOptions(
-            isForced: request.isForced, origin: "upload with the token \(token.name)",
-            site: request.site.flatMap { HostName($0) })
-        var report = PublishReport(publish(site, options) { _ in shouldContinue() }, of: site)
-        guard let reason = report.outcome.rejectionReason else { return makeResponse(.ok, report, report.text) }
-        guard shouldContinue() else { throw .stopped }
-        let text = UploadErrorResponses.message(reason)
-        logger.notice("an upload with the token \(tokenName) was refused: \(text)")
-        report.outcome.rejectionReason = text
-        return makeResponse(UploadErrorResponses.outcome(of: report.outcome.fault), report, [text])
-    }
-
-    private func makeResponse(_ outcome: UploadResponse.Outcome, _ report: PublishReport, _ lines: [String])
-        -> UploadResponse
-    {
-        guard request.wantsJSON, let text = try? JSONCoding.string(PublishReportJSON(report: report)) else {
-            return UploadResponse(outcome, lines.joined(separator: "\n"))
-        }
-        return UploadResponse(outcome, Array((text + "\n").utf8), isJSON: true)
+        let report = PublishReport(service.publish(site, options) { _ in shouldContinue() }, of: site)
+        guard report.outcome.rejectionReason == nil || shouldContinue() else { throw .stopped }
+        return .report(report)
     }
 
     private static func failure(_ error: ImportError) -> Failure {

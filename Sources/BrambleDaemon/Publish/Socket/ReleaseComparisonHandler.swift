@@ -9,13 +9,13 @@ internal import Wire
 /// Sends a command the differences between two releases, or all files of a release for `bramble checkout`.
 struct ReleaseComparisonHandler: Sendable {
     /// The releases to compare, with their display names. Without `before`, all files count as new.
-    private struct Selection {
+    struct Selection {
         var before: (name: String, manifest: Manifest)?
         let new: (name: String, manifest: Manifest)
     }
 
     /// The reason why a request cannot be served.
-    private struct Rejection: Error { let reason: String }
+    struct Rejection: Error { let reason: String }
 
     let clusterPublisher: ClusterPublisher
 
@@ -65,7 +65,8 @@ struct ReleaseComparisonHandler: Sendable {
         try? channel.send(line: line)
     }
 
-    private func selectReleases(_ request: ComparisonRequest, isSiteFolder: Bool) throws(Rejection) -> Selection {
+    /// Finds the releases of a request, and reads their manifests.
+    func selectReleases(_ request: ComparisonRequest, isSiteFolder: Bool) throws(Rejection) -> Selection {
         let host = request.site.flatMap { HostName($0) }
         if request.site != nil, host == nil { throw Rejection(reason: ClusterPublisher.invalidHostMessage) }
         let site = clusterPublisher.daemonState.snapshot.node?.site

@@ -1,0 +1,69 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Logging
+internal import Settings
+internal import WebServer
+internal import Wire
+
+/// An upload with a token to `/.bramble/api/site`: runs its session, and responds with text or JSON.
+struct TokenUpload: Sendable {
+    let request: UploadRequest
+    let endpoint: UploadEndpoint
+    let token: UploadToken
+    let body: UploadBody
+    let service: UploadService
+    let logger: Logger
+
+    /// Blocks until the upload has its response.
+    func run() {
+        let options = PublishOptions(
+            isForced: request.isForced, origin: "upload with the token \(token.name)",
+            site: request.site.flatMap { HostName($0) })
+        let session = UploadSession(
+            options: options, body: body, isAuthorized: { service.isValid(token) }, service: service)
+        body.reply(response(to: session.run(endpoint)))
+    }
+
+    private var tokenName: String { TerminalText.escape(token.name) }
+
+    private func response(to result: Result<UploadSession.Success, UploadSession.Failure>) -> UploadResponse {
+        switch result {
+        case .success(.stored(let count)):
+            return UploadResponse(
+                .ok,
+                "\(HumanFormat.count(count, "file")) received. They are kept for ten minutes, until you publish the list."
+            )
+        case .success(.missing(let lines)): return UploadResponse(.ok, lines)
+        case .success(.report(var report)):
+            guard let reason = report.outcome.rejectionReason else { return makeResponse(.ok, report, report.text) }
+            let text = UploadErrorResponses.message(reason)
+            logger.notice("an upload with the token \(tokenName) was refused: \(text)")
+            report.outcome.rejectionReason = text
+            return makeResponse(UploadErrorResponses.outcome(of: report.outcome.fault), report, [text])
+        case .failure(.stopped):
+            logger.notice("an upload with the token \(tokenName) broke off before its site was live")
+            return UploadErrorResponses.response(UploadErrorResponses.shuttingDown, to: request)
+        case .failure(.filesMissing(let count)):
+            let text =
+                "\(HumanFormat.count(count, "file")) of the list missing here. Send the list to "
+                + "\(UploadRequest.basePath)/missing to see which. \(PublishErrorMessage.nothingPublished)"
+            return reject(UploadResponse(.conflict, text))
+        case .failure(.rejected(let response, _)): return reject(response)
+        }
+    }
+
+    private func reject(_ response: UploadResponse) -> UploadResponse {
+        let reason = String(decoding: response.body, as: UTF8.self).split(separator: "\n").first ?? ""
+        logger.notice("an upload with the token \(tokenName) was refused: \(reason)")
+        return UploadErrorResponses.response(response, to: request)
+    }
+
+    private func makeResponse(_ outcome: UploadResponse.Outcome, _ report: PublishReport, _ lines: [String])
+        -> UploadResponse
+    {
+        guard request.wantsJSON, let text = try? JSONCoding.string(PublishReportJSON(report: report)) else {
+            return UploadResponse(outcome, lines.joined(separator: "\n"))
+        }
+        return UploadResponse(outcome, Array((text + "\n").utf8), isJSON: true)
+    }
+}
