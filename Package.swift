@@ -67,7 +67,7 @@ let layers: [Target] = [
         name: "Dashboard",
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "HTTPCore", "Archives", "Releases", "ClusterState", "Wire",
-            "CDashboardPages", crypto,
+            "Publishing", "CDashboardPages", crypto,
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ],
         swiftSettings: strict),
@@ -223,6 +223,7 @@ let tests: [Target] = [
         name: "DashboardTests",
         dependencies: [
             "TestSupport", "Dashboard", "ControlAPI", "Settings", "HTTPCore", "ClusterState", "Wire", logging, nioCore,
+            "Releases",
         ],
         swiftSettings: tested),
     .testTarget(

@@ -14,13 +14,17 @@ struct DashboardService: Service {
     private let backend: Backend
     private let daemonState: DaemonState
 
-    init(certificates: ServerCertificateStore, topics: [StreamTopic], daemonState: DaemonState, logger: Logger) {
+    init(
+        certificates: ServerCertificateStore, topics: [StreamTopic], releases: DashboardReleases,
+        daemonState: DaemonState, logger: Logger
+    ) {
         server = DashboardServer(
             addresses: daemonState.snapshot.configuration.http.addresses, certificates: certificates, logger: logger
         ) { daemonState.snapshot.trustedClients.mayOpenDashboard($0) }
         listeners = DashboardListeners(server, daemonState: daemonState, logger: logger)
         var backend = Self.makeBackend(daemonState)
         backend.topics += topics
+        backend.releases = releases
         self.backend = backend
         self.daemonState = daemonState
     }

@@ -130,8 +130,11 @@ struct Bootstrap {
             endpoints: endpoints,
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
+        let dashboardReleases = DashboardReleases(
+            uploads: uploads, comparisons: folderPublisher.comparisons, daemonState: daemonState, logger: logger)
         let dashboard = DashboardService(
-            certificates: certificates.certificates, topics: telemetry.topics, daemonState: daemonState, logger: logger)
+            certificates: certificates.certificates, topics: telemetry.topics, releases: dashboardReleases,
+            daemonState: daemonState, logger: logger)
         let internet = InternetServices(daemonState: daemonState, logger: logger)
         let tunnels = TunnelService(
             store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)

@@ -9,6 +9,8 @@ public struct Backend: Sendable {
     public var control: @Sendable (ControlRequest, Principal?) async -> ControlReply
     /// Checks bearer tokens.
     public var authenticator: any Authenticator
+    /// Takes uploads, and reads the files of releases.
+    public var releases: (any ReleaseStore)?
     /// The events of `GET /api/stream`.
     public var topics: [StreamTopic] = []
 

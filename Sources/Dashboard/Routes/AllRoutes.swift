@@ -3,6 +3,7 @@ extension Route {
     static let all: [Route] = areas.flatMap { $0 }
 
     private static let areas: [[Route]] = [
+        SiteRoutes.all, AppRoutes.all,
         StatusRoutes.all,
         NodeRoutes.all, LogRoutes.all,
         TelemetryRoutes.all,

@@ -1,0 +1,54 @@
+internal import ControlAPI
+internal import Publishing
+internal import Wire
+
+extension Call {
+    /// The host of the parameter `site`; nil for the main site. It is never the pseudo host of a program.
+    var site: HostName? {
+        get throws(APIError) {
+            guard case .site(let host) = try publishTarget, host.flatMap(AppSite.app) == nil else {
+                throw .invalid("\"site\" must be the name of a host, such as blog.example.org.")
+            }
+            return host
+        }
+    }
+
+    /// The pseudo host that stores the program of the parameter `app`. It is never that of a tunnel.
+    var programHost: HostName {
+        get throws(APIError) {
+            let name = try required("app")
+            guard !name.contains("."), let host = AppSite.host(of: name), AppSite.app(of: host) == name else {
+                throw .invalid("\"app\" must be the name of an app from your settings, such as guestbook.")
+            }
+            return host
+        }
+    }
+
+    var releaseStore: any ReleaseStore {
+        get throws(APIError) {
+            guard let store = backend.releases else { throw .unavailable("This node has no releases.") }
+            return store
+        }
+    }
+
+    /// Passes the request's body to the daemon. A program has no index page, so it skips the checks for sites.
+    func upload(_ kind: Upload.Kind, to host: HostName?) async throws -> Upload.Result {
+        guard let principal else { throw APIError.unauthorized() }
+        let options = PublishOptions(
+            isForced: kind == .program || flag("force"), isDraft: flag("draft"),
+            origin: principal.tokenName.map { "upload with the token \($0)" } ?? "upload in the dashboard", site: host)
+        let upload = Upload(kind: kind, options: options, principal: principal, authenticator: backend.authenticator)
+        return try await releaseStore.receive(upload) { limit, consume in try await readBody(limit: limit, consume) }
+    }
+
+    /// Uploads a body of a kind that publishes.
+    func publish(_ kind: Upload.Kind, to host: HostName?) async throws -> PublishReport {
+        guard case .published(let report) = try await upload(kind, to: host) else { throw Upload.unexpectedResult }
+        return report
+    }
+}
+
+extension Upload {
+    /// The error for a result that doesn't belong to the upload's kind.
+    static let unexpectedResult = APIError(status: 500, code: "internal_error", message: "The upload has failed.")
+}
