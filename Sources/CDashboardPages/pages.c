@@ -29,6 +29,15 @@ static const dashboard_file files[] = {
     BEGIN("pages/apps.js")
 #embed "web/pages/apps.js"
     END
+    BEGIN("pages/apps/app.js")
+#embed "web/pages/apps/app.js"
+    END
+    BEGIN("pages/apps/state.js")
+#embed "web/pages/apps/state.js"
+    END
+    BEGIN("pages/apps/statistics.js")
+#embed "web/pages/apps/statistics.js"
+    END
     BEGIN("pages/events.js")
 #embed "web/pages/events.js"
     END
@@ -83,8 +92,23 @@ static const dashboard_file files[] = {
     BEGIN("pages/settings.js")
 #embed "web/pages/settings.js"
     END
+    BEGIN("pages/sites.css")
+#embed "web/pages/sites.css"
+    END
     BEGIN("pages/sites.js")
 #embed "web/pages/sites.js"
+    END
+    BEGIN("pages/sites/changes.js")
+#embed "web/pages/sites/changes.js"
+    END
+    BEGIN("pages/sites/releases.js")
+#embed "web/pages/sites/releases.js"
+    END
+    BEGIN("pages/sites/site.js")
+#embed "web/pages/sites/site.js"
+    END
+    BEGIN("pages/sites/visits.js")
+#embed "web/pages/sites/visits.js"
     END
     BEGIN("pages/start.css")
 #embed "web/pages/start.css"

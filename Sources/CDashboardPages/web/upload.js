@@ -3,11 +3,9 @@ import { advice } from "./advice.js";
 import { APIError } from "./api.js";
 import { latest, subscribe } from "./stream.js";
 import { announce, button, errorMessage, field, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
-import { nodeChips, previewURL, releasesOf, siteURL, steps } from "./upload/progress.js";
+import { liveURL, nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
 import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
 import { publish } from "./upload/transfer.js";
-
-export { siteURL };
 
 /** @typedef {import("./upload/sources.js").Source} Source */
 /** @typedef {import("./upload/transfer.js").Report} Report */
@@ -89,7 +87,7 @@ function success(upload, { outcome, files, bytes, warnings = [], left_out: leftO
   const saved = !sent ? " No file had to be sent." : sent.files && sent.files < files ? ` Only ${format.count(sent.files, "file")} had to be sent.` : "";
   const next = outcome.draft ? " Visitors don't see it yet." : target.app && !outcome.unchanged ? " They start it one after the other." : "";
   const skipped = [leftOut?.faults, leftOut?.others].flatMap((list) => list?.files ?? []).map((file) => `${file.path} (${file.reason})`);
-  const link = outcome.draft ? previewURL(outcome.draft) : siteURL(target.site);
+  const link = outcome.draft ? previewURL(outcome.draft) : liveURL(target.site);
   return [
     h("span", { class: "tile large good" }, icon("check")),
     h("p", { class: "state-title" }, headline(upload)),
@@ -202,7 +200,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
   }
 
   function scheduleRender() {
-    frame ||= requestAnimationFrame(render);
+    if (frame === 0) frame = requestAnimationFrame(render);
   }
 
   /** @param {Event} event */

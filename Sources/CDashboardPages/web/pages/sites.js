@@ -1,6 +1,53 @@
-import { pageHeader, update } from "../ui/index.js";
+// Sites: a tab for the main site, one for each host that has its own, and the visits.
+import { api } from "../api.js";
+import { href, navigate } from "../router.js";
+import { session } from "../session.js";
+import { subscribe } from "../stream.js";
+import { button, field, formDialog, loadingState, pageHeader, tabs, update } from "../ui/index.js";
+import { siteView } from "./sites/site.js";
+import { visitsView } from "./sites/visits.js";
+
+function addSite() {
+  /** @param {import("../ui/form.js").Values} values */
+  async function onsubmit(values) {
+    const site = values.site.trim().toLowerCase().replace(/^https?:\/\/|\.?\/?$/g, "");
+    // The node decides what a valid name is.
+    await api.get("/api/site/releases", { query: { site: site || "." } }).catch((error) => {
+      throw error.status === 400 ? new Error("Write the name of a host, such as blog.example.org.") : error;
+    });
+    navigate(href("sites", "site", site));
+  }
+  const hint = "Visitors who come with this name get the new site. All others still get the main site.";
+  return formDialog(
+    { title: "Add a site", submit: "Continue", onsubmit },
+    field("Host name", { name: "site", required: true, maxlength: 253, placeholder: "blog.example.org", inputmode: "url", hint }),
+  );
+}
 
 /** @param {import("../router.js").Page} page */
-export function show({ root }) {
-  update(root, pageHeader("Sites"));
+export function show({ root, path, signal }) {
+  const isVisits = path[0] === "visits";
+  const site = path[0] === "site" ? path[1] : undefined;
+  const content = isVisits ? visitsView(signal) : siteView(site, signal);
+  const header = () =>
+    pageHeader("Sites", {
+      text: "Each Pi has all files, so any of them can show your site.",
+      actions: session.isAdmin && button("Add a site", { icon: "plus", onclick: addSite }),
+    });
+
+  /** @param {import("../types.js").Status} status */
+  function render(status) {
+    /** @type {Set<string>} */
+    const hosts = new Set(status.site.hosts?.map((/** @type {{name: string}} */ host) => host.name));
+    if (site) hosts.add(site);
+    const items = [
+      { label: "Main site", href: href("sites"), current: !isVisits && !site },
+      ...[...hosts].sort().map((name) => ({ label: name, href: href("sites", "site", name), current: name === site })),
+      { label: "Visits", href: href("sites", "visits"), current: isVisits },
+    ];
+    update(root, header(), tabs("Sites and visits", items), content);
+  }
+
+  update(root, header(), loadingState());
+  subscribe("status", render, signal);
 }

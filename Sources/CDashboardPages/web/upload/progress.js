@@ -1,4 +1,5 @@
 // Shows the steps of an upload, and which Pis have the release.
+import { siteURL } from "../site-url.js";
 import { latest } from "../stream.js";
 import { format, h, icon, meter } from "../ui/index.js";
 
@@ -27,16 +28,19 @@ export function releasesOf(status, { site, app }) {
 }
 
 /**
- * The URL of a site's first page, or of `path` on it. Without a host, it has the address of this page.
- * @param {string} [host] @param {string} [path]
+ * The URL of a live site. While there are drafts, it first ends the preview that this browser may have opened.
+ * @param {string} [site]
  */
-export const siteURL = (host, path = "/") => new URL(`http://${host ?? location.hostname}:${latest("status")?.http.port ?? 80}${path}`).href;
+export function liveURL(site) {
+  const hasDrafts = releasesOf(latest("status"), { site }).some((release) => release.draft);
+  return siteURL(latest("status"), site, hasDrafts ? "/.bramble/draft" : "/");
+}
 
 /**
  * The URL of a draft, with the address of this page. The browser may not know the cluster's name.
  * @param {string} url
  */
-export const previewURL = (url) => siteURL(undefined, new URL(url).pathname);
+export const previewURL = (url) => siteURL(latest("status"), undefined, new URL(url).pathname);
 
 /**
  * A chip for each Pi.

@@ -1,0 +1,110 @@
+// One site: what is live, the box that publishes, its drafts and its releases.
+import { advice } from "../../advice.js";
+import { api } from "../../api.js";
+import { href, navigate } from "../../router.js";
+import { session } from "../../session.js";
+import { latest, subscribe } from "../../stream.js";
+import { button, card, confirmDialog, emptyState, facts, format, h, keep, notice, toast, update } from "../../ui/index.js";
+import { liveURL, nodeChips, previewURL, releasesOf } from "../../upload/progress.js";
+import { publisher } from "../../upload.js";
+import { showChanges } from "./changes.js";
+import { downloadButton, makeLiveButton, releaseName, releaseTable, removeButton } from "./releases.js";
+
+/** @typedef {import("../../upload/progress.js").Release} Release */
+
+/** @param {string | undefined} site @param {Release | undefined} live @param {Record<string, any>} main the main site's status */
+function liveCard(site, live, main) {
+  const open = button("Open", { href: liveURL(site), icon: "external", label: `Open ${site ?? "the main site"}` });
+  const pairs = live ?? (!site && main.release && main);
+  if (!pairs) {
+    const text = site ? `Until you publish, visitors of ${site} get the main site. The name must lead to your cluster.` : "";
+    return card({ key: "live" }, emptyState({ icon: "globe", title: "Nothing is published yet", text }));
+  }
+  return card(
+    { key: "live", icon: "globe", title: live ? `${releaseName(live)} is live` : "Nothing is published yet", text: site ?? "Under all names that have no site of their own", actions: open },
+    facts([
+      !!live?.time && ["Published", format.since(live.time)],
+      ["From", live?.origin || "the site folder on the card"],
+      ["Size", `${format.count(pairs.files, "file")}, ${format.bytes(pairs.bytes)}`],
+    ]),
+    live && nodeChips(live),
+  );
+}
+
+/** @param {string} site */
+function removeSite(site) {
+  async function action() {
+    toast(format.sentence((await api.delete(`/api/sites/${encodeURIComponent(site)}`)).message));
+    navigate(href("sites"));
+  }
+  const text = "All its releases are deleted from every Pi, and its visitors get the main site. You can't undo this.";
+  return confirmDialog({ title: `Remove ${site}?`, text, confirm: "Remove", danger: true, action });
+}
+
+/**
+ * Returns an element that keeps itself up to date.
+ * @param {string | undefined} site a host; none for the main site @param {AbortSignal} signal
+ */
+export function siteView(site, signal) {
+  const element = keep(h("div", { class: "stack" }));
+  const isAdmin = session.isAdmin;
+  const upload = isAdmin && keep(publisher({ site, allowsDraft: true }, signal));
+  /**
+   * The drafts' URLs by their IDs; empty while one is fetched. They are secrets, so the status doesn't have them.
+   * @type {Map<string, string>}
+   */
+  const previews = new Map();
+
+  /** @param {Release} draft */
+  function previewButton(draft) {
+    const id = draft.release;
+    if (!previews.has(id)) {
+      previews.set(id, "");
+      api.get(`/api/site/releases/${id}/preview`, { query: { site }, signal }).then(
+        ({ url }) => previews.set(id, previewURL(url)) && render(),
+        () => previews.delete(id),
+      );
+    }
+    const url = previews.get(id);
+    return button("Preview", { href: url, disabled: !url, icon: "eye", small: true, label: `Preview ${releaseName(draft)}` });
+  }
+
+  function render() {
+    const status = latest("status");
+    const all = releasesOf(status, { site });
+    const live = all.find((release) => release.current);
+    const drafts = all.filter((release) => release.draft);
+    const releases = all.filter((release) => !release.draft);
+    // A draft that is published again gets a new URL.
+    for (const id of previews.keys()) if (!drafts.some((draft) => draft.release === id)) previews.delete(id);
+
+    /** @param {Release} release */
+    function actions(release) {
+      const other = release.draft ? live : (releases[releases.indexOf(release) + 1] ?? (release === live ? undefined : live));
+      const isLive = release.release === live?.release;
+      const label = `What changed in ${releaseName(release)}`;
+      return [
+        release.draft && previewButton(release),
+        !isLive && makeLiveButton(release, { site }),
+        other && button("What changed", { small: true, label, onclick: () => void showChanges(site, release, other, all) }),
+        downloadButton(release, site),
+        !isLive && removeButton(release, site),
+      ];
+    }
+
+    const problems = site ? [] : [status.site.problem, ...(status.site.differences ?? [])].filter(Boolean);
+    update(
+      element,
+      problems.length > 0 && h("div", { key: "problems" }, notice("warn", problems.map((text) => h("p", null, advice(format.sentence(text)))))),
+      h("div", { class: "pair", key: "top" }, liveCard(site, live, status.site), upload),
+      drafts.length > 0 &&
+        card({ key: "drafts", title: "Drafts", text: "Only those who have its address see a draft." }, releaseTable("Drafts", drafts, isAdmin && actions)),
+      releases.length > 0 &&
+        card({ key: "releases", title: "Releases", text: "The last ten stay on every Pi, so you can go back at once." }, releaseTable("Releases", releases, isAdmin && actions)),
+      isAdmin && site && all.length > 0 && button("Remove this site", { icon: "trash", onclick: () => removeSite(site) }),
+    );
+  }
+
+  subscribe("status", render, signal);
+  return element;
+}
