@@ -1,0 +1,82 @@
+"""The page Apps and services in a real browser."""
+
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+from dashboard import expect, open_dashboard
+from dashboard_uploads import choose, confirm, drop
+from programs import ask
+from test_programs import RUN, cluster, program  # noqa: F401
+
+pytestmark = pytest.mark.dashboard
+
+
+def test_a_program_is_published_drained_and_rolled_back_while_the_leader_is_unplugged(lab, program):  # noqa: F811
+    def version(name: str, run: str = RUN) -> Path:
+        # Browsers don't pass links on.
+        folder = Path(program(name, run))
+        (folder / "link").unlink()
+        return folder
+
+    def runs(release: int, count: int) -> None:
+        expect(copies.filter(has_text=re.compile(f"Up for .*Release {release} \\d"))).to_have_count(count)
+
+    with cluster(lab) as leader, open_dashboard(lab) as dashboard:
+        page, main = dashboard.page, dashboard.main
+        copies = main.get_by_role("table", name="Copies").get_by_role("row")
+        assert (
+            leader.run_command("config", "set", "service.5000.to", "6000", "--socket", leader.socket_path).returncode
+            == 0
+        )
+        dashboard.go("apps")
+        expect(main.get_by_role("table", name="Services")).to_contain_text("Port 5000Down")
+        main.get_by_role("link", name="guestbook").click()
+        # A browser doesn't know which files are executable, and tar's plain header has no room for this name.
+        helper = "bin/" + "long" * 30
+        first = version("one", f"#!/bin/sh\nexec ./{helper}\n")
+        (first / "bin").mkdir()
+        (first / helper).write_text(RUN.format(name="one"), encoding="ascii")
+        drop(dashboard, first)
+        expect(main).to_contain_text("The Pis have your program")
+        runs(1, 3)
+        assert ask(lab)["app"] == "one" and Path(leader.data_path, "apps/guestbook/current/.hidden").exists()
+
+        dashboard.button("Publish again").click()
+        second = version("two", RUN.replace("exec", "sleep 2; exec"))
+        choose(dashboard, Path(shutil.make_archive(str(second), "zip", second)))
+        expect(main).to_contain_text(re.compile("Changing to release 2, one Pi after the other: [12] of 3 run it"))
+        runs(2, 3)
+
+        one, other = lab.backups(leader)
+        lab.pull(leader)
+        dashboard.wait_live(lab.wait_formed(one, other))
+        dashboard.button(f"Drain on {one.name}").click()
+        expect(copies.filter(has_text=one.name)).to_contain_text("Drained")
+        dashboard.check("apps-app")
+        dashboard.button(f"Resume on {one.name}").click()
+        runs(2, 2)
+
+        confirm(dashboard, "Roll back to release 1", "Roll back")
+        runs(3, 2)
+        assert ask(lab)["app"] == "one"
+        dashboard.button("Publish again").click()
+        drop(dashboard, version("bad", RUN.replace("app.py {name}", "-m http.server")))
+        expect(main).to_contain_text("Release 4 doesn't answer on")
+        dashboard.check("apps-refused")
+        main.get_by_role("link", name="The log shows why.").click()
+        expect(main.get_by_label("Level")).to_be_visible()
+
+        main.get_by_role("link", name="Statistics").click()
+        missing = main.get_by_role("row", name="refused or not found").get_by_role("cell").first
+        expect(missing).to_have_text("0")
+        lab.wait_until(lambda: lab.http("/guestbook/?status=404").status == 404, "the app answers")
+        expect(missing).to_have_text("1")
+        dashboard.check("apps-statistics")
+        dashboard.go("apps")
+        dashboard.check("apps-list")
+
+        page.get_by_role("link", name="guestbook").click()
+        confirm(dashboard, "Remove the program", "Remove")
+        lab.wait_until(lambda: lab.http("/guestbook/").status == 503, "it's gone")
