@@ -23,14 +23,14 @@ public struct BoardSensors: Sendable {
     private let firmwareFlagsPath: String?
 
     /// Looks for the sensors. A driver that is loaded later needs a new value.
-    public init(sysfs: String = "/sys") {
-        let zone = sysfs + "/class/thermal/thermal_zone0"
+    public init() {
+        let zone = "/sys/class/thermal/thermal_zone0"
         let type = PseudoFile.firstLine(of: zone + "/type")
         temperaturePath = type == nil ? nil : zone + "/temp"
         isSystemOnChip = ["cpu-thermal", "cpu_thermal", "bcm2835_thermal", "soc-thermal"].contains(type ?? "")
-        voltageAlarmPath = Self.entries(of: sysfs + "/class/hwmon")
+        voltageAlarmPath = Self.entries(of: "/sys/class/hwmon")
             .first { PseudoFile.firstLine(of: $0 + "/name") == "rpi_volt" }.map { $0 + "/in0_lcrit_alarm" }
-        firmwareFlagsPath = Self.entries(of: sysfs + "/bus/platform/drivers/raspberrypi-firmware")
+        firmwareFlagsPath = Self.entries(of: "/sys/bus/platform/drivers/raspberrypi-firmware")
             .map { $0 + "/get_throttled" }.first { access($0, R_OK) == 0 }
     }
 
@@ -52,8 +52,9 @@ public struct BoardSensors: Sendable {
 /// The machine's memory.
 public enum SystemMemory {
     /// Returns the size and what is available without swapping, in bytes; nil if they can't be read.
-    public static func read(from path: String = "/proc/meminfo") -> (total: UInt64, available: UInt64)? {
-        let lines = ((try? PseudoFile.read(path)) ?? "").utf8.split(separator: UInt8(ascii: "\n"), maxSplits: 8)
+    public static func read() -> (total: UInt64, available: UInt64)? {
+        let text = (try? PseudoFile.read("/proc/meminfo")) ?? ""
+        let lines = text.utf8.split(separator: UInt8(ascii: "\n"), maxSplits: 8)
         func bytes(_ key: String) -> UInt64? {
             let fields = lines.first { $0.starts(with: key.utf8) }?.split(separator: UInt8(ascii: " "))
             let kibibytes = fields?.dropFirst().first.flatMap { UInt64(String(decoding: $0, as: UTF8.self)) }

@@ -22,16 +22,15 @@ public struct DiskSensor: Sendable {
     private let directory: String
     /// The kernel's name of the block device, such as `mmcblk0p3`; nil if there is none.
     private let device: String?
-    private let sysfs: String
 
     /// Finds the device that has `directory`.
-    public init(directory: String, sysfs: String = "/sys") {
-        (self.directory, self.sysfs) = (directory, sysfs)
+    public init(directory: String) {
+        self.directory = directory
         var status = stat()
         let number = stat(directory, &status) == 0 ? UInt64(status.st_dev) : 0
         // The macros `major` and `minor` of sys/sysmacros.h, for the kernel's 12 and 20 bits.
         let (major, minor) = ((number >> 8) & 0xFFF, (number & 0xFF) | ((number >> 12) & 0xF_FF00))
-        let link = "\(sysfs)/dev/block/\(major):\(minor)"
+        let link = "/sys/dev/block/\(major):\(minor)"
         let target = RealPath.resolve(link)
         device = target == link ? nil : target.split(separator: "/").last.map(String.init)
     }
@@ -40,7 +39,7 @@ public struct DiskSensor: Sendable {
     public func read() -> DiskReading? {
         var status = statvfs()
         guard statvfs(directory, &status) == 0, status.f_blocks > 0 else { return nil }
-        let errors = device.flatMap { PseudoFile.firstLine(of: "\(sysfs)/fs/ext4/\($0)/errors_count") }
+        let errors = device.flatMap { PseudoFile.firstLine(of: "/sys/fs/ext4/\($0)/errors_count") }
         return DiskReading(
             totalBytes: UInt64(status.f_blocks) &* UInt64(status.f_frsize),
             freeBytes: UInt64(status.f_bavail) &* UInt64(status.f_frsize), errorCount: errors.flatMap { UInt32($0) },
