@@ -89,8 +89,65 @@ static const dashboard_file files[] = {
     BEGIN("pages/overview/traffic.js")
 #embed "web/pages/overview/traffic.js"
     END
+    BEGIN("pages/settings.css")
+#embed "web/pages/settings.css"
+    END
     BEGIN("pages/settings.js")
 #embed "web/pages/settings.js"
+    END
+    BEGIN("pages/settings/certificates.js")
+#embed "web/pages/settings/certificates.js"
+    END
+    BEGIN("pages/settings/control.js")
+#embed "web/pages/settings/control.js"
+    END
+    BEGIN("pages/settings/differences.js")
+#embed "web/pages/settings/differences.js"
+    END
+    BEGIN("pages/settings/dns.js")
+#embed "web/pages/settings/dns.js"
+    END
+    BEGIN("pages/settings/entries.js")
+#embed "web/pages/settings/entries.js"
+    END
+    BEGIN("pages/settings/form.js")
+#embed "web/pages/settings/form.js"
+    END
+    BEGIN("pages/settings/general.js")
+#embed "web/pages/settings/general.js"
+    END
+    BEGIN("pages/settings/history.js")
+#embed "web/pages/settings/history.js"
+    END
+    BEGIN("pages/settings/homes.js")
+#embed "web/pages/settings/homes.js"
+    END
+    BEGIN("pages/settings/keep.js")
+#embed "web/pages/settings/keep.js"
+    END
+    BEGIN("pages/settings/outside.js")
+#embed "web/pages/settings/outside.js"
+    END
+    BEGIN("pages/settings/private.js")
+#embed "web/pages/settings/private.js"
+    END
+    BEGIN("pages/settings/save.js")
+#embed "web/pages/settings/save.js"
+    END
+    BEGIN("pages/settings/ssh.js")
+#embed "web/pages/settings/ssh.js"
+    END
+    BEGIN("pages/settings/store.js")
+#embed "web/pages/settings/store.js"
+    END
+    BEGIN("pages/settings/tokens.js")
+#embed "web/pages/settings/tokens.js"
+    END
+    BEGIN("pages/settings/toml.js")
+#embed "web/pages/settings/toml.js"
+    END
+    BEGIN("pages/settings/tunnels.js")
+#embed "web/pages/settings/tunnels.js"
     END
     BEGIN("pages/sites.css")
 #embed "web/pages/sites.css"

@@ -1,6 +1,40 @@
-import { pageHeader, update } from "../ui/index.js";
+// The page Settings: its navigation, and the section that the URL names.
+import { emptyState, h, keep, pageHeader, tabs, update } from "../ui/index.js";
+import { unconfirmedBanner } from "./settings/keep.js";
+
+/** Each section is a module in `settings/` with a `show` function, like a page. */
+const sections = [
+  ["general", "All settings"],
+  ["toml", "TOML"],
+  ["history", "History"],
+  ["passwords", "Passwords"],
+  ["tokens", "Tokens"],
+  ["private", "Private pages"],
+  ["ssh", "SSH keys"],
+  ["alerts", "Alerts"],
+  ["certificates", "Certificates"],
+  ["dns", "DNS"],
+  ["tunnels", "Tunnels"],
+  ["homes", "Homes"],
+  ["outside", "Internet"],
+];
 
 /** @param {import("../router.js").Page} page */
-export function show({ root }) {
-  update(root, pageHeader("Settings"));
+export async function show(page) {
+  const [first = "general", ...path] = page.path;
+  // The banner asks whether to keep a change, and the history shows what became of it.
+  const name = first === "keep" ? "history" : first;
+  const root = keep(h("div", { class: "stack" }));
+  const links = sections.map(([key, label]) => ({ label, href: `#/settings/${key}`, current: key === name }));
+  update(
+    page.root,
+    pageHeader("Settings", { text: "Change them once, and all nodes follow." }),
+    unconfirmedBanner(page.signal),
+    h("div", { class: "settings" }, tabs("Settings", links), root),
+  );
+  if (!links.some((link) => link.current)) return update(root, emptyState({ icon: "search", title: "There's no such section" }));
+  const section = await import(`./settings/${name}.js`).catch(() => {
+    throw new Error("The connection broke while this page was loading.");
+  });
+  if (!page.signal.aborted) await section.show({ ...page, root, path });
 }

@@ -1,0 +1,127 @@
+// The entries of a repeated section, such as [[app]], with dialogs that add, edit and remove them.
+import { APIError } from "../../api.js";
+import { button, details, dialog, form, h, keep, row, update, valuesOf } from "../../ui/index.js";
+import { control, showProblems, toText, toValue } from "./control.js";
+import { saveSettings } from "./save.js";
+import { loadSettings, settingAt, settingsView } from "./store.js";
+
+/** @typedef {import("./store.js").Field} Field */
+/** @typedef {import("../../ui/dom.js").Child} Child */
+/** @typedef {Record<string, any>} Entry */
+/**
+ * @typedef {object} Options
+ * @property {string} section
+ * @property {string} noun what one entry is called
+ * @property {(key: string, values: Entry) => boolean} [shows] whether a field applies, given the others
+ * @property {(entry: Entry, name: string) => Child} [summary]
+ * @property {(name: string, entry: Entry) => Child} [actions] more buttons
+ * @property {Child} [empty]
+ * @property {(name: string) => unknown} [onsaved]
+ */
+
+/** A site has its name in its header instead of a field. */
+const hostField = /** @type {Field} */ ({ key: "host", type: "string", required: true, help: "the site's name: `blog.example.org`" });
+/** More fields than this are folded. */
+const maxOpenFields = 7;
+
+/** @param {string} section @param {string} name */
+export const entryPath = (section, name) => `${section}.${JSON.stringify(name)}`;
+
+/**
+ * What to send for an empty control. A missing secret would keep its old value, and an empty list can differ from none.
+ * @param {Field} field @param {unknown} old
+ */
+function emptyValue(field, old) {
+  if (field.secret && old) return field.type === "table" ? {} : "";
+  return Array.isArray(old) && old.length === 0 ? old : undefined;
+}
+
+/**
+ * Opens the dialog for an entry, or for a new one without `name`.
+ * @param {Options} options @param {string} [name]
+ */
+export async function editEntry({ section, noun, shows = () => true, onsaved }, name) {
+  const table = await loadSettings();
+  const setting = settingAt(table, section);
+  const [fields, identity, entries] = [setting?.fields ?? [], setting?.identity ?? hostField.key, setting?.value ?? {}];
+  const all = fields.some((field) => field.key === identity) ? fields : [hostField, ...fields];
+  const entry = name ? { ...entries[name], [identity]: name } : {};
+  /** @type {Record<string, string>} */
+  const texts = Object.fromEntries(all.map((field) => [field.key, toText(field, entry[field.key] ?? field.default)]));
+  /** @type {number | undefined} */
+  let revision = table.revision;
+  const body = keep(h("div", { class: "stack" }));
+
+  function render() {
+    const controls = all.filter((field) => shows(field.key, texts)).map((field) => {
+      /** @param {string} text */
+      function ontext(text) {
+        texts[field.key] = text;
+        if (field.choices) render();
+      }
+      return control(field, { name: field.key, text: texts[field.key], disabled: Boolean(name) && field.key === identity, ontext });
+    });
+    const [open, folded] = [controls.slice(0, maxOpenFields), controls.slice(maxOpenFields)].map((part) => h("div", { class: "setting-list" }, part));
+    update(body, open, controls.length > maxOpenFields && details("More", folded));
+  }
+
+  /** @param {HTMLFormElement} element */
+  async function save(element) {
+    const target = name ?? valuesOf(element)[identity].trim();
+    if (!name && Object.keys(entries).includes(target)) throw new Error(`There is already one called ${target}. Edit it, or choose another name.`);
+    /** @type {Entry} */
+    const value = {};
+    for (const field of all.filter(({ key }) => key !== identity)) {
+      const typed = shows(field.key, texts) ? toValue(field, texts[field.key]) : undefined;
+      value[field.key] = typed ?? emptyValue(field, entry[field.key]);
+    }
+    showProblems(element);
+    try {
+      return (await saveSettings({ edits: [{ path: entryPath(section, target), value }], revision })) && target;
+    } catch (error) {
+      if (error instanceof APIError && error.code === "conflict") revision = undefined;
+      showProblems(element, error, (path) => path.split(".").at(-1) ?? "");
+    }
+  }
+
+  render();
+  const saved = await dialog({ title: name ? `Edit ${name}` : `New ${noun}`, wide: true }, (close) =>
+    form({ submit: "Save", actions: button("Cancel", { onclick: () => close() }), onsubmit: (_, element) => save(element).then((target) => target && close(target)) }, body),
+  );
+  if (saved) await onsaved?.(saved);
+}
+
+/** @param {Entry} entry */
+const defaultSummary = (entry) =>
+  Object.entries(entry)
+    .map(([key, value]) => `${key}: ${typeof value === "object" && !Array.isArray(value) ? Object.keys(value) : value}`)
+    .join(" · ");
+
+/**
+ * The list with its buttons, for settings that have been loaded.
+ * @param {import("./store.js").Settings} table @param {Options} options
+ */
+export function entryItems(table, options) {
+  const { section, noun, summary = defaultSummary, actions, empty } = options;
+  const entries = Object.entries(settingAt(table, section)?.value ?? {}).sort(([a], [b]) => a.localeCompare(b));
+  const items = entries.map(([name, entry]) => {
+    const remove = () => saveSettings({ edits: [{ path: entryPath(section, name) }] }, { title: `Remove ${name}?`, submit: "Remove", danger: true });
+    return h(
+      "li",
+      { key: name },
+      row(
+        h("div", { class: "grow" }, h("strong", null, name), h("div", { class: "quiet small" }, summary(entry, name))),
+        actions?.(name, entry),
+        button("Edit", { small: true, label: `Edit ${name}`, onclick: () => editEntry(options, name) }),
+        button(`Remove ${name}`, { small: true, icon: "trash", iconOnly: true, kind: "quiet", onclick: remove }),
+      ),
+    );
+  });
+  return [items.length > 0 ? h("ul", { class: "plain-list items" }, items) : empty, button(`Add ${noun}`, { icon: "plus", onclick: () => editEntry(options) })];
+}
+
+/**
+ * The list as an element that keeps itself current.
+ * @param {Options & {signal: AbortSignal}} options
+ */
+export const entryList = (options) => settingsView(options.signal, (table) => entryItems(table, options)).element;
