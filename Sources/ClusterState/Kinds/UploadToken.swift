@@ -1,6 +1,6 @@
 public import Wire
 
-/// A token that lets a program on the local network publish. Only a hash of the secret is stored.
+/// A token that lets a program publish, or use the dashboard's API. Only a hash of the secret is stored.
 public struct UploadToken: Hashable, Sendable {
     /// The name that the user gave the token.
     public let name: String
@@ -8,18 +8,23 @@ public struct UploadToken: Hashable, Sendable {
     public let time: UInt64
     /// The SHA-256 of the secret.
     public let digest: [UInt8]
+    /// What the token allows.
+    public let scope: TokenScope
 
     /// The maximum name length in bytes.
     public static let maxNameLength = 64
     static let digestByteCount = 32
 
     /// Creates a token; nil if the name or the digest has an invalid length.
-    public init?(name: String, time: UInt64, digest: [UInt8]) {
+    public init?(name: String, time: UInt64, digest: [UInt8], scope: TokenScope = .sites) {
         guard (1...Self.maxNameLength).contains(name.utf8.count), digest.count == Self.digestByteCount else {
             return nil
         }
-        (self.name, self.time, self.digest) = (name, time, digest)
+        (self.name, self.time, self.digest, self.scope) = (name, time, digest, scope)
     }
+
+    /// The slots that this token belongs in.
+    public var group: TokenSlot.Group { scope == .sites ? .unscoped : scope.isPublishing ? .scoped : .local }
 }
 
 extension UploadToken: RecordValue {
@@ -34,37 +39,44 @@ extension UploadToken: RecordValue {
 
     /// Decodes a token.
     public init(from reader: inout ByteReader) throws(DecodeError) {
-        let (name, time) = (try reader.readString(), try reader.readInteger(UInt64.self))
-        guard let token = UploadToken(name: name, time: time, digest: Array(try reader.readBytes(Self.digestByteCount)))
-        else { throw .badValue }
+        var (name, scope) = (try reader.readString(), TokenScope.sites)
+        if name.isEmpty {
+            guard let stated = TokenScope(try reader.readString() + reader.readString()), stated != .sites else {
+                throw .badValue
+            }
+            (name, scope) = (try reader.readString(), stated)
+        }
+        let (time, digest) = (try reader.readInteger(UInt64.self), Array(try reader.readBytes(Self.digestByteCount)))
+        guard let token = UploadToken(name: name, time: time, digest: digest, scope: scope) else { throw .badValue }
         self = token
     }
 
-    /// Encodes the token.
+    /// Encodes the token. One with a scope starts with an empty name, which versions without scopes reject.
     public func write(to writer: inout ByteWriter) {
+        if scope != .sites {
+            writer.writeString("")
+            // The longest host name needs a string of its own.
+            let text = scope.description
+            writer.writeString(String(text.prefix { $0 != ":" }))
+            writer.writeString(String(text.drop { $0 != ":" }))
+        }
         writer.writeString(name)
         writer.writeInteger(time)
         writer.writeBytes(digest)
     }
 }
 
-extension RecordKey<UploadToken> {
-    /// Returns the key of a token's slot.
-    public static func slot(_ slot: UInt64) -> Self { Self("\(slot)") }
-}
-
 extension SharedRecords {
     /// The slots that were ever written, each with its token and the number of writes.
-    public var tokenSlots: [(slot: UInt64, token: UploadToken?, writeCount: UInt64)] {
+    public var tokenSlots: [(slot: TokenSlot, token: UploadToken?, writeCount: UInt64)] {
         (values(of: UploadToken.kind).map(\.name) + tombstoneNames(of: UploadToken.kind)).compactMap { name in
-            guard let slot = UInt64(name.dropFirst(UploadToken.kind.count + 1)), let version = version(of: name) else {
-                return nil
-            }
-            return (slot, self[RecordKey<UploadToken>.slot(slot)], version.count)
+            guard let slot = TokenSlot(id: name.dropFirst(UploadToken.kind.count + 1)), let version = version(of: name)
+            else { return nil }
+            return (slot, self[slot.key], version.count)
         }
     }
 
-    /// The upload tokens, sorted by name.
+    /// The tokens of all scopes, sorted by name.
     public var tokens: [UploadToken] {
         values(of: UploadToken.self)
             .sorted { ($0.value.name, $0.value.time, $0.key.id) < ($1.value.name, $1.value.time, $1.key.id) }
@@ -73,7 +85,7 @@ extension SharedRecords {
 }
 
 extension RecordReplica {
-    /// Adds an upload token on every node. Returns false if there are too many.
+    /// Adds a token on every node. Returns false if there are too many.
     /// - Parameter home: The ID of this home, if it has one. Homes may be apart for months, so each of their nodes has
     ///   slots of its own, in which no other node puts a token.
     public mutating func add(_ token: UploadToken, home: UInt64? = nil) -> Bool {
@@ -91,7 +103,7 @@ extension RecordReplica {
             let first = UInt64(token.digest[0]) << 8 | UInt64(token.digest[1])
             slots = (0..<count).map { (first + $0) % count }
         }
-        let keys = slots.lazy.map(RecordKey<UploadToken>.slot)
+        let keys = slots.lazy.map { TokenSlot(token.group, $0).key }
         guard let key = keys.first(where: { records[$0] == nil }) else { return false }
         return write(token, to: key)
     }

@@ -38,11 +38,12 @@ public struct Tombstones: Sendable {
     /// Whether a stale node, one that has missed purged tombstones, must drop this record so as not to resurrect it.
     ///
     /// Drains are kept: the node's own may be the latest, and a resurrected one only concerns a node that is gone.
+    /// So are the dashboard's records: without them an old password or session could be valid again.
     static func isDroppedWhenStale(_ record: SharedRecord) -> Bool {
         guard isPurgeable(record.name) else { return false }
         guard record.value != nil else { return true }
-        let isDrain = [NodeDrain.kind, AppDrain.kind].contains { record.name.hasPrefix($0 + " ") }
-        return !isDrain && !isTombstone(record.name, record.value)
+        let kept = [NodeDrain.kind, AppDrain.kind, DashboardPassword.kind, SessionCounter.kind, SignOut.kind]
+        return !kept.contains { record.name.hasPrefix($0 + " ") } && !isTombstone(record.name, record.value)
     }
 
     /// The logical clock: the highest version count of any tombstone.

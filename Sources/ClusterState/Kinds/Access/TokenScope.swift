@@ -13,6 +13,8 @@ public enum TokenScope: Hashable, Sendable, LosslessStringConvertible {
     /// Do everything in the dashboard.
     case admin
 
+    /// The forms of a scope, for messages.
+    public static let syntax = "sites, site, site:HOST, app:NAME, read or admin"
     /// The maximum length of an app's name in bytes: one DNS label.
     private static let maxAppNameLength = 63
 
