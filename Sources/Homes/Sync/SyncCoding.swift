@@ -22,6 +22,9 @@ extension ByteWriter {
         case .token(let slot):
             writeInteger(UInt8(5))
             writeInteger(slot)
+        case .scopedToken(let slot):
+            writeInteger(UInt8(6))
+            writeInteger(slot)
         case .mainSite, .hostedSite:
             writeInteger(UInt8(3))
             writeOptional(key.host) { $0.writeString($1.description) }
@@ -90,6 +93,7 @@ extension ByteReader {
         case 3: return .site(try readOptionalHost())
         case 4: return .superseded(try readOptionalHost(), in: HomeID(try readInteger()))
         case 5: return .token(try readInteger())
+        case 6: return .scopedToken(try readInteger())
         default: return nil
         }
     }
@@ -112,7 +116,11 @@ extension ByteReader {
         try readOptional { (reader) throws(DecodeError) -> SyncValue in
             switch key {
             case .setting: return .text(try reader.readLongString(maxSize: SettingLimits.maxValueSize))
-            case .token: return .token(try UploadToken(from: &reader))
+            case .token, .scopedToken:
+                // Another home must not create a token for this home's dashboard.
+                let token = try UploadToken(from: &reader)
+                guard token.group == key.tokenSlot?.group else { throw .badValue }
+                return .token(token)
             case .mainSite, .hostedSite, .supersededMain, .supersededHosted:
                 var release = PublishedRelease(
                     Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: try reader.readReleaseID()),

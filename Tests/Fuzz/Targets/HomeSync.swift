@@ -19,6 +19,10 @@ extension FuzzTarget {
             (.supersededMain(HomeID(1)), release),
             (.site(HostName("blog.example.org")), release),
             (.token(1 << 63), nil),
+            (
+                .scopedToken(3),
+                UploadToken(name: "a", time: 1, digest: Array(0..<32), scope: .app("b")).map(SyncValue.token)
+            ),
             (.token(3), UploadToken(name: "ci", time: 1, digest: Array(0..<32)).map(SyncValue.token)),
         ]
         return Dictionary(values.map { ($0, SyncEntry(value: $1, stamp: stamp)) }) { $1 }

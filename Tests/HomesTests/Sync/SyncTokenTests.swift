@@ -1,10 +1,33 @@
 import ClusterState
 import Publishing
 import Testing
+import Wire
 
 @testable import Homes
 
 struct SyncTokenTests {
+    @Test("tokens that publish cross with their scopes, and those that read or administer stay")
+    func scopes() {
+        var (owner, other) = (SyncedHome(1), SyncedHome(2))
+        let scopes: [TokenScope] = [.admin, .app("book"), .read, .site(nil), .sites]
+        for scope in scopes { owner.addToken(scope.description, scope: scope) }
+        SyncedHome.exchange(&owner, &other)
+        #expect(other.site.records.tokens.map(\.scope) == [.app("book"), .site(nil), .sites])
+        other.revokeToken("site")
+        SyncedHome.exchange(&owner, &other)
+        #expect(owner.tokens == ["admin", "app:book", "read", "sites"])
+    }
+
+    @Test("another home can't send a token that reads or administers", arguments: [SyncKey.token(1), .scopedToken(1)])
+    func foreignScope(key: SyncKey) throws {
+        let stamp = SyncStamp.unshared.advanced(in: HomeID(2))
+        for scope in [TokenScope.admin, .read] {
+            let token = try #require(UploadToken(name: "x", time: 0, digest: Array(0..<32), scope: scope))
+            let state = SyncState(entries: [key: SyncEntry(value: .token(token), stamp: stamp)])
+            #expect(throws: DecodeError.badValue) { try SyncState.decode(state.encoded) }
+        }
+    }
+
     @Test("all tokens that two homes add while apart work in both")
     func concurrentTokens() {
         var (first, second) = (SyncedHome(1), SyncedHome(2))

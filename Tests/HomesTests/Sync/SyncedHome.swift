@@ -28,7 +28,7 @@ struct SyncedHome {
     }
 
     static func releaseID(_ number: Int) -> ReleaseID {
-        guard let id = ReleaseID(bytes: ObjectID(hashing: Array("\(number)".utf8)).bytes) else {
+        guard let id = ReleaseID(bytes: ObjectID(hashing: Array("\(number)".utf8)).bytes, scope: scope) else {
             fatalError("32 bytes")
         }
         return id
@@ -105,7 +105,7 @@ struct SyncedHome {
         change { host == nil ? $0.publish(release, at: .zero).actions : $0.startRollout(release, at: .zero) }
     }
 
-    mutating func addToken(_ name: String) {
+    mutating func addToken(_ name: String, scope: TokenScope = .sites) {
         guard let token = UploadToken(name: name, time: 0, digest: ObjectID(hashing: Array(name.utf8)).bytes) else {
             return
         }

@@ -7,8 +7,10 @@ public import Wire
 public enum SyncKey: Hashable, Comparable, Sendable {
     /// A setting.
     case setting(SettingKey)
-    /// The publishing token in a slot.
+    /// The token without a scope in a slot.
     case token(UInt64)
+    /// The token for one site or app in a slot. Homes of older versions ignore it.
+    case scopedToken(UInt64)
     /// The current release of the main site.
     case mainSite
     /// The current release of a hosted site, or an app's program.
@@ -33,7 +35,7 @@ public enum SyncKey: Hashable, Comparable, Sendable {
     public var host: HostName? {
         switch self {
         case .hostedSite(let host), .supersededHosted(let host, _): host
-        case .setting, .token, .mainSite, .supersededMain: nil
+        case .setting, .token, .scopedToken, .mainSite, .supersededMain: nil
         }
     }
 
@@ -44,7 +46,7 @@ public enum SyncKey: Hashable, Comparable, Sendable {
     public var isSuperseded: Bool {
         switch self {
         case .supersededMain, .supersededHosted: true
-        case .setting, .token, .mainSite, .hostedSite: false
+        case .setting, .token, .scopedToken, .mainSite, .hostedSite: false
         }
     }
 
@@ -55,7 +57,25 @@ public enum SyncKey: Hashable, Comparable, Sendable {
     var isAddWins: Bool { isSite || setting?.isProtectedArea == true }
 
     /// Whether the key names a token's slot.
-    var isToken: Bool { if case .token = self { true } else { false } }
+    var isToken: Bool { tokenSlot != nil }
+
+    /// The slot, if the key names one.
+    var tokenSlot: TokenSlot? {
+        switch self {
+        case .token(let number): TokenSlot(.unscoped, number)
+        case .scopedToken(let number): TokenSlot(.scoped, number)
+        default: nil
+        }
+    }
+
+    /// Returns the key of a token's slot; nil if its tokens stay in their home.
+    static func key(of slot: TokenSlot) -> SyncKey? {
+        switch slot.group {
+        case .unscoped: .token(slot.number)
+        case .scoped: .scopedToken(slot.number)
+        case .local: nil
+        }
+    }
 }
 
 /// The value of a register.

@@ -34,7 +34,8 @@ public struct SiteRegisters: Sendable {
                 isChanging: version.isChanging)
         }
         for (slot, token, count) in replication.records.tokenSlots {
-            registers[.token(slot)] = SyncRegister(value: token.map(SyncValue.token), revision: count)
+            guard let key = SyncKey.key(of: slot) else { continue }
+            registers[key] = SyncRegister(value: token.map(SyncValue.token), revision: count)
         }
         for record in replication.records.values(of: ReceiptRecord.self).values {
             var register = registers[record.key] ?? SyncRegister()
@@ -79,9 +80,9 @@ public struct SiteRegisters: Sendable {
         // The receipt goes first: a value without it would count as a change in this home.
         let actions = replication.updateRecords(at: now) { replica in
             for record in companions + [record] { replica.write(record, to: ReceiptRecord.recordKey(record.key)) }
-            guard update.changesValue, case .token(let slot) = update.key else { return }
+            guard update.changesValue, let slot = update.key.tokenSlot else { return }
             let token: UploadToken? = if case .token(let token) = update.entry.value { token } else { nil }
-            replica.write(token, to: .slot(slot))
+            replica.write(token, to: slot.key)
         }
         guard update.changesValue else { return actions }
         guard let release = update.entry.value?.release else {
