@@ -95,6 +95,10 @@ extension Node {
         let pairingActions = pairing?.updateMemberCounts(
             total: membershipView.peerCount, present: membershipView.presentPeers.count, at: now)
         if let pairingActions, !pairingActions.isEmpty { perform(pairingActions, at: now, into: &actions) }
+        // Joining another group would discard the password, and let anyone set a new one.
+        if pairing?.mayJoinOpenGroup == true, records.isAdminPasswordChosen, let stored = pairing?.establish() {
+            perform(stored, at: now, into: &actions)
+        }
         // A record staged in `init` is written on the first event.
         storePairing(into: &actions)
     }
@@ -228,7 +232,7 @@ extension Node {
         }
         return pairing.map {
             PairingStatus(
-                state: $0.record.state, closesAt: $0.closesAt, groupSize: $0.groupSize,
+                state: $0.record.state, group: $0.record.group, closesAt: $0.closesAt, groupSize: $0.groupSize,
                 publicKey: $0.publicKey, awaitingAdmission: awaitingAdmission,
                 isWaitingForAdmission: $0.acceptsAdmission && seesOtherCluster)
         }

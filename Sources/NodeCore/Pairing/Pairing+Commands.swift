@@ -39,6 +39,15 @@ extension Pairing {
         return actions
     }
 
+    /// Whether the group may still give way to another one without an operator's approval.
+    var mayJoinOpenGroup: Bool { isOpen && !record.isEstablished }
+
+    /// Makes the group an existing cluster. The window stays open, and other open groups now join this one.
+    mutating func establish() -> [Action] {
+        record.isEstablished = true
+        return [.store(record)]
+    }
+
     /// Reopens the pairing window.
     public mutating func reopen(at now: Instant) -> [Action] {
         record.state = .open

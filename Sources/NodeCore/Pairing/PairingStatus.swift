@@ -4,6 +4,8 @@ public import Wire
 public struct PairingStatus: Hashable, Sendable {
     /// Whether the group is open to new nodes.
     public let state: PairingRecord.State
+    /// The number of the node's group.
+    public let group: UInt64
     /// When the pairing window closes; nil unless it is open.
     public let closesAt: Instant?
     /// The number of nodes found in the group, including this one: see `Pairing.groupSize`.

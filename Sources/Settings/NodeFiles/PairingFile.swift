@@ -18,9 +18,13 @@ public struct PairingFile: Hashable, Sendable {
     }
 
     /// Generates a new private key and a new group.
+    ///
+    /// The group's number is derived from its key, where versions without the dashboard chose it at random. Both spread
+    /// to all nodes that join, so each can tell which version has created its cluster.
     public init(using random: inout some RandomNumberGenerator) {
         secret = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) }
         record = PairingRecord(using: &random)
+        record.group = record.key.pairingGroup
     }
 
     /// Parses the format of `text`; nil if it is malformed.

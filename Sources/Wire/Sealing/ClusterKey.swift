@@ -49,6 +49,9 @@ public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDeb
     /// key.
     public var visitorSalt: UInt64 { Self.derive(bytes, "visitors", count: 8).reduce(0) { $0 << 8 | UInt64($1) } }
 
+    /// The number of the pairing group that is created with this key. It is public, and reveals nothing of the key.
+    public var pairingGroup: UInt64 { Self.derive(bytes, "pairing group", count: 8).reduce(0) { $0 << 8 | UInt64($1) } }
+
     /// The 32-byte TLS pre-shared key with which two nodes prove to each other that they hold this cluster key.
     ///
     /// It is derived for streams only, so its use in TLS cannot weaken the datagram keys.

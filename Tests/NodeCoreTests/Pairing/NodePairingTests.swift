@@ -1,3 +1,4 @@
+import ClusterState
 import Membership
 import NodeCore
 import Testing
@@ -69,6 +70,19 @@ struct NodePairingTests {
         #expect(bench.snapshot.problems.count == 1)
         #expect(text.hasPrefix("this node waits to be admitted to the cluster at 10.9.9.1."))
         #expect(text.hasSuffix("`sudo bramble admit \(pairing.fingerprint)` on one of its nodes"))
+    }
+
+    @Test(
+        "a group in which a person has chosen the admin password gives way to no other, and stays open",
+        arguments: [DashboardPassword.Source.firstInBrowser, .owner(time: 0), .newCard])
+    func adminPassword(source: DashboardPassword.Source) throws {
+        var (bench, random) = (try Self.bench(isOpen: true), SeededGenerator(seed: 1))
+        let password = DashboardPassword(hash: "hash", using: &random)
+        bench.call { node, now in
+            node.updateRecords(at: now) { _ = $0.setPassword(password, for: .admin, source: source) }
+        }
+        #expect(bench.node.pairingRecord?.isEstablished == (source != .newCard))
+        #expect(bench.snapshot.pairing?.state == .open)
     }
 
     @Test("a member that still gathers is told that its cluster is complete, and a stranger is told nothing")
