@@ -40,7 +40,7 @@ let layers: [Target] = [
     .executableTarget(
         name: "bramble",
         dependencies: [
-            "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Wire", system,
+            "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "ClusterState", "Wire", system,
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
         ],
         swiftSettings: strict,

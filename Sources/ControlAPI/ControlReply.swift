@@ -20,6 +20,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var release: UInt64?
     /// The tokens, if requested.
     public var tokens: [TokenStatus]?
+    /// Whether a browser may set the first password, if requested.
+    public var setup: SetupReport?
     /// The certificate report, if requested.
     public var certificate: CertificateReport?
     /// The vitals of all nodes, if requested.

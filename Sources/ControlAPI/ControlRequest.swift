@@ -1,3 +1,4 @@
+public import ClusterState
 internal import Settings
 public import Wire
 
@@ -42,8 +43,10 @@ public enum ControlRequest: Hashable, Sendable {
     case draftURL(release: String, site: HostName? = nil)
     /// Removes a host's own site, so that the host serves the main site again.
     case removeSite(site: HostName)
-    /// Registers a publishing token by its SHA-256 digest in hexadecimal.
-    case newToken(name: String, digest: String)
+    /// Registers a token by its SHA-256 digest in hexadecimal.
+    case newToken(name: String, digest: String, scope: TokenScope = .sites)
+    /// Changes the dashboard's passwords and sessions.
+    case access(AccessRequest)
     /// Sets up Route 53's own failover records for the names in `[dns]`, or removes them.
     case route53Failover(isOn: Bool)
     /// Lists the tokens.

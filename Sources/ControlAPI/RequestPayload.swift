@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Settings
 internal import Wire
 
@@ -21,6 +22,8 @@ struct RequestPayload: Codable {
     var name: String?
     var digest: String?
     var telemetry: TelemetryRequest?
+    var scope: String?
+    var access: AccessRequest?
     var config: SettingsRequestPayload?
     var home: HomeRequest?
     var logs: LogRequest?
@@ -28,6 +31,7 @@ struct RequestPayload: Codable {
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
+        case scope, access
         case home
         case logs, power
         case pairingAction = "wish"
@@ -91,6 +95,12 @@ struct RequestPayload: Codable {
             return .newToken(
                 name: try TokenValidator.validateName(name),
                 digest: try TokenValidator.validateDigest(digest))
+        // A separate command, because an older daemon would ignore `scope` and let the token publish every site.
+        case "new_scoped_token":
+            return .newToken(
+                name: try TokenValidator.validateName(name), digest: try TokenValidator.validateDigest(digest),
+                scope: try TokenValidator.validateScope(scope))
+        case "access": return .access(try AccessRequest.validate(access))
         case "tokens": return .tokens
         case "certificate": return .certificate
         case "renew_certificate": return .renewCertificate
@@ -197,7 +207,10 @@ extension RequestPayload {
         case .draftURL(let release, let site):
             self.init(command: "draft_url", release: release, site: site?.description)
         case .removeSite(let site): self.init(command: "remove_site", site: site.description)
-        case .newToken(let name, let digest): self.init(command: "new_token", name: name, digest: digest)
+        case .newToken(let name, let digest, .sites): self.init(command: "new_token", name: name, digest: digest)
+        case .newToken(let name, let digest, let scope):
+            self.init(command: "new_scoped_token", name: name, digest: digest, scope: scope.description)
+        case .access(let request): self.init(command: "access", access: request)
         case .tokens: self.init(command: "tokens")
         case .revokeToken(let name): self.init(command: "revoke_token", name: name)
         case .certificate: self.init(command: "certificate")

@@ -1,3 +1,4 @@
+public import ClusterState
 internal import Crypto
 internal import Wire
 
@@ -23,6 +24,11 @@ public struct TokenSecret: Sendable {
 
     /// Returns the SHA-256 digest of a token.
     public static func digest(of text: String) -> [UInt8] { Array(SHA256.hash(data: Array(text.utf8))) }
+
+    /// Finds a token by its digest. Compares with all tokens, to avoid a timing side channel.
+    public static func find(_ digest: [UInt8], in tokens: [UploadToken]) -> UploadToken? {
+        tokens.reduce(nil) { found, token in constantTimeEquals(token.digest, digest) ? token : found }
+    }
 
     /// Compares two digests in constant time.
     public static func constantTimeEquals(_ lhs: [UInt8], _ rhs: [UInt8]) -> Bool {

@@ -1,5 +1,7 @@
 internal import ClusterState
+internal import Publishing
 internal import Settings
+internal import Wire
 
 /// Validates the token fields of a control request.
 enum TokenValidator {
@@ -14,6 +16,17 @@ enum TokenValidator {
                     + "at its beginning or end. Choose another one, such as laptop")
         }
         return name
+    }
+
+    /// Validates a token's scope. A site's scope must not name the pseudo host of an app or a tunnel.
+    static func validateScope(_ text: String?) throws(ControlRequest.ParseError) -> TokenScope {
+        guard let scope = text.flatMap({ TokenScope($0) }) else {
+            throw ControlRequest.ParseError(description: "a token's scope is \(TokenScope.syntax)")
+        }
+        if case .site(let host?) = scope, AppSite.app(of: host) != nil {
+            throw ControlRequest.ParseError(description: "no site can have this name. For an app, use app:NAME")
+        }
+        return scope
     }
 
     /// Validates a token's SHA-256 digest in hexadecimal.

@@ -33,7 +33,9 @@ final class CommandDispatcher {
     func handle(_ request: ControlRequest, hasLights: () -> Bool, respond: @escaping (ControlReply) -> Void) {
         let reply: ControlReply
         do { reply = try execute(request, hasLights: hasLights) } catch { reply = .failure("\(error)") }
-        guard reply.ok, let message = TokenCommands.confirmationMessage(for: request) else { return respond(reply) }
+        let message =
+            TokenCommands.confirmationMessage(for: request) ?? AccessCommands.confirmationMessage(for: request)
+        guard reply.ok, let message else { return respond(reply) }
         confirmations.add(at: MonotonicClock.now()) { respond(.success(message($0))) }
     }
 
@@ -77,9 +79,11 @@ final class CommandDispatcher {
         case .draftURL(let release, let host):
             return releases.draftURL(release, of: host, base: SiteURL.make(daemonState.snapshot))
         case .removeSite(let host): return HostCommands(driver: driver).removeSite(of: host, at: now)
-        case .newToken(let name, let digest):
+        case .newToken(let name, let digest, let scope):
             let home = daemonState.homeLinks.homes?.own.id
-            return updateRecords(at: now) { TokenCommands.add(name, digest: digest, home: home, to: &$0) }
+            return updateRecords(at: now) { TokenCommands.add(name, digest: digest, scope: scope, home: home, to: &$0) }
+        case .access(let access):
+            return updateRecords(at: now) { AccessCommands.execute(access, in: &$0, events: daemonState.events) }
         case .tokens: return TokenCommands.list(driver.node.records)
         case .revokeToken(let name): return updateRecords(at: now) { TokenCommands.revoke(name, in: &$0) }
         case .route53Failover: return .failure("the node thread doesn't handle DNS")

@@ -13,6 +13,7 @@ enum RemoteRequestPolicy {
         case .power(let request): request.isLocal == true
         case .telemetry(let request): request.isLocal
         case .logs(let request): request.isLocal == true
+        case .access(.setupReport): true
         default: false
         }
     }

@@ -4,7 +4,7 @@ internal import Glibc
 internal import Settings
 
 /// Keeps the group `bramble` from getting an SSH key onto the cards, where it would log in as root, and from
-/// sending the secrets that it can't read to another home or server.
+/// sending the secrets that it can't read to another home or server. The dashboard's admin can do both.
 enum RootOnlyRule {
     /// Returns why this user may not make these edits; nil if they may.
     static func refusal(of edits: [SettingEdit], by userID: UInt32?) -> String? {
@@ -26,6 +26,11 @@ enum RootOnlyRule {
     {
         switch request {
         case .admit, .pair(.open), .pair(.join): break
+        case .access(.setupReport), .access(.setPassword(.read, _)): return nil
+        case .access, .newToken(_, _, .admin):
+            return userID == 0
+                ? nil
+                : "Nothing was changed. The dashboard's admin can do all that root can, so this needs root. Use sudo."
         // The daemon's own user can read the secrets anyway.
         case .home(let home) where [.invite, .join].contains(home.action) && userID != 0 && userID != geteuid():
             return "Nothing was changed. Linked homes share their secrets, so only root may link them. Use sudo."

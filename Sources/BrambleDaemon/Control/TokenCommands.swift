@@ -7,10 +7,12 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// The commands that manage the tokens with which programs publish.
+/// The commands that manage the tokens with which programs publish or use the dashboard's API.
 enum TokenCommands {
     /// Adds a token, given its SHA-256 digest.
-    static func add(_ name: String, digest: String, home: HomeID?, to replica: inout RecordReplica) -> ControlReply {
+    static func add(_ name: String, digest: String, scope: TokenScope, home: HomeID?, to replica: inout RecordReplica)
+        -> ControlReply
+    {
         guard !replica.records.tokens.contains(where: { $0.name == name }) else {
             return .failure(
                 "there is a token with the name \(name) already. Choose another name, or revoke that one first with `bramble "
@@ -18,7 +20,7 @@ enum TokenCommands {
         }
         let time = WallClock.isSynchronized ? UInt64(max(0, Glibc.time(nil))) : 0
         guard let hash = ObjectID(digest.lowercased())?.bytes,
-            let token = UploadToken(name: name, time: time, digest: hash)
+            let token = UploadToken(name: name, time: time, digest: hash, scope: scope)
         else { return .failure("the \"digest\" must be a SHA-256 in hexadecimal digits") }
         guard replica.add(token, home: home?.value) else {
             return .failure("there are too many tokens. `bramble token list` shows them. Revoke some that nobody uses")
@@ -43,7 +45,7 @@ enum TokenCommands {
     /// nil if the request changes no token.
     static func confirmationMessage(for request: ControlRequest) -> (([String]) -> String)? {
         switch request {
-        case .newToken(let name, _):
+        case .newToken(let name, _, _):
             { "the token \(name) works" + ($0.isEmpty ? " on every node" : ", but \(describe(unconfirmed: $0))") }
         case .revokeToken(let name):
             {
@@ -54,7 +56,8 @@ enum TokenCommands {
         }
     }
 
-    private static func describe(unconfirmed names: [String]) -> String {
+    /// Says which nodes have not confirmed a change.
+    static func describe(unconfirmed names: [String]) -> String {
         "\(HumanFormat.list(names.map { TerminalText.escape($0) })) \(names.count == 1 ? "hasn't" : "haven't") confirmed that yet"
     }
 }

@@ -12,25 +12,28 @@ struct DashboardService: Service {
     private let server: DashboardServer
     private let listeners: DashboardListeners
     private let backend: Backend
+    private let access: AccessService
     private let daemonState: DaemonState
 
     init(
         certificates: ServerCertificateStore, topics: [StreamTopic], releases: DashboardReleases,
-        daemonState: DaemonState, logger: Logger
+        access: AccessService, daemonState: DaemonState, logger: Logger
     ) {
         server = DashboardServer(
             addresses: daemonState.snapshot.configuration.http.addresses, certificates: certificates, logger: logger
         ) { daemonState.snapshot.trustedClients.mayOpenDashboard($0) }
         listeners = DashboardListeners(server, daemonState: daemonState, logger: logger)
-        var backend = Self.makeBackend(daemonState)
+        var backend = Self.makeBackend(daemonState, authenticator: access.authenticator)
+        backend.passwords = access.passwords
         backend.topics += topics
         backend.releases = releases
         self.backend = backend
+        self.access = access
         self.daemonState = daemonState
     }
 
-    private static func makeBackend(_ daemonState: DaemonState) -> Backend {
-        var backend = Backend(authenticator: RefusingAuthenticator()) { request, _ in
+    private static func makeBackend(_ daemonState: DaemonState, authenticator: AccessControl) -> Backend {
+        var backend = Backend(authenticator: authenticator) { request, _ in
             // Pages ask for the status often, so it involves neither the node thread nor the control socket's thread.
             if request == .status {
                 return .report(StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now()))
@@ -44,6 +47,7 @@ struct DashboardService: Service {
     func run() async throws {
         await withDiscardingTaskGroup { group in
             group.addTask { await server.run(backend) }
+            group.addTask { await access.run() }
             group.addTask {
                 for await addresses in daemonState.releasedAddresses.values() { server.setReleasedAddresses(addresses) }
             }
@@ -56,13 +60,4 @@ struct DashboardService: Service {
 
 extension DashboardService: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.self) { await listeners.apply($0) }] }
-}
-
-/// Knows no token.
-private struct RefusingAuthenticator: Authenticator {
-    func authenticate(_ bearer: String?, from client: IPAddress) async throws(AuthenticationError) -> Principal {
-        throw bearer == nil ? .missing : .invalid
-    }
-
-    func isValid(_ principal: Principal) -> Bool { false }
 }

@@ -139,6 +139,8 @@ final class DaemonState: Sendable {
         var systemNotices: [String] = []
         /// The cluster keys in the configuration file.
         var configuredKeys: SealingKeys?
+        /// Whether an admin password from the card is on its way to the cluster.
+        var hasCardPassword = false
         /// Warnings about the configured keys and the keys stored on disk.
         var keyWarnings: [String] = []
         /// Other warnings, such as missing privileges.

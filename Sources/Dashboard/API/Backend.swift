@@ -11,6 +11,8 @@ public struct Backend: Sendable {
     public var authenticator: any Authenticator
     /// Takes uploads, and reads the files of releases.
     public var releases: (any ReleaseStore)?
+    /// Signs in and out, and sets the passwords.
+    public var passwords: PasswordService?
     /// The events of `GET /api/stream`.
     public var topics: [StreamTopic] = []
 

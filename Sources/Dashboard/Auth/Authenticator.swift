@@ -2,7 +2,7 @@ public import Wire
 
 /// Turns the bearer token of a request into a ``Principal``.
 public protocol Authenticator: Sendable {
-    /// Checks a bearer token. This is cheap, and writes nothing.
+    /// Checks a bearer token. This is cheap: no password is hashed.
     /// - Parameter bearer: The text after `Authorization: Bearer`; nil if the request has none.
     func authenticate(_ bearer: String?, from client: IPAddress) async throws(AuthenticationError) -> Principal
 

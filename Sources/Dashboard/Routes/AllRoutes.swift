@@ -7,5 +7,6 @@ extension Route {
         StatusRoutes.all,
         NodeRoutes.all, LogRoutes.all,
         TelemetryRoutes.all,
+        SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,
     ]
 }

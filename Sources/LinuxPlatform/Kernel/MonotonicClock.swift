@@ -9,4 +9,10 @@ public enum MonotonicClock {
         clock_gettime(CLOCK_MONOTONIC, &time)
         return Instant(nanoseconds: Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
     }
+
+    /// The seconds since the machine was powered on: CLOCK_BOOTTIME, which includes suspension.
+    public static func secondsSinceBoot() -> UInt64 {
+        var time = timespec()
+        return clock_gettime(CLOCK_BOOTTIME, &time) == 0 ? UInt64(clamping: time.tv_sec) : .max
+    }
 }

@@ -1,7 +1,7 @@
 public import ControlAPI
 internal import Settings
 
-/// Renders the access tokens for publishing over HTTP, for `bramble token list`.
+/// Renders the tokens for `bramble token list`.
 public struct TokenTable: Sendable {
     private let tokens: [TokenStatus]
     private let terminal: TerminalInfo
@@ -14,10 +14,11 @@ public struct TokenTable: Sendable {
         guard !tokens.isEmpty else {
             return "There are no tokens. To make one, run `bramble token new --name laptop`.\n"
         }
-        var table = TextTable(header: ["token", "made"])
+        var table = TextTable(header: ["token", "made", "scope"])
         for token in tokens {
             table.add([
                 StyledText(TerminalText.escape(token.name)), StyledText(token.time.map(DateText.format) ?? "-"),
+                StyledText(TerminalText.escape(token.scope ?? "sites")),
             ])
         }
         return table.lines(width: terminal.width, useColour: terminal.hasColour).map { $0 + "\n" }.joined()

@@ -44,6 +44,8 @@ public struct SiteReport: Hashable, Sendable {
     public let target: PublishedRelease?
     /// The release that the site folder held when it was last read; nil if it never was.
     public let folderRelease: ReleaseID?
+    /// Whether this node has a site other than the default page, from its folder or from a former cluster.
+    public let hasOwnLocalSite: Bool
     /// Whether this node serves nothing, because others have a later release.
     public let isBehind: Bool
     /// The nodes that take part in replication, including this one, sorted by ID.
@@ -77,7 +79,8 @@ extension SiteReplication {
         let others = compatiblePeers.map { SiteReport.Node($0.node, $0.status, target: target) }
         let own = SiteReport.Node(node, localStatus, target: target)
         return SiteReport(
-            served: served, target: target, folderRelease: folderRelease, isBehind: isBehind,
+            served: served, target: target, folderRelease: folderRelease,
+            hasOwnLocalSite: localSite?.isPackaged == false, isBehind: isBehind,
             nodes: (others + [own]).sorted { $0.node < $1.node },
             releases: releaseList.releases, hosts: lists.hosted.lists)
     }

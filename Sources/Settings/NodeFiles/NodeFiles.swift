@@ -31,6 +31,7 @@ public struct NodeFiles: Sendable {
     private var fileBaselinePath: String { directory + "/files.last" }
     private var sshKeysPath: String { directory + "/ssh-keys" }
     private var configurationPath: String { directory + "/bramble.toml.last" }
+    private var cardPasswordPath: String { directory + "/card-password" }
     private var drainingPath: String { directory + "/draining" }
     private var drainedAppsPath: String { directory + "/drained-apps" }
     private var eventsPath: String { directory + "/events" }
@@ -76,8 +77,7 @@ public struct NodeFiles: Sendable {
         guard !isDraining else {
             return try write("This node is out of service until you run `bramble resume`.\n", to: drainingPath)
         }
-        guard unlink(drainingPath) == 0 || errno == ENOENT else { throw .fromErrno("remove \(drainingPath)") }
-        try syncDirectory()
+        try remove(drainingPath)
     }
 
     /// The saved names of the apps that are drained on this node.
@@ -129,8 +129,16 @@ public struct NodeFiles: Sendable {
     public func save(sshKeys text: String?) throws(NodeFilesError) {
         guard text != (try? read(sshKeysPath)) else { return }
         if let text { return try write(text, to: sshKeysPath, mode: 0o600) }
-        guard unlink(sshKeysPath) == 0 || errno == ENOENT else { throw .fromErrno("remove \(sshKeysPath)") }
-        try syncDirectory()
+        try remove(sshKeysPath)
+    }
+
+    /// Loads the password that was taken from the card; nil if there is none.
+    public func loadCardPassword() -> CardPassword? { (try? read(cardPasswordPath)).flatMap(CardPassword.init) }
+
+    /// Saves the password from the card, owner-only. Nil removes the file.
+    public func save(cardPassword: CardPassword?) throws(NodeFilesError) {
+        guard let cardPassword else { return try remove(cardPasswordPath) }
+        try write(cardPassword.text, to: cardPasswordPath, mode: 0o600)
     }
 
     /// Loads the key ring saved by key rotation; nil if the keys were never rotated. Throws if the file is corrupt.
@@ -300,6 +308,11 @@ public struct NodeFiles: Sendable {
         let written = pwrite(file, bytes, length, 0)
         if (0..<length).contains(written) { throw .system("write \(path)", ENOSPC) }
         guard written == length, fsync(file) == 0 else { throw .fromErrno("write \(path)") }
+    }
+
+    private func remove(_ path: String) throws(NodeFilesError) {
+        guard unlink(path) == 0 || errno == ENOENT else { throw .fromErrno("remove \(path)") }
+        try syncDirectory()
     }
 
     private func syncDirectory() throws(NodeFilesError) {

@@ -41,7 +41,7 @@ public struct PasswordHash: Hashable, Sendable {
     }
 
     /// Whether `password` matches this hash. Takes 100 ms or more, so never call it on an event loop.
-    func matches(_ password: [UInt8]) -> Bool {
+    public func matches(_ password: [UInt8]) -> Bool {
         guard !password.contains(0), let computed = Self.hash(password, text.utf8CString.map { $0 }) else {
             return false
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClusterState
 import ControlAPI
 import Glibc
 import OperatorTools
@@ -6,15 +7,20 @@ import Settings
 
 struct Password: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Set a password, for pages that only some people may see.",
+        abstract: "Set a password: for the dashboard, or for pages that only some people may see.",
         discussion: """
             Asks for the password twice and shows nothing of it, or reads it from another command. With --protect, \
             it makes that path private on all nodes, and adds the user or changes the password. Without it, it only \
             prints the lines for bramble.toml. The settings have only a hash, from which nobody can tell the password.
 
-            Exit status: 0 when it's done, 1 if it can't be, 2 if --protect can't reach the daemon on this machine.
+            With --admin or --read-only, it sets that password of the dashboard on all nodes, and signs out everyone \
+            who has used the old one. You don't need to know the old one.
+
+            Exit status: 0 when it's done, 1 if it can't be, 2 if the daemon on this machine can't be reached.
 
             EXAMPLES
+              sudo bramble password --admin
+              bramble password --read-only --remove
               bramble password ann --protect /private
               bramble password ann
               bramble password --raw
@@ -30,14 +36,21 @@ struct Password: ParsableCommand {
     @Flag(name: .long, help: "Print only the hash.")
     var raw = false
 
+    @OptionGroup var dashboard: DashboardPasswordOptions
     @OptionGroup var options: SettingsOptions
 
     func validate() throws {
         if raw && protect != nil { throw ValidationError("Use --raw or --protect, not both.") }
         if protect != nil && name == nil { throw ValidationError("Write the name that belongs to the password.") }
+        if dashboard.role != nil && (name != nil || protect != nil) {
+            throw ValidationError(
+                "The dashboard's passwords have no name and no path. The command asks for the password.")
+        }
+        if raw && dashboard.remove { throw ValidationError("Use --raw or --remove, not both.") }
     }
 
     func run() throws {
+        if let role = dashboard.role { return try setDashboardPassword(role) }
         let name = name ?? "ann"
         let entry: PasswordEntry
         do {
@@ -52,6 +65,18 @@ struct Password: ParsableCommand {
             "Add these lines with `bramble config edit` or to bramble.toml on one node, and change the path. "
                 + "With --protect PATH, this command does that for you.")
         Output.write("\n" + entry.tomlSnippet)
+    }
+
+    private func setDashboardPassword(_ role: DashboardRole) throws {
+        let hash: String?
+        do {
+            hash = dashboard.remove ? nil : try DashboardPasswordOptions.hash(try Self.readPassword())
+        } catch {
+            throw Output.report(error)
+        }
+        if raw, let hash { return Output.writeLine(hash) }
+        try options.daemon.execute(
+            .access(.setPassword(role: role, hash: hash)), json: options.json, defaultMessage: "done")
     }
 
     /// Prompts on the terminal, or reads the first line of piped input.

@@ -38,6 +38,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         connectorReports, tunnelInputs,
         telemetryMessage, eventFile,
         ownerRecord, failoverReport,
+        sessionToken, accessRecords,
         invitationCode, homeMessage, linkFrames,
         settingsMessage, sharedSettings, storedSettings,
         dashboardTarget,

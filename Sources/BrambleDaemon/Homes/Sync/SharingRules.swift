@@ -39,7 +39,11 @@ struct FollowerRule {
     /// Returns why a request is refused; nil if it isn't.
     func refusal(of request: ControlRequest, records: SharedRecords) -> String? {
         switch request {
-        case .rollBack, .newToken, .revokeToken: break
+        case .rollBack: break
+        // Tokens that read or administer stay in their home.
+        case .newToken(_, _, let scope) where scope.isPublishing: break
+        case .revokeToken(let name) where records.tokens.contains(where: { $0.name == name && $0.scope.isPublishing }):
+            break
         case .removeSite(let host) where SiteRegisters.isReceived(host, in: records): break
         default: return nil
         }

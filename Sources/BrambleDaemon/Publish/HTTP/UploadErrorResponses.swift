@@ -1,9 +1,11 @@
 internal import Archives
+internal import ClusterState
 internal import ControlAPI
 internal import HTTPCore
 internal import LinuxPlatform
 internal import Releases
 internal import WebServer
+internal import Wire
 
 /// Builds the HTTP responses for failed uploads: a status code, and the message that `bramble publish` would print.
 enum UploadErrorResponses {
@@ -41,6 +43,17 @@ enum UploadErrorResponses {
                 "Line \(number) isn't one that sha256sum prints, or it's cut off. Make the list like this: find . -type f -print0 | "
                     + "xargs -0 sha256sum. \(PublishErrorMessage.nothingPublished)")
         }
+    }
+
+    /// The response to a valid token that may not publish this site.
+    static func outOfScope(_ scope: TokenScope) -> UploadResponse {
+        let advice =
+            switch scope {
+            case .site(let host?): "This token can only publish the site of \(host), at /.bramble/api/sites/\(host)."
+            case .site(nil): "This token can only publish the main site, at \(UploadRequest.basePath)."
+            case .sites, .app, .read, .admin: "This token only works in the dashboard's API, from your own network."
+            }
+        return UploadResponse(.forbidden, "\(advice) \(PublishErrorMessage.nothingPublished)")
     }
 
     /// The response status for a site that was received completely, but not published.

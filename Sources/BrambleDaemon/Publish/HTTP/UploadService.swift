@@ -91,7 +91,7 @@ final class UploadService: Service {
         }
         guard let secret = request.token else { return Self.noToken }
         let digest = TokenSecret.digest(of: secret)
-        guard let token = Self.findToken(digest, in: node.records.tokens) else {
+        guard let token = TokenSecret.find(digest, in: node.records.tokens) else {
             if state.withLock({ $0.authFailureLimiter.recordFailure(address, at: now) }) {
                 logger.notice("an upload from \(address) was refused: its token isn't valid")
             }
@@ -106,6 +106,9 @@ final class UploadService: Service {
         }
         // Tokens may publish sites only, never the programs of apps.
         if let host = request.site.flatMap({ HostName($0) }), AppSite.app(of: host) != nil { return Self.invalidHost }
+        guard token.scope == .sites || token.scope == .site(request.site.flatMap { HostName($0) }) else {
+            return .reject(UploadErrorResponses.outOfScope(token.scope))
+        }
         if let length = request.contentLength, let freeBytes = Directory.freeBytes(in: store.path), length > freeBytes {
             return .reject(UploadErrorResponses.response(.store(.noSpace(path: store.path))))
         }
@@ -142,7 +145,7 @@ final class UploadService: Service {
         while daemonState.snapshot.node?.hasUnsyncedPeers ?? false, MonotonicClock.now() < deadline {
             usleep(20_000)
         }
-        return daemonState.snapshot.node.map { Self.findToken(token.digest, in: $0.records.tokens) != nil } ?? false
+        return daemonState.snapshot.node.map { TokenSecret.find(token.digest, in: $0.records.tokens) != nil } ?? false
     }
 
     /// Protects uploaded files from garbage collection until their file list arrives.
@@ -152,11 +155,6 @@ final class UploadService: Service {
             if state.retained.count >= Self.maxRetainedUploads { state.retained.removeFirst() }
             state.retained.append((files, until))
         }
-    }
-
-    /// Finds a token by its digest. Compares with all tokens, to avoid a timing side channel.
-    private static func findToken(_ digest: [UInt8], in tokens: [UploadToken]) -> UploadToken? {
-        tokens.reduce(nil) { found, token in TokenSecret.constantTimeEquals(token.digest, digest) ? token : found }
     }
 
     /// Reserves one of the slots for concurrent uploads. Returns false if none is free.

@@ -1,0 +1,53 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Settings
+
+/// The commands that change the dashboard's passwords and sessions.
+enum AccessCommands {
+    private static let tooManyRecords = "nothing was changed, because the nodes can't keep track of more records"
+
+    /// Executes a request on the node thread.
+    static func execute(_ request: AccessRequest, in replica: inout RecordReplica, events: EventRecorder)
+        -> ControlReply
+    {
+        var random = SystemRandomNumberGenerator()
+        switch request {
+        case .setPassword(let role, let hash):
+            if hash == nil, replica.records.password(role) == nil {
+                return .failure("there is no \(name(of: role)). Nothing was changed")
+            }
+            let password = DashboardPassword(hash: hash, using: &random)
+            guard replica.setPassword(password, for: role, source: .owner(time: SettingsProposal.now)) else {
+                return .failure(tooManyRecords)
+            }
+            events.record(.signIn, "The \(name(of: role)) was \(hash == nil ? "removed" : "changed").")
+        case .setFirstPassword(let hash):
+            let password = DashboardPassword(hash: hash, using: &random)
+            guard replica.setPassword(password, for: .admin, source: .firstInBrowser) else {
+                return .failure("this cluster has had an admin password already. Nothing was changed")
+            }
+        case .signOut(let session, let role, let expiry):
+            guard replica.signOut(session, role: role, expiryHour: expiry) else { return .failure(tooManyRecords) }
+        case .setupReport: return .failure("the node thread doesn't make this report")
+        }
+        return .success()
+    }
+
+    /// Returns the function that builds a request's success message from the nodes that have not confirmed the change;
+    /// nil if the request is of another kind.
+    static func confirmationMessage(for request: ControlRequest) -> (([String]) -> String)? {
+        guard case .access(let access) = request else { return nil }
+        let change: String
+        switch access {
+        case .setPassword(let role, let hash): change = "the \(name(of: role)) is \(hash == nil ? "removed" : "set")"
+        case .setFirstPassword: change = "the admin password is set"
+        case .signOut: change = "you are signed out"
+        case .setupReport: return nil
+        }
+        return { change + ($0.isEmpty ? " on every node" : ", but \(TokenCommands.describe(unconfirmed: $0))") }
+    }
+
+    private static func name(of role: DashboardRole) -> String {
+        role == .admin ? "admin password" : "read-only password"
+    }
+}

@@ -1,0 +1,77 @@
+internal import ClusterState
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Logging
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Gives the cluster the admin password that `take-password` has taken from the card at boot.
+///
+/// A node that pairs with others discards its records. So the file stays until pairing has ended, and the password is
+/// written again if it has been lost.
+struct CardPasswordImporter: Sendable {
+    private let card: CardPassword?
+    private let files: NodeFiles
+    private let writer: RecordWriter
+    private let logger: Logger
+
+    private static let pollInterval = Duration.seconds(1)
+
+    /// Reads the file, if there is one.
+    init(files: NodeFiles, writer: RecordWriter, logger: Logger) {
+        (self.files, self.writer, self.logger) = (files, writer, logger)
+        card = files.loadCardPassword().flatMap { AccessRequest.isValidHash($0.hash) ? $0 : nil }
+        if card != nil { writer.daemonState.update { $0.hasCardPassword = true } }
+    }
+
+    /// Returns when the password is stored or can't be used, or the task is cancelled.
+    func run() async {
+        guard var card else { return }
+        while await sleepUnlessCancelled(Self.pollInterval) {
+            guard let node = writer.daemonState.snapshot.node,
+                !DaemonAccessBackend.isStarting(node, at: MonotonicClock.now())
+            else { continue }
+            if card.replacesPassword {
+                // The card may have been in a PC for a moment, or for years.
+                await writer.waitForPeers()
+                guard await store(card.hash, source: .owner(time: SettingsProposal.now)) else { continue }
+                card.replacesPassword = false
+                save(card)
+            } else if !node.records.hasEverHadPassword(.admin) {
+                if !node.hasUnsyncedPeers { await store(card.hash, source: .newCard) }
+            } else if node.pairing?.state != .open {
+                return finish(card, node)
+            }
+        }
+    }
+
+    @discardableResult
+    private func store(_ hash: String, source: DashboardPassword.Source) async -> Bool {
+        var random = SystemRandomNumberGenerator()
+        let password = DashboardPassword(hash: hash, using: &random)
+        let isStored = await writer.update(
+            { _ = $0.setPassword(password, for: .admin, source: source) }, until: { $0.password(.admin) == password })
+        guard isStored else { return false }
+        logger.notice("the admin password is now the one from the card")
+        writer.daemonState.events.record(.signIn, "The admin password was set from a file on a card.")
+        return true
+    }
+
+    private func finish(_ card: CardPassword, _ node: NodeSnapshot) {
+        if node.records.isAdminPasswordChosen, node.records.password(.admin)?.hash != card.hash {
+            logger.notice(
+                "the cluster keeps the admin password that it has. To replace it, put the file on this card again")
+        }
+        save(nil)
+        writer.daemonState.update { $0.hasCardPassword = false }
+    }
+
+    private func save(_ card: CardPassword?) {
+        do throws(NodeFilesError) {
+            try files.save(cardPassword: card)
+        } catch {
+            logger.warning("the password from the card may be set again at the next start: \(error)")
+        }
+    }
+}
