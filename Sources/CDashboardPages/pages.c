@@ -128,6 +128,9 @@ static const dashboard_file files[] = {
     BEGIN("pages/settings/outside.js")
 #embed "web/pages/settings/outside.js"
     END
+    BEGIN("pages/settings/passwords.js")
+#embed "web/pages/settings/passwords.js"
+    END
     BEGIN("pages/settings/private.js")
 #embed "web/pages/settings/private.js"
     END

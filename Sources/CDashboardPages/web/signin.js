@@ -4,7 +4,7 @@ import { APIError, api, every } from "./api.js";
 import { session } from "./session.js";
 import { button, codeBlock, details, field, form, h, load, notice, toastError } from "./ui/index.js";
 
-/** @typedef {{has_password: boolean, can_set_first_password: boolean, reason?: string, message?: string}} Setup */
+/** @typedef {{has_password: boolean, has_read_only_password: boolean, can_set_first_password: boolean, reason?: string, message?: string}} Setup */
 
 /** Lets a password manager tell this password from others for the same host. */
 const userName = () => h("input", { hidden: true, autocomplete: "username", value: "bramble" });
@@ -13,7 +13,8 @@ const userName = () => h("input", { hidden: true, autocomplete: "username", valu
 const heading = (title, text) => h("div", { class: "door-title" }, h("h1", null, title), h("p", { class: "quiet" }, text));
 
 const otherWays = () => [
-  h("p", null, "Log in to one of the Pis, and run this. All of them get the new password."),
+  h("p", null, "Put the card of one Pi into your computer. Write a new password into a text file admin-password.txt next to bramble.toml, and start that Pi again."),
+  h("p", null, "Or log in to one of the Pis, and run this. Either way, all of them get the new password."),
   codeBlock("Command", "sudo bramble password --admin"),
 ];
 
@@ -61,7 +62,7 @@ function firstPasswordForm(reload) {
 
 /** @param {Setup} setup @param {() => Promise<void>} reload */
 function view(setup, reload) {
-  if (setup.has_password) return signInForm();
+  if (setup.has_password || setup.has_read_only_password) return signInForm();
   if (setup.can_set_first_password) return firstPasswordForm(reload);
   return [
     heading("No password yet", "The dashboard stays locked until it has one. Your site isn't affected."),
@@ -78,7 +79,7 @@ export function showSignIn(parent, signal) {
   parent.replaceChildren(h("main", { class: "door" }, logo, content));
   let isLocked = false;
   const reload = load(content, () => api.get("/api/setup", { signal }), (/** @type {Setup} */ setup, again) => {
-    isLocked = !setup.has_password && !setup.can_set_first_password;
+    isLocked = !setup.has_password && !setup.has_read_only_password && !setup.can_set_first_password;
     queueMicrotask(() => /** @type {HTMLElement | null} */ (content.querySelector("[autofocus]"))?.focus());
     return view(setup, again);
   });
