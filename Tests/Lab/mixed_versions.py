@@ -4,12 +4,18 @@ Every test runs in both directions: the first node acts, and the second one has 
 """
 
 import os
+import subprocess
 
 import pytest
+from dashboard import PASSWORD
+from dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
 from lab import Lab
+from node import BRAMBLE
 from programs import ask, running
 from test_cluster_state import wait_app
+from test_dashboard_first_password import assert_closed, gather
 from test_maintenance import command
+from test_pairing import close
 from test_releases import all_serve, publish
 from test_sharing import SHARED, wait_answering, wait_shared
 from test_upload import curl, known, new_token, pack
@@ -127,3 +133,38 @@ def test_a_node_changes_its_version_and_keeps_its_data(mixed):
     lab.wait_formed(first)
     all_serve(lab, "kept", first)
     assert known(first) == ["laptop"]
+
+
+def test_an_older_node_passes_on_passwords_and_scoped_tokens_and_accepts_neither(mixed):
+    lab, first, second = mixed
+    new, old = (second, first) if first.program == os.environ["BRAMBLE_OLD"] else (first, second)
+    lab.start()
+    wait_shared(lab)
+    subprocess.run(new.command("password", "--admin", "--socket", new.socket_path), input=PASSWORD, text=True, check=True)
+    tokens = {scope: scoped_token(new, scope) for scope in ("site", "read", "admin")}
+    new_token(new)
+    lab.wait_until(lambda: known(old) == ["laptop"], "it has the one token that it understands")
+    pack(lab, "uploaded")
+    assert [curl(lab, old, token, "-T", "site.zip")[0] for token in tokens.values()] == [401] * 3
+    refused = new.run_command("token", "new", "--name", "x", "--scope", "read", "--socket", old.socket_path)
+    assert refused.returncode == 1 and "older" in refused.stderr
+
+    session = sign_in(new)
+    for node in lab.nodes:
+        assert node.stop() == 0
+    old.program = new.program
+    old.start()
+    assert (role(old, session), role(old, tokens["read"])) == ("admin", "read")
+
+
+def test_an_update_does_not_open_a_cluster_that_nobody_has_used():
+    with new_cluster(2) as lab:
+        for node in lab.nodes:
+            node.program = os.environ["BRAMBLE_OLD"]
+        gather(*lab.nodes)
+        close(lab, *lab.nodes)
+        for node in lab.nodes:
+            assert node.stop() == 0
+            node.program = BRAMBLE
+            power_on(node)
+            assert_closed(node, "existing_cluster")
