@@ -169,6 +169,9 @@ CLUSTER_CASES = {
     "https.email": Case("ann@example.org", None),
     "https.redirect": Case(True, lambda node: status_at(node, "/") in (301, 302, 307, 308), fails=("wrong answer",)),
     "https.strict": Case(True, lambda node: b"strict-transport-security" in effects.over_tls(node)),
+    "dashboard.enabled": Case(False, lambda node: "dashboard" not in report(node) and not effects.over_tls(node, 7381)),
+    "dashboard.port": Case(7390, responds("/", 200, port=7390)),
+    "dashboard.https_port": Case(7391, lambda node: effects.over_tls(node, 7391) and not effects.over_tls(node, 7381)),
     # These need a router and servers outside: see test_homes_forwarding.py and test_homes_outside.py.
     "internet.forward_ports": Case(True, lambda node: "No ports are forwarded" in str(report(node)["warnings"])),
     "internet.address": Case("203.0.113.7", None),

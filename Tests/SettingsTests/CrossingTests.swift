@@ -19,7 +19,7 @@ struct CrossingTests {
         "keys, files, commands, network settings and unknown keys never cross",
         arguments: [
             "cluster.key", "files.ssh.x", "files.certificate", "files.homes.key", "files.received.app.shop",
-            "git.build",
+            "git.build", "dashboard.enabled", "dashboard.port", "dashboard.https_port",
             "hooks.on_leader", "https.certificate", "site.directory", "https.port", "floating.addresses",
             "internet.forward_ports", "service.5432", "http.trusted_proxies", "protect", "app.shop.env", "update.url",
         ])
