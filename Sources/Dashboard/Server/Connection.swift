@@ -12,6 +12,8 @@ final class Connection: Sendable {
     let client: ClientInfo
     private let channel: any Channel
     private let closing = Atomic(false)
+    /// One request from a proxy marks the whole connection, as in the web server.
+    private let isFromProxy = Atomic(false)
 
     /// How long a client may take to send a request's head, and may pause in its body or between requests.
     private static let idleTimeout = TimeAmount.seconds(30)
@@ -61,6 +63,9 @@ final class Connection: Sendable {
 
     @concurrent
     private func respond(to request: Request, with router: Router, _ writer: consuming ResponseWriter) async throws {
+        if request.head.hasProxyHeader { isFromProxy.store(true, ordering: .relaxed) }
+        var client = client
+        client.cameThroughProxy = isFromProxy.load(ordering: .relaxed)
         let reply = await router.respond(to: request, from: client) { self.closing.load(ordering: .relaxed) }
         var head = HTTPResponse(status: .init(code: reply.status))
         head.headerFields[.contentType] = reply.mediaType

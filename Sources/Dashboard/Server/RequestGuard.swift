@@ -25,9 +25,7 @@ struct RequestGuard: Sendable {
     /// Checks a request that has arrived over a connection from `connection`, and returns its client.
     func check(_ head: HTTPRequest, from connection: ClientInfo) throws(APIError) -> ClientInfo {
         var client = connection
-        if head.headerFields.contains(where: { RequestHeaderRules.isProxyHeader($0.name.canonicalName) }) {
-            client.cameThroughProxy = true
-        }
+        if head.hasProxyHeader { client.cameThroughProxy = true }
         guard isTrusted(client) else { throw Self.foreignNetwork }
         // Also over TLS, because people click through the warning about the cluster's own certificate.
         guard let authority = head.authority, !authority.isEmpty else { throw Self.unknownHost }
@@ -48,6 +46,8 @@ struct RequestGuard: Sendable {
 }
 
 extension HTTPRequest {
+    var hasProxyHeader: Bool { headerFields.contains { RequestHeaderRules.isProxyHeader($0.name.canonicalName) } }
+
     /// Returns the first header with this name.
     func header(_ name: String) -> String? { HTTPField.Name(name).flatMap { headerFields[values: $0].first } }
 }
