@@ -12,6 +12,7 @@ public enum PlaceholderSite {
             "b638c8e3238e1a071d41a94db14cbb41ad5b6b09ffaf37eb35237e44f8d56ee5",
             "4e2be2e1e9eb1f976edda412f620c7a214c795e7a582f0b8abe3b1ce6b204043",
             "a7aa5924ed4f12294bdbd1879ed1ff8980c7d034a5dfe0d038e24f27c0d76b5d",
+            "8622da3a998a530f572086da703ac1d40a5118cd575060250f91169dac8f7594",
         ].compactMap { ObjectID($0) })
 
     /// The names of the placeholder's files.
