@@ -25,13 +25,14 @@ class Request(NamedTuple):
 
 
 class Forwarder:
-    """Listens on 127.0.0.1, on the first free port from `port` on."""
+    """Listens on 127.0.0.1, on the first free port from `port` on, and forwards to the port `target`."""
 
     def __init__(self, lab: Lab, port: int = 8080):
         self._lab = lab
         self._first_port = port
         self._server: asyncio.Server | None = None
         self.port = 0
+        self.target = 80
         self.recent: deque[Request] = deque(maxlen=6)
         self.served: Counter[str] = Counter()
 
@@ -77,7 +78,7 @@ class Forwarder:
             wire.setblocking(False)
             wire.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, 1500)
             try:
-                await asyncio.wait_for(loop.sock_connect(wire, (FLOATING, 80)), 0.5)
+                await asyncio.wait_for(loop.sock_connect(wire, (FLOATING, self.target)), 0.5)
                 return await asyncio.open_connection(sock=wire)
             except (OSError, asyncio.TimeoutError) as error:
                 wire.close()

@@ -1,4 +1,4 @@
-"""Three nodes in a lab, the page on a port of this machine, and everything shown live.
+"""Three nodes in a lab, the page and the dashboard on ports of this machine, and everything shown live.
 
 At a terminal the keys pull and replug cables (1 2 3), kill and start nodes (k1 …), hang and resume them (h1 …), and q or
 Ctrl-C ends it. Without a terminal the states are printed every few seconds.
@@ -6,8 +6,10 @@ Ctrl-C ends it. Without a terminal the states are printed every few seconds.
 
 import asyncio
 import os
+import secrets
 import shutil
 import signal
+import subprocess
 import sys
 import termios
 import time
@@ -27,7 +29,7 @@ LAMPS = (GREEN, YELLOW, RED)
 class Show:
     """What is known of the lab now, and how it is shown."""
 
-    def __init__(self, lab: Lab, forwarder: Forwarder):
+    def __init__(self, lab: Lab, forwarder: Forwarder, dashboard_port: int):
         self.lab = lab
         self.forwarder = forwarder
         self.statuses: dict[str, Status | None] = {}
@@ -35,6 +37,8 @@ class Show:
         signals = table()
         self.lights = {node.name: Lights(signals) for node in lab.nodes}
         self.ask = f"{os.path.relpath(BRAMBLE)} status --socket {lab.nodes[0].socket_path}"
+        self.dashboard = f"http://127.0.0.1:{dashboard_port}/"
+        self.password = ""
         self.note = ""
         self.pending = ""
         self.done = asyncio.Event()
@@ -45,7 +49,16 @@ class Show:
             found = await asyncio.gather(*(asyncio.to_thread(self._ask, node) for node in self.lab.nodes))
             self.statuses = {node.name: status for node, status in zip(self.lab.nodes, found)}
             self.holders = [node.name for node in await asyncio.to_thread(self.lab.holders)]
+            if self.holders and not self.password:
+                self.password = await asyncio.to_thread(self._set_password)
             await asyncio.sleep(0.3)
+
+    def _set_password(self) -> str:
+        """Gives the dashboard a random password, and returns it; empty if the cluster isn't ready for that."""
+        node, password = self.lab.nodes[0], secrets.token_hex(6)
+        done = subprocess.run(node.command("password", "--admin", "--config", node.config_path), input=password + "\n",
+                              capture_output=True, text=True, check=False, start_new_session=True)
+        return password if done.returncode == 0 else ""
 
     @staticmethod
     def _ask(node: Node) -> Status | None:
@@ -81,7 +94,8 @@ class Show:
         holder = ", ".join(self.holders) or "no one"
         rows = [f"{node.name}: {self.life(node)}, {self.signal_of(node)}; sees {self.members_of(node) or 'no one'}"
                 for node in self.lab.nodes]
-        return [f"{FLOATING} is held by {holder}; {sum(self.forwarder.served.values())} requests served", *rows]
+        return [f"{FLOATING} is held by {holder}; {sum(self.forwarder.served.values())} requests served", *rows,
+                f"the dashboard is {self.dashboard}, password {self.password or 'not set yet'}"]
 
     # The screen
 
@@ -89,7 +103,8 @@ class Show:
         """The lines of the full screen, in colour; 80 columns hold them."""
         holder = ", ".join(self.holders)
         lines = ["", f"  {BOLD}Bramble{RESET}   http://127.0.0.1:{self.forwarder.port}/   →   {FLOATING} "
-                 + (f"held by {GREEN}{holder}{RESET}" if holder else f"{RED}held by no one{RESET}"), "",
+                 + (f"held by {GREEN}{holder}{RESET}" if holder else f"{RED}held by no one{RESET}"),
+                 f"  {BOLD}Dashboard{RESET} {self.dashboard}   password {self.password or 'not set yet'}", "",
                  f"  {DIM}node address    state        lights                  served sees{RESET}"]
         for node in self.lab.nodes:
             shown = self.signal_of(node)
@@ -175,7 +190,13 @@ async def show(lab: Lab) -> None:
     """Runs until it is told to end."""
     forwarder = Forwarder(lab)
     await forwarder.start()
-    view = Show(lab, forwarder)
+    # The page's button leads to the dashboard's port at the same host, so the nodes get the port that is free here.
+    dashboard = Forwarder(lab, 7380)
+    await dashboard.start()
+    dashboard.target = dashboard.port
+    for node in lab.nodes:
+        node.configuration["dashboard"] = {"port": dashboard.port, "https_port": dashboard.port + 1}
+    view = Show(lab, forwarder, dashboard.port)
     loop = asyncio.get_running_loop()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         loop.add_signal_handler(number, view.done.set)
@@ -191,6 +212,7 @@ async def show(lab: Lab) -> None:
     ended, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
     view.done.set()
     forwarder.stop()
+    dashboard.stop()
     for task in tasks:
         task.cancel()
     for task in ended:

@@ -35,6 +35,12 @@ def test_a_person_pulls_kills_and_hangs(columns, lines):
         assert get(port).status == 200
         terminal.wait_for(r"GET / .*200  by n\d")
         assert get(port, "/.bramble/api/status").status == 200, "the page shows the cluster"
+        dashboard, password = terminal.wait_for(r"Dashboard http://127\.0\.0\.1:(\d+)/ +password ([0-9a-f]{12})").groups()
+        assert get(port, "/.bramble/dashboard").getheader("location") == f"http://127.0.0.1:{dashboard}/"
+        connection = http.client.HTTPConnection("127.0.0.1", int(dashboard), timeout=30)
+        connection.request("POST", "/api/session", f'{{"password": "{password}"}}', {"Content-Type": "application/json"})
+        assert connection.getresponse().status == 200
+        connection.close()
 
         terminal.type(first[1])
         terminal.wait_for(rf"{first} .*cable pulled .*isolated")
