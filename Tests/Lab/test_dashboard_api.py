@@ -1,0 +1,85 @@
+"""The API as its description has it. New routes are covered without a change here."""
+
+import json
+import re
+import subprocess
+import sys
+
+import pytest
+from api_client import call, error_code, new_token, result, sign_in
+from dashboard import PASSWORD, PORT, READ_ONLY_PASSWORD, set_password, tool
+from lab import FLOATING, Lab
+from node import PROJECT
+
+sys.path.append(f"{PROJECT}/Tests/Manual")
+from blocks import block  # noqa: E402
+from pc import Pc  # noqa: E402
+
+pytestmark = pytest.mark.dashboard
+
+PUBLIC = {("GET", "/api/openapi.json"), ("GET", "/api/setup"), ("POST", "/api/setup"), ("POST", "/api/session")}
+# The scopes of tokens that a route with a scope refuses. The requests are about the main site, or about x.test.
+OTHERS = ["sites", "site:other.test", "app:other"]
+LESSER = {"read": [*OTHERS, "site"], "publish": [*OTHERS, "read"], "admin": [*OTHERS, "site", "read"]}
+# The stream never ends, and the others would reach beyond the lab's namespaces on a machine with Bramble's package.
+NOT_FUZZED = "^/api/stream$|/(restart|reboot|poweroff)$"
+
+
+@pytest.fixture
+def lab():
+    with Lab(1) as lab:
+        lab.start()
+        set_password(lab.wait_formed())
+        yield lab
+
+
+def test_every_route_refuses_a_request_without_a_token_or_with_a_lesser_scope(lab):
+    set_password(lab.nodes[0], READ_ONLY_PASSWORD, "--read-only")
+    admin = sign_in(lab)
+    tokens = {scope: new_token(lab, admin, scope) for scope in LESSER["admin"]}
+    reader = lab.wait_until(lambda: sign_in(lab, READ_ONLY_PASSWORD), "the read-only password works")
+    paths = result(call(lab, "GET", "/api/openapi.json"))["paths"]
+    routes = {(method.upper(), path): each["x-scope"] for path in paths for method, each in paths[path].items()}
+    assert {route for route, scope in routes.items() if scope == "public"} == PUBLIC
+    assert set(routes.values()) == {"public", *LESSER}
+    for (method, template), scope in routes.items():
+        if scope == "public":
+            continue
+        path, body = re.sub("{.*?}", "x.test", template), None if method == "GET" else {}
+        answer = call(lab, method, path, body=body)
+        assert (answer.status, error_code(answer)) == (401, "unauthorized"), (method, path)
+        for token in [tokens[name] for name in LESSER[scope]] + [reader] * (scope != "read"):
+            answer = call(lab, method, path, token, body)
+            assert (answer.status, error_code(answer)) == (403, "forbidden"), (method, path)
+    for token in (admin, reader, tokens["read"]):
+        assert result(call(lab, "GET", "/api/status", token))["node"]["name"] == "n1"
+
+
+def test_schemathesis_finds_no_server_error_and_no_undescribed_response(lab, tmp_path):
+    token = new_token(lab, sign_in(lab), "admin")
+    # 503 is the API's answer while something isn't available, such as another node.
+    (tmp_path / "schemathesis.toml").write_text(
+        f'headers = {{ Authorization = "Bearer {token}" }}\n'
+        '[checks]\nnot_a_server_error.expected-statuses = ["2xx", "4xx", "503"]\n'
+    )
+    checks = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"
+    command = [
+        *("nsenter", f"--net=/run/netns/{lab.client}", "--", tool("schemathesis") / "bin/schemathesis", "run"),
+        *(f"http://{FLOATING}:{PORT}/api/openapi.json", "--checks", checks, "--exclude-path-regex", NOT_FUZZED),
+        *("--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--request-timeout", "60"),
+        *("--suppress-health-check", "all", "--no-color"),
+    ]
+    done = subprocess.run(
+        command, cwd=tmp_path, env={"HOME": str(tmp_path), "PATH": "/usr/bin:/bin"}, capture_output=True, text=True,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    # The token has lasted, so the requests have reached the handlers.
+    assert call(lab, "GET", "/api/status", token).status == 200
+
+
+def test_the_manuals_examples_work(lab, tmp_path):
+    pc = Pc(lab, tmp_path)
+    pc.variables["TOKEN"] = new_token(lab, sign_in(lab, PASSWORD), "admin")
+    assert json.loads(pc.paste(block("api.md", "/api/status")))["node"]["name"] == "n1"
+    assert "event: status\ndata: {" in pc.try_to(block("api.md", "/api/stream").replace("curl", "curl -m 10"))[1]
