@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover fuzz \
-        lab conformance test-slow test-homes test-dashboard test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-homes bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -62,7 +62,7 @@ program: setup
 release: setup ## build for use: .build/release/bramble
 	$(SWIFT) build --configuration release --static-swift-stdlib --product bramble
 
-run: setup-run program ## three nodes in a lab, the page on 127.0.0.1, everything shown live (SITE=folder: yours)
+run: setup-run program ## three nodes in a lab, the page and the dashboard on 127.0.0.1, everything shown live (SITE=folder: yours)
 	@exec $(LAB) $(PYTHON) Tests/Lab/run.py
 
 smoke: setup-run program ## the same without a terminal: kill the leader, measure the outage
@@ -191,6 +191,9 @@ bench-settings: setup-bench $(MEASURED) ## a changed setting on ten nodes, besid
 
 bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies beside rsync, an idle link, 15 minutes (SHORT=1, ONLY="page copy idle failover")
 	@exec $(BENCH) Tests/Lab/bench_homes.py $(if $(SHORT),--short) $(if $(ONLY),--only $(ONLY))
+
+bench-dashboard: setup-bench $(MEASURED) ## the dashboard: change to screen, CPU and memory, four minutes (NODES=50 RUNS=10; OLD=file: idle beside it)
+	@exec $(BENCH) Tests/Lab/bench_dashboard.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
 
 bench-boot: setup-qemu ## the image's start, memory and writes beside a stock Debian 13 with nginx, an hour (RUNS=3 MINUTES=20)
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
