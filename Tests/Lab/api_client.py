@@ -1,4 +1,4 @@
-"""The dashboard's API without a browser, from a lab's client namespace."""
+"""Requests with any headers, raw connections and the stream, at any address of the dashboard."""
 
 import contextlib
 import http.client
@@ -8,7 +8,7 @@ import ssl
 from collections.abc import Iterator
 from typing import Any
 
-from dashboard import PASSWORD, PORT
+from dashboard import PORT
 from lab import FLOATING, Answer, Lab
 from namespace import socket_in
 
@@ -38,17 +38,6 @@ def result(answer: Answer) -> dict[str, Any]:
 def error_code(answer: Answer) -> str:
     """The code of an error response."""
     return json.loads(answer.body)["error"]["code"]
-
-
-def sign_in(lab: Lab, password: str = PASSWORD) -> str:
-    """Returns a new session's token."""
-    return result(call(lab, "POST", "/api/session", body={"password": password}))["token"]
-
-
-def new_token(lab: Lab, admin: str, scope: str) -> str:
-    """Makes a token with a scope."""
-    name = "".join(letter if letter.isalnum() else "-" for letter in scope)
-    return result(call(lab, "POST", "/api/tokens", admin, {"name": name, "scope": scope}))["token"]
 
 
 def connect(lab: Lab, address: str = FLOATING, port: int = PORT) -> socket.socket:

@@ -6,8 +6,9 @@ import subprocess
 import sys
 
 import pytest
-from api_client import call, error_code, new_token, result, sign_in
-from dashboard import PASSWORD, PORT, READ_ONLY_PASSWORD, set_password, tool
+from api_client import call, error_code, result
+from dashboard import PORT, READ_ONLY_PASSWORD, set_password, tool
+from dashboard_access import scoped_token, sign_in
 from lab import FLOATING, Lab
 from node import PROJECT
 
@@ -30,14 +31,15 @@ def lab():
     with Lab(1) as lab:
         lab.start()
         set_password(lab.wait_formed())
+        sign_in(lab.nodes[0])
         yield lab
 
 
 def test_every_route_refuses_a_request_without_a_token_or_with_a_lesser_scope(lab):
     set_password(lab.nodes[0], READ_ONLY_PASSWORD, "--read-only")
-    admin = sign_in(lab)
-    tokens = {scope: new_token(lab, admin, scope) for scope in LESSER["admin"]}
-    reader = lab.wait_until(lambda: sign_in(lab, READ_ONLY_PASSWORD), "the read-only password works")
+    admin = sign_in(lab.nodes[0])
+    tokens = {scope: scoped_token(lab.nodes[0], scope) for scope in LESSER["admin"]}
+    reader = sign_in(lab.nodes[0], READ_ONLY_PASSWORD)
     paths = result(call(lab, "GET", "/api/openapi.json"))["paths"]
     routes = {(method.upper(), path): each["x-scope"] for path in paths for method, each in paths[path].items()}
     assert {route for route, scope in routes.items() if scope == "public"} == PUBLIC
@@ -56,7 +58,7 @@ def test_every_route_refuses_a_request_without_a_token_or_with_a_lesser_scope(la
 
 
 def test_schemathesis_finds_no_server_error_and_no_undescribed_response(lab, tmp_path):
-    token = new_token(lab, sign_in(lab), "admin")
+    token = scoped_token(lab.nodes[0], "admin")
     # 503 is the API's answer while something isn't available, such as another node.
     (tmp_path / "schemathesis.toml").write_text(
         f'headers = {{ Authorization = "Bearer {token}" }}\n'
@@ -80,6 +82,6 @@ def test_schemathesis_finds_no_server_error_and_no_undescribed_response(lab, tmp
 
 def test_the_manuals_examples_work(lab, tmp_path):
     pc = Pc(lab, tmp_path)
-    pc.variables["TOKEN"] = new_token(lab, sign_in(lab, PASSWORD), "admin")
+    pc.variables["TOKEN"] = scoped_token(lab.nodes[0], "read")
     assert json.loads(pc.paste(block("api.md", "/api/status")))["node"]["name"] == "n1"
     assert "event: status\ndata: {" in pc.try_to(block("api.md", "/api/stream").replace("curl", "curl -m 10"))[1]

@@ -4,9 +4,10 @@ import contextlib
 import socket
 
 import pytest
-from api_client import HTTPS_PORT, call, connect, connect_tls, error_code, sign_in, stream
+from api_client import HTTPS_PORT, call, connect, connect_tls, error_code, result, stream
 from cluster_settings import config
 from dashboard import PASSWORD, PORT, set_password
+from dashboard_access import sign_in
 from lab import FLOATING, Lab
 from node import NoAnswer
 from test_outsiders import put_client_outside
@@ -22,6 +23,7 @@ def lab():
     with Lab(1, {"http": {"status_names": ["pi.example.org"]}}) as lab:
         lab.start()
         set_password(lab.wait_formed())
+        sign_in(lab.nodes[0])
         put_client_outside(lab)
         yield lab
 
@@ -77,7 +79,8 @@ def test_other_networks_get_in_only_if_they_are_listed(lab):
         assert statuses() == [403, 403, 200]
         config(node, "set", "http.show_status_to", '["203.0.113.0/24", "2001:db8:9::/48"]')
         assert statuses() == [200, 200, 200]
-        with stream(lab, sign_in(lab), node.address) as events:
+        token = result(call(lab, "POST", "/api/session", body={"password": PASSWORD}))["token"]
+        with stream(lab, token, node.address) as events:
             config(node, "set", "http.show_status_to", "nobody")
             assert list(events)[-1][0] == "end"
         assert statuses() == [403, 403, 403]

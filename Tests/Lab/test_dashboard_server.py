@@ -4,9 +4,10 @@ import itertools
 import socket
 
 import pytest
-from api_client import call, connect, sign_in, stream
+from api_client import call, connect, stream
 from cluster_settings import config, refusal, run, wait_warning, warnings, write_file
 from dashboard import PORT, browser, expect, set_password
+from dashboard_access import sign_in
 from lab import FLOATING, Lab
 from namespace import socket_in
 from sample import SITE
@@ -64,7 +65,7 @@ def test_an_app_from_before_the_dashboard_keeps_its_port(single):
 def test_the_stream_has_changes_and_ends_with_the_session(formed):
     lab, leader = formed
     set_password(leader)
-    token, other = sign_in(lab), lab.backups(leader)[0]
+    token, other = sign_in(leader), lab.backups(leader)[0]
     with stream(lab, token) as events:
         assert first(events, bool)["node"]["name"] == leader.name
         other.kill()
@@ -80,7 +81,7 @@ def test_an_open_dashboard_moves_with_the_address_and_holds_up_no_drain():
         lab.start()
         leader = lab.wait_settled()
         set_password(leader)
-        token = sign_in(lab)
+        token = sign_in(leader)
         with stream(lab, token) as events, stream(lab, token, leader.address) as own, connect(lab) as idle:
             assert first(events, bool)["node"]["name"] == leader.name
             assert call(lab, "POST", f"/api/nodes/{leader.name}/drain", token).status == 200
