@@ -3,7 +3,8 @@ import Glibc
 import Testing
 
 @Suite struct ZipWriterTests {
-    @Test func aLargeFileIsWrittenWhileItIsReadAndKeepsItsName() throws {
+    @Test("a large file is written while it is read, and keeps its name")
+    func streaming() throws {
         let workshop = try Workshop()
         try workshop.run("head -c 1000000 /dev/urandom > large; touch empty")
         let destination = open(workshop.path + "/out.zip", O_WRONLY | O_CREAT, 0o600)

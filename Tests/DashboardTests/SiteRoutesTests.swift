@@ -6,7 +6,8 @@ import Wire
 
 @testable import Dashboard
 
-@Suite struct SiteRoutesTests {
+@Suite("The routes for sites and apps")
+struct SiteRoutesTests {
     /// Records what reaches the daemon.
     private final class Daemon: ReleaseStore {
         let uploads = Mutex<[PublishOptions]>([])
@@ -38,7 +39,8 @@ import Wire
         func zip(_ release: ReleaseID, to write: ([UInt8]) async throws -> Void) async throws { try await write([1]) }
     }
 
-    @Test func anUploadGoesToTheSiteOfItsQuery() async throws {
+    @Test("an upload goes to the site of its query, and has a limit")
+    func upload() async throws {
         let daemon = Daemon()
         let path = "/api/site/list?site=blog.test&draft=true"
         #expect(try await daemon.api.send("POST", path, token: "site:blog.test", body: "list").status == 200)
@@ -47,37 +49,44 @@ import Wire
         #expect(try await daemon.api.send("POST", path, body: "more than the limit").status == 413)
     }
 
-    @Test(arguments: [
-        ("site:blog.test", "POST", "/api/site/archive"), ("site:blog.test", "POST", "/api/site/list?site=shop.test"),
-        ("site", "POST", "/api/site/files?site=blog.test"), ("site", "POST", "/api/apps/guestbook/program"),
-        ("site", "GET", "/api/site/releases/1/zip"), ("site", "GET", "/api/site/releases/1/changes"),
-        ("site", "DELETE", "/api/site/releases/1"), ("site", "GET", "/api/visits"),
-        ("site:blog.test", "DELETE", "/api/sites/blog.test"), ("app:guestbook", "POST", "/api/apps/shop/program"),
-        ("app:guestbook", "POST", "/api/site/archive?app=guestbook"),
-        ("app:guestbook", "POST", "/api/apps/shop/releases/1/publish?app=guestbook"),
-        ("app:guestbook", "POST", "/api/apps/guestbook/drain"),
-        ("app:guestbook", "DELETE", "/api/apps/guestbook/program"),
-        ("read", "GET", "/api/site/releases/1/preview"), ("read", "POST", "/api/site/releases/1/publish"),
-        ("sites", "POST", "/api/site/archive"),
-    ])
-    func aTokenCanDoOnlyWhatItsScopeSays(token: String, method: String, path: String) async throws {
+    @Test(
+        "a token can do only what its scope says",
+        arguments: [
+            ("site:blog.test", "POST", "/api/site/archive"),
+            ("site:blog.test", "POST", "/api/site/list?site=shop.test"),
+            ("site", "POST", "/api/site/files?site=blog.test"), ("site", "POST", "/api/apps/guestbook/program"),
+            ("site", "GET", "/api/site/releases/1/zip"), ("site", "GET", "/api/site/releases/1/changes"),
+            ("site", "DELETE", "/api/site/releases/1"), ("site", "GET", "/api/visits"),
+            ("site:blog.test", "DELETE", "/api/sites/blog.test"), ("app:guestbook", "POST", "/api/apps/shop/program"),
+            ("app:guestbook", "POST", "/api/site/archive?app=guestbook"),
+            ("app:guestbook", "POST", "/api/apps/shop/releases/1/publish?app=guestbook"),
+            ("app:guestbook", "POST", "/api/apps/guestbook/drain"),
+            ("app:guestbook", "DELETE", "/api/apps/guestbook/program"),
+            ("read", "GET", "/api/site/releases/1/preview"), ("read", "POST", "/api/site/releases/1/publish"),
+            ("sites", "POST", "/api/site/archive"),
+        ])
+    func scopes(token: String, method: String, path: String) async throws {
         let daemon = Daemon()
         #expect(try await daemon.api.send(method, path, token: token).status == 403)
         #expect(daemon.isUntouched)
     }
 
-    @Test(arguments: [
-        ("POST", "/api/site/archive?site=guestbook.bramble-app"), ("DELETE", "/api/sites/guestbook.bramble-app"),
-        ("GET", "/api/site/releases/1/zip?site=GUESTBOOK.bramble-app"),
-        ("POST", "/api/apps/cloudflare.tunnel/releases/1/publish"), ("DELETE", "/api/apps/cloudflare.tunnel/program"),
-    ])
-    func aProgramIsNoSiteAndATunnelIsNoApp(method: String, path: String) async throws {
+    @Test(
+        "a program is no site, and a tunnel is no app",
+        arguments: [
+            ("POST", "/api/site/archive?site=guestbook.bramble-app"), ("DELETE", "/api/sites/guestbook.bramble-app"),
+            ("GET", "/api/site/releases/1/zip?site=GUESTBOOK.bramble-app"),
+            ("POST", "/api/apps/cloudflare.tunnel/releases/1/publish"),
+            ("DELETE", "/api/apps/cloudflare.tunnel/program"),
+        ])
+    func pseudoHosts(method: String, path: String) async throws {
         let daemon = Daemon()
         #expect(try await daemon.api.send(method, path).status == 400)
         #expect(daemon.isUntouched)
     }
 
-    @Test func changesAreCountedInFullAndListedByPage() throws {
+    @Test("changes are counted in full, and listed by page")
+    func paging() throws {
         func manifest(_ files: [String: UInt8]) throws -> Manifest {
             try Manifest(entries: files.map { Manifest.Entry(path: $0, object: ObjectID(hashing: [$1]), size: 1) })
         }
