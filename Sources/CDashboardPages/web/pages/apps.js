@@ -48,7 +48,7 @@ const serviceCard = (services) =>
 /** @param {Status} [status] */
 function overview(status) {
   const [apps, services] = [status?.apps ?? [], status?.services ?? []];
-  const add = session.isAdmin && button("Add an app", { icon: "plus", href: href("settings", "apps") });
+  const add = session.isAdmin && button("Add an app", { icon: "plus", href: `${href("settings", "general")}?search=apps` });
   const text = "An app is a program of yours, such as a guestbook. Bramble runs it on each Pi, and sends visitors to those that answer.";
   return [
     pageHeader("Apps and services", { text: "Your own programs, behind the cluster's address.", actions: apps.length > 0 && add }),
