@@ -90,7 +90,8 @@ def test_the_charts_can_be_read_with_the_keyboard(single):
     node = single.wait_formed()
     for _ in range(7):
         single.http("/nothing")
-    assert node.run_command("config", "set", "lights.quiet", "02:00-02:01", "--config", node.config_path).returncode == 0
+    changed = node.run_command("config", "set", "lights.quiet", "02:00-02:01", "--config", node.config_path)
+    assert changed.returncode == 0
     with open_dashboard(single) as dashboard:
         page, slider = dashboard.page, dashboard.page.get_by_role("slider")
         expect(dashboard.main).to_contain_text("7 not found or refused")

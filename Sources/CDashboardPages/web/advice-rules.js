@@ -19,6 +19,9 @@ export const places = {
   homes: ["#/settings/homes", "the Homes page", "Show the homes"],
   dns: ["#/settings/dns", "the DNS page", "Show DNS"],
   tunnels: ["#/settings/tunnels", "the Tunnels page", "Show the tunnels"],
+  keep: ["#/settings/keep", "the page that keeps a change", "Keep or undo it"],
+  outside: ["#/settings/outside", "the check from outside", "Check from outside"],
+  ssh: ["#/settings/ssh", "the page “SSH keys”", "Show the SSH keys"],
   alerts: ["#/settings/alerts", "the Alerts page", "Show the alerts"],
 };
 
@@ -50,7 +53,10 @@ export const rules = [
   ["config history", "history"],
   ["config diff", "history"],
   ["config undo", "history", "Undo"],
+  ["config keep", "keep"],
   ["config", "settings"],
+  ["check --outside", "outside"],
+  ["ssh-key", "ssh"],
   ["logs", "logs"],
   ["events", "events"],
   ["support", "logs"],
@@ -69,7 +75,6 @@ export const rules = [
   ["key"],
   ["pair"],
   ["check"],
-  ["ssh-key"],
   ["image"],
 ];
 
