@@ -71,9 +71,11 @@ smoke: setup-run program ## the same without a terminal: kill the leader, measur
 test: setup-here ## every suite but the slow ones (SUITES="unit lab lab-alone": only these)
 	@SWIFT="$(SWIFT)" Tests/run $(SUITES)
 
-pictures: setup-lab ## the pictures in the README, of `make run` and its page
+pictures: setup-lab ## the pictures in the README, of `make run`, its page and the dashboard; 15 minutes
 	@.ci/setup pictures
+	@.ci/setup-dashboard browser
 	@$(PYTHON) -B Tests/Manual/pictures.py
+	@exec $(LAB) $(PYTHON) Tests/Lab/dashboard_picture.py
 
 unit: setup ## the tests of every target, and the simulation
 	@SWIFT="$(SWIFT)" Tests/run build unit scenarios
@@ -107,6 +109,7 @@ test-homes: setup-lab ## linked homes, DNS, tunnels and routers in a small Inter
 	@SWIFT="$(SWIFT)" Tests/run build lab-homes
 
 test-dashboard: setup-lab ## the dashboard in Chromium, its API under schemathesis, and alerts
+	@.ci/setup-dashboard browser schemathesis
 	@SWIFT="$(SWIFT)" Tests/run build lab-dashboard
 
 # The oldest version that today's must work with. It is built once.
