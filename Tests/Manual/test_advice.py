@@ -61,7 +61,7 @@ def test_each_button_that_advice_names_exists():
      "Nothing was changed. [The History page](#/settings/history) lists it."),
     ("Run `sudo bramble config edit` on this node.", "Open [the TOML editor](#/settings/toml)."),
     ("To get one, run `bramble config set https.names NAME`.",
-     "To get one, change [the setting https.names](#/settings)."),
+     "To get one, change [the setting https.names](#/settings/general?search=https.names)."),
     ("To see why, run `journalctl -u bramble` there", "To see why, open [the Logs page](#/events?tab=logs)"),
     ("Run `bramble status` there to see why.", "Open the Overview of the dashboard there to see why."),
     ("Or run `sudo bramble key show` there.", "Or run <sudo bramble key show> there."),

@@ -19,8 +19,7 @@ export const places = {
   homes: ["#/settings/homes", "the Homes page", "Show the homes"],
   dns: ["#/settings/dns", "the DNS page", "Show DNS"],
   tunnels: ["#/settings/tunnels", "the Tunnels page", "Show the tunnels"],
-  keep: ["#/settings/keep", "the page that keeps a change", "Keep or undo it"],
-  outside: ["#/settings/outside", "the check from outside", "Check from outside"],
+  outside: ["#/settings/outside", "the Internet page", "Check from outside"],
   ssh: ["#/settings/ssh", "the page “SSH keys”", "Show the SSH keys"],
   alerts: ["#/settings/alerts", "the Alerts page", "Show the alerts"],
 };
@@ -53,7 +52,8 @@ export const rules = [
   ["config history", "history"],
   ["config diff", "history"],
   ["config undo", "history", "Undo"],
-  ["config keep", "keep"],
+  ["config keep", "history", "Keep the change"],
+  ["config confirm"],
   ["config", "settings"],
   ["check --outside", "outside"],
   ["ssh-key", "ssh"],
@@ -67,6 +67,7 @@ export const rules = [
   ["password --admin"],
   ["password --read-only", "passwords"],
   ["password", "private"],
+  ["certificate renew", "certificates", "Renew now"],
   ["certificate", "certificates"],
   ["home", "homes"],
   ["dns", "dns"],
@@ -94,8 +95,9 @@ function rewrite(verb, code, where) {
   const command = /^journalctl /.test(code) ? "logs" : /^(?:sudo )?(?:bramble |(?=config ))(.*)$/.exec(code)?.[1];
   const [, name, control] = findRule(command ?? "") ?? [];
   if (!name) return [{ text: verb ? `${verb} ` : "" }, { text: code, isCode: true }, { text: where }];
-  const [href, page, action] = places[name];
+  const [fragment, page, action] = places[name];
   const setting = /^config (?:un)?set '?([a-z][^\s']*)/.exec(command ?? "")?.[1];
+  const href = setting ? `${fragment}/general?search=${encodeURIComponent(setting)}` : fragment;
   // One dashboard acts on all nodes of its cluster, but not on another cluster, and shows one node's warnings.
   const isElsewhere = /there|that/.test(where) && !["logs", "settings"].includes(name);
   const text = setting ? `the setting ${setting}` : control ? `“${control}” on ${page}` : page;
