@@ -99,6 +99,24 @@ def test_homes_that_back_each_other_up_do_not_loop(internet):
     assert parents.http("/guestbook/").status == 503
 
 
+def test_a_home_that_only_follows_can_be_a_backup_but_cannot_use_one(internet):
+    home, cloud = internet.add_home("home"), internet.add_home("cloud")
+    program = Program.outside(cloud.nodes[0].namespace, "cloud")
+    home.start(sections=block("apps.md", 'backup = ["parents"]').replace('["parents"]', '["home", "cloud"]'))
+    cloud.start()
+    home.wait_formed()
+    cloud.wait_formed()
+    internet.link(home, cloud, "--follow-only")
+    wait_answered(home)
+    assert ask(home)["app"] == "cloud"
+
+    program.kill()
+    Program.outside(home.nodes[0].namespace, "home")
+    home.wait_until(lambda: well(home.nodes[0]) and not well(cloud.nodes[0]), "the app only runs in the first home")
+    cloud.stays_true(lambda: cloud.http("/guestbook/", timeout=30).status == 503, "its requests are refused", 3)
+    assert ask(home)["app"] == "home" and "only follows" in backups(cloud)[0]["problem"]
+
+
 def test_the_other_home_strips_the_path_and_checks_passwords_itself(internet):
     home, parents, _ = linked(internet, block("apps.md", 'backup = ["parents"]') + "strip = true\n")
     wait_answered(home)
