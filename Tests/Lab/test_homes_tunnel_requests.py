@@ -14,17 +14,20 @@ from cluster_settings import wait_warning
 from internet_lines import inside
 from namespace import socket_in
 from node import PROJECT
-from programs import SETTINGS, Program
+from programs import Program
 from tunnels import (
     OTHER,
     OWN,
     SITE,
     Cloudflare,
+    add_cloudflare,
     answering,
     from_manual,
     journal,
+    listening,
     no_visitor_fails,
     processes,
+    start_with_app,
     states,
     systemd,
     token,
@@ -75,13 +78,11 @@ def test_only_the_headers_that_cloudflare_overwrites_are_believed(internet, tmp_
     # Meant for another proxy on the node, and not for the tunnel.
     home = internet.add_home("home", 1, {"http": {"sign_in_proxies": ["127.0.0.1", "::1"]}, "https": {"port": 8443}})
     (node,) = home.nodes
-    home.start(sections=SETTINGS)
-    Program(node)
-    home.wait_formed()
+    start_with_app(home)
     visitor = internet.visitor
     assert status_on(node, f"http://localhost{STATUS}") == 200
     with systemd(home):
-        home.bramble("tunnel", "add", "cloudflare", "--program", str(cloudflare.program()), typed=token())
+        add_cloudflare(home, "--program", str(cloudflare.program()))
         assert cloudflare.downloads() == 0
         for scheme in ("http", "https"):
             seen = app_sees(internet, f"{scheme}://{SITE}/guestbook/", *FORGING)
@@ -117,6 +118,31 @@ def test_only_the_headers_that_cloudflare_overwrites_are_believed(internet, tmp_
         home.wait_until(lambda: status_on(node, f"http://{node.address}{STATUS}") == 200, "the node is local again")
 
 
+def test_a_connector_that_is_pointed_at_another_node_is_not_local_there(internet):
+    home = internet.add_home("home", 2, ipv6=True)
+    first, second = home.nodes
+    for node in home.nodes:
+        inside(node.namespace, "ip", "address", "add", f"192.168.9.{node.index}/24", "dev", "eth0")
+    internet.start()
+    urls = [f"http://{place}{STATUS}" for place in (f"[{second.address6}]", "[fd77::12]", "192.168.9.2")]
+
+    def statuses() -> set[int]:
+        return {status_on(first, url) for url in urls}
+
+    assert statuses() == {200}
+    with systemd(home):
+        home.bramble("tunnel", "add", "own", "--command", "sleep 1000")
+        assert statuses() == {403}
+        assert home.http(STATUS, second.address6).status == 200, "other computers are still local"
+
+        # As with a privacy address: the newest one is the source.
+        inside(first.namespace, "ip", "address", "add", "fd77::abcd/64", "dev", "eth0", "nodad")
+        home.wait_until(lambda: statuses() == {403}, "the new address is known")
+        first.hang()
+        home.wait_until(lambda: "n1" not in second.status().alive, "the other node misses it")
+        assert statuses() == {403}
+
+
 def start_vps(internet, home):
     """Starts sshd and nginx as the manual describes them, and gives the first node the key and `known_hosts`."""
     vps = internet.add_host("vps", "vps.example.org", SITE)
@@ -139,10 +165,7 @@ def start_vps(internet, home):
 
 def test_ssh_runs_while_its_node_serves_and_its_requests_are_never_local(internet):
     home = internet.add_home("home", 2, cgnat=True)
-    home.start(sections=SETTINGS)
-    for node in home.nodes:
-        Program(node)
-    home.wait_settled()
+    start_with_app(home)
     vps, visitor, (first, second) = start_vps(internet, home), internet.visitor, home.nodes
 
     def unmarked(path: str, *options: str):
@@ -208,7 +231,7 @@ def test_a_program_gets_its_token_and_restarts_with_a_backoff(internet, tmp_path
         wait_warning(node, "journalctl -u bramble-tunnel@own")
 
         Program(node, port=7400)
-        home.wait_until(lambda: ":7400" in inside(node.namespace, "ss", "-Hltn"), "the port is taken")
+        home.wait_until(lambda: ":7400" in listening(node), "the port is taken")
         home.bramble("config", "set", "tunnel.own.port", "7400")
         home.wait_until(lambda: states(node) == {"n1": "port_in_use"}, "it doesn't start")
 
@@ -226,6 +249,11 @@ def test_bad_input_changes_nothing(internet, tmp_path):
 
     assert "starts with eyJ" in refusal("add", "cloudflare", typed=token()[:-8])
     assert "tunnel's name" in refusal("add", token())
+    for option in ("--json", "--token", "--program", "--from", "--command"):
+        assert "asks for it" in refusal("add", "cloudflare", option, token())
+    for words in (["s3cr3t"], ["--port", "s3cr3t"], ["--timeout=s3cr3t"], ["--ask-token=s3cr3t"], ["-s3cr3t"]):
+        done = node.run("tunnel", "add", "x", "--json", *words)
+        assert done.returncode == 64 and "s3cr3t" not in done.stdout + done.stderr, done
     assert "another processor" in refusal("add", "cloudflare", "--program", str(cloudflare.program(OTHER)))
     assert "isn't a Linux program" in refusal("add", "cloudflare", "--program", f"{tmp_path}/large")
     assert "on a command line" in refusal("add", "x", "--ask-token", "--command", "run --token=$TUNNEL_TOKEN")

@@ -8,21 +8,23 @@ from pathlib import Path
 
 import pytest
 from cluster_settings import wait_warning, warnings
-from internet_lines import inside
 from namespace import firewall
 from node import BRAMBLE_OLD, PROJECT
-from programs import SETTINGS, Program
+from programs import Program
 from terminal import Terminal
 from tunnels import (
     SITE,
     Cloudflare,
+    add_cloudflare,
     answering,
     command_lines,
     encoded,
     from_manual,
     journal,
+    listening,
     no_visitor_fails,
     processes,
+    start_with_app,
     states,
     systemd,
     token,
@@ -40,12 +42,9 @@ pytestmark = pytest.mark.homes
 def three(internet):
     """A home of three nodes with the tunnel and no open port, and Cloudflare."""
     cloudflare, home = Cloudflare(internet), internet.add_home("home", 3, forward=())
-    home.start(sections=SETTINGS)
-    for node in home.nodes:
-        Program(node)
-    home.wait_settled()
+    start_with_app(home)
     with systemd(home):
-        assert "ready on 3 nodes" in home.bramble("tunnel", "add", "cloudflare", typed=token() + "\n")
+        assert "ready on 3 nodes" in add_cloudflare(home)
         yield home, cloudflare
 
 
@@ -124,16 +123,12 @@ def test_an_older_node_runs_no_connector_and_serves_no_program(internet):
     old.program = BRAMBLE_OLD
     internet.start()
     with systemd(home):
-        assert "ready on 1 node" in home.bramble("tunnel", "add", "cloudflare", typed=token())
+        assert "ready on 1 node" in add_cloudflare(home)
         assert states(new) == {"n1": "connected", "n2": "absent"} and answering(internet) == {"n1"}
         for node in home.nodes:
             answer = home.http("/amd64.tar.gz", node.address, headers={"Host": "cloudflare.tunnel.bramble-app"})
             assert answer.status == 404 and "bramble-app" not in warnings(node)
         assert token()[20:] not in old.log() + old.run("config", "show").stdout + old.run("config", "diff").stdout
-
-
-def listening(node) -> str:
-    return inside(node.namespace, "ss", "-Hltn")
 
 
 @pytest.mark.parametrize("how", ["drain", "stop"])
@@ -189,8 +184,6 @@ def test_a_connector_comes_back_and_status_warns_while_it_has_no_connection(inte
     home.wait_until(lambda: not any(list(Path(each.data_path, "tunnels").iterdir()) for each in home.nodes), "no files")
     assert not cloudflare.connectors() and not processes(node) and ":7390" not in listening(node)
     assert home.json("tunnel", "list") == [] and home.nodes[0].run("tunnel", "remove", "cloudflare").returncode == 1
-    done = home.nodes[0].run("tunnel", "add", "cloudflare", token("misplaced"), "--json")
-    assert "asks for it" in done.stderr and token("misplaced") not in done.stdout + done.stderr
 
 
 def test_two_homes_with_the_same_token_serve_when_the_first_is_cut_off(internet):
@@ -202,7 +195,7 @@ def test_two_homes_with_the_same_token_serve_when_the_first_is_cut_off(internet)
         return {internet.visitor.get(f"https://{SITE}/", timeout=30).headers.get("x-served-from") for _ in range(4)}
 
     with systemd(home, parents):
-        home.bramble("tunnel", "add", "cloudflare", typed=token())
+        add_cloudflare(home)
         home.publish({"index.html": "from both"})
         internet.link(home, parents)
         wait_connected(parents)
@@ -228,7 +221,7 @@ def test_the_link_between_two_homes_behind_cgnat_passes_through_a_tunnel(interne
     home, parents = internet.add_home("home", cgnat=True), internet.add_home("parents", cgnat=True)
     internet.start()
     with systemd(home):
-        home.bramble("tunnel", "add", "cloudflare", typed=token())
+        add_cloudflare(home)
         internet.link(home, parents, "--follow-only", address=SITE)
         home.publish({"index.html": "through the tunnel"})
         parents.wait_until(lambda: parents.http().body == b"through the tunnel", "the page has crossed", 120)

@@ -15,8 +15,10 @@ from pathlib import Path
 
 from internet import Internet
 from internet_homes import BaseHome
+from internet_lines import inside
 from namespace import ip
 from node import NoAnswer, Node
+from programs import SETTINGS, Program
 
 HERE = Path(__file__).resolve().parent
 SITE = "www.example.org"
@@ -142,6 +144,24 @@ def systemd(*homes: BaseHome) -> Iterator[None]:
             each.stopped.set()
             each.join()
             print(f"--- journal of {each.node.name}\n{journal(each.node)[-2000:]}")
+
+
+def start_with_app(home: BaseHome) -> None:
+    """Starts a home with the app guestbook on each node, and waits until it serves."""
+    home.start(sections=SETTINGS)
+    for node in home.nodes:
+        Program(node)
+    home.wait_settled() if len(home.nodes) > 1 else home.wait_formed()
+
+
+def add_cloudflare(home: BaseHome, *options: str) -> str:
+    """Adds the tunnel `cloudflare` with a valid token, and returns the command's output."""
+    return home.bramble("tunnel", "add", "cloudflare", *options, typed=token() + "\n")
+
+
+def listening(node: Node) -> str:
+    """The TCP sockets on a node that listen."""
+    return inside(node.namespace, "ss", "-Hltn")
 
 
 def journal(node: Node) -> str:
