@@ -17,7 +17,8 @@ def test_a_removed_home_drops_the_tunnel_that_it_got_also_if_it_only_follows(int
         home.publish({"index.html": "from both"})
         internet.link(home, parents, "--follow-only", "--share-credentials")
         tunnels.wait_connected(parents)
-        assert "stops using what it got from other homes: tunnel.cloudflare" in home.bramble("home", "remove", "parents")
+        said = home.bramble("home", "remove", "parents")
+        assert "stops using what it got from other homes: tunnel.cloudflare" in said
         internet.wait_until(lambda: cloudflare.connectors() == [home.public_address], "its connector stops", 120)
         assert parents.json("tunnel", "list") == [] and parents.http().body == b"from both"
         assert not warns(parents, "tunnel")
