@@ -1,3 +1,4 @@
+import Publishing
 import Testing
 import Wire
 
@@ -6,26 +7,26 @@ import Wire
 
 @Suite(.timeLimit(.minutes(10)))
 struct MirrorTests {
-    private static let chunkBytes = 1 << 20
-
     private let (publisher, worker, standby): (TestNode, TestNode, TestNode)
     private let manifest: Manifest
     private let files = [
-        "a.jpg": noise(1000, seed: 1), "b.jpg": noise(2000, seed: 2), "c.mp4": noise(5 << 20, seed: 3),
+        "a.jpg": noise(1000, seed: 1), "b.jpg": noise(2000, seed: 2), "c.mp4": noise(50_000, seed: 3),
     ]
 
     init() throws {
-        (publisher, worker, standby) = (try TestNode(1), try TestNode(2), try TestNode(3))
+        var settings = Exchange.Settings.test
+        settings.fetching.plan.chunkBytes = 40_000
+        (publisher, worker, standby) = (try TestNode(1), try TestNode(2), try TestNode(3, settings: settings))
         manifest = try publisher.publish(files)
     }
 
-    /// Gives the worker one small file and the first 4 MiB of the large one.
+    /// Gives the worker one small file and the first 40,000 bytes of the large one.
     private func receiveSome(into transfer: ReleaseTransfer) throws {
         let (small, large) = (try #require(files["a.jpg"]), try #require(files["c.mp4"]))
         #expect(try small.withUnsafeBytes { try transfer.add($0, as: ObjectID(hashing: small)) })
         let id = ObjectID(hashing: large)
-        try large.prefix(4 << 20).withUnsafeBytes { try transfer.write($0, of: id, at: 0) }
-        transfer.finishPart(of: id, at: 0, count: 4 << 20)
+        try large.prefix(40_000).withUnsafeBytes { try transfer.write($0, of: id, at: 0) }
+        transfer.finishPart(of: id, at: 0, count: 40_000)
     }
 
     @Test("a fetch continues with what a mirror has copied, also inside a file", arguments: [false, true])
@@ -36,7 +37,7 @@ struct MirrorTests {
         try await running([publisher, worker]) {
             let address = try await worker.peer.address
             async let mirror: Void = standby.exchange.mirror(
-                manifest.id, chunkBytes: UInt32(Self.chunkBytes), repeats: repeats, from: { [address] })
+                manifest.id, chunkBytes: 10_000, repeats: repeats, from: { [address] })
             // The mirror commits at the end of a pass.
             let small = try #require(manifest.files["a.jpg"]).object
             while try !standby.store.contains(small) { try await Task.sleep(for: .milliseconds(5)) }
@@ -45,7 +46,7 @@ struct MirrorTests {
             await mirror
         }
         try standby.expectWhole(manifest)
-        #expect(publisher.exchange.sentBytes == 2000 + 1 << 20)
+        #expect(publisher.exchange.sentBytes == 2000 + 10_000)
     }
 
     @Test("a node sends a stored file although one of its transfers still waits for the same file")
