@@ -249,9 +249,10 @@ def test_a_large_file_crosses_once_and_continues_after_a_break(internet):
     parents.line.shape(delay=0.025, mbits=8)
     start = parents.line.bytes()
     home.publish({"index.html": "film", "private/index.html": "secret", "film.mp4": film})
-    internet.wait_until(lambda: parents.line.bytes() - start > size // 2, "half of it has crossed", 120)
+    hold_copy(parents, start + size // 2)
     home.nodes[0].kill()
     assert page(parents) == b"first"
+    parents.line.shape(delay=0.025, mbits=8)
     home.nodes[0].start(write=False)
     wait_page(parents, "film", timeout=240)
     assert page(parents, "/film.mp4") == film and parents.line.bytes() - start < size * 1.35
