@@ -165,6 +165,7 @@ let tests: [Target] = [
     .testTarget(
         name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
         swiftSettings: tested),
+    .testTarget(name: "DNSSimulationTests", dependencies: ["Homes", "Wire"], swiftSettings: simulated),
     .testTarget(
         name: "HomeLinkTests",
         dependencies: ["TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "Releases", "Wire"],
