@@ -211,6 +211,15 @@ struct FailoverTests {
         #expect(world.moves.map(\.to) == [0, 1])
     }
 
+    @Test("without a witness, an address that no home has is replaced, even if it was never seen working")
+    func bestEffortOrphan() {
+        let world = settled(hasWitness: false)
+        world.homes[0].isPortOpen = false
+        world.provider.names[name]?.addresses = [.v4(1)]
+        world.run(seconds: 200)
+        #expect(world.owner == 1)
+    }
+
     @Test("a provider that keeps failing is a warning, and is asked less and less")
     func providerDown() {
         let world = settled(1) { $0.provider.errorRate = 1 }

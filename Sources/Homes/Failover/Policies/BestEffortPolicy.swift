@@ -120,6 +120,8 @@ struct BestEffortPolicy: FailoverPolicy {
         let isElsewhere = settings.others.contains { home in
             home != owner && view.freshReport(of: home)?.isOwner == true
         }
+        // If every home says that it doesn't have the names, no line is cut and there is nobody to take turns with.
+        if settings.others.allSatisfy({ view.freshReport(of: $0)?.isOwner == false }) { mayTake = true }
         let verdict = address.flatMap { view.verdict(on: ProbeTarget(home: owner, address: $0)) }
         let ahead = settings.preferred.count { $0 != owner && view.freshReport(of: $0)?.isEligible != false }
         // The first home takes a name without an address at once. The others wait, as it may not be verified yet.
