@@ -60,7 +60,7 @@ final class FailoverChecker {
         if !histories[move.to].hasEverWorked, !isUnverified { world.violate("home \(move.to) was never reachable") }
         guard let from = move.from, world.settings.hasWitness else { return }
         if world.provider.names[FailoverWorld.name]?.owner?.reason == .failback {
-            let since = max(histories[move.to].outageAt, world.moves.dropLast().last?.at ?? .zero)
+            let since = max(histories[move.to].outageAt, world.moves.dropLast().last?.decidedAt ?? .zero)
             if move.to > from || since.duration(to: move.at) < world.settings.failBackDelay - .seconds(1) {
                 world.violate("the names return to home \(move.to) too early")
             }
@@ -112,7 +112,9 @@ final class FailoverChecker {
         if world.homes[owner].isOnline, world.homes[owner].canServe {
             return working.first { world.canTalk($0, owner) }
         }
-        let listed = world.provider.names[FailoverWorld.name]?.owner?.reachable ?? []
+        // Only the witness record's list is kept current.
+        let witness = names.sorted().compactMap { world.provider.names[$0]?.owner }.max { $0.term < $1.term }
+        let listed = witness?.reachable ?? []
         return working.first { isProbed($0) || listed.contains(world.homes[$0].id) }
     }
 }

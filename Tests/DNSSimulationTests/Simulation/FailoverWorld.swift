@@ -9,6 +9,8 @@ final class FailoverWorld {
         let at: Instant
         let from: Int?
         let to: Int
+        /// When the witness record got this owner. The first name may be a copy that follows later.
+        let decidedAt: Instant
     }
 
     static let name = "example.org"
@@ -39,6 +41,8 @@ final class FailoverWorld {
     /// The pending events, latest first.
     private var queue: [(at: Instant, run: (FailoverWorld) -> Void)] = []
     private var workerCount = 0
+    /// When each term was first written.
+    private var termStarts: [UInt32: Instant] = [:]
     /// When each pair of homes could last have a link, and when it last couldn't.
     private var linkTimes: [(up: Instant?, down: Instant)]
 
@@ -190,9 +194,15 @@ final class FailoverWorld {
                     world.violate("the term went back")
                 }
             }
+            let term = world.provider.names[call.name]?.owner?.term
+            if let term, term != records?.owner?.term, world.termStarts[term] == nil {
+                world.termStarts[term] = world.now
+            }
             if let owner = world.owner, owner != before {
-                world.moves.append(Move(at: world.now, from: before, to: owner))
-                world.onMove(Move(at: world.now, from: before, to: owner))
+                let decidedAt = term.flatMap { world.termStarts[$0] } ?? world.now
+                let move = Move(at: world.now, from: before, to: owner, decidedAt: decidedAt)
+                world.moves.append(move)
+                world.onMove(move)
             }
             world.after(world.milliseconds(10...world.maxLatency)) { $0.deliver(.called(result), home, number) }
         }
