@@ -47,7 +47,8 @@ struct FailureIsolationTests {
         let world = start(2, fault, hasWitness: hasWitness)
         world.run(seconds: 300)
         world.homes[0].isOnline = false
-        world.run(seconds: hasWitness ? 30 : 60)
+        // Without a witness, a standby first learns by its own updates which names fail.
+        world.run(seconds: hasWitness ? 30 : fault == .writesFailing ? 150 : 60)
         #expect(world.moves.map(\.to) == [0, 1])
     }
 
