@@ -53,6 +53,8 @@ def link(internet, vps, home):
         return all(each["reachable"] for each in home.json("home", "list")["homes"] if not each["is_self"])
 
     internet.wait_until(is_linked, "the link is up")
+    for node in home.nodes:
+        internet.wait_until(lambda n=node: home.http("/.bramble/health", n.address).status == 200, "it has the sites")
 
 
 def test_a_home_alone_says_what_it_can_tell(internet):

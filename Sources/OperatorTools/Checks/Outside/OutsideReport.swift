@@ -14,6 +14,11 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
         case unknown
     }
 
+    private enum CodingKeys: String, CodingKey {
+        case name, ipv4, ipv6, findings, verdict
+        case isStandby = "is_standby"
+    }
+
     /// The name that was checked; nil if only addresses were.
     public let name: String?
     /// The home's public IPv4 address, if it is known.
