@@ -10,6 +10,7 @@ program.
 import argparse
 import contextlib
 import os
+import statistics
 import subprocess
 import sys
 import time
@@ -73,14 +74,23 @@ def serves(home: Home, version: str) -> bool:
         return False
 
 
-def time_bramble(source: Home, target: Home, folder: str, version: str, interval: float) -> float:
-    """The seconds from the start of a publication until the other home serves it."""
+class Times(NamedTuple):
+    """The seconds from the start of `bramble publish` until the first home serves a site, and until the other does."""
+
+    local: float
+    total: float
+
+
+def time_bramble(source: Home, target: Home, folder: str, version: str, interval: float) -> Times:
+    """Publishes a version, and waits until the other home serves it."""
     write_version(folder, version)
     # Publishing waits for the disk, and would pay for what others have written before.
     os.sync()
     began = time.monotonic()
     publish(source.nodes[0], folder)
-    return seconds_until(lambda: serves(target, version), f"{target.name} serves {version}", began, interval)
+    local = time.monotonic() - began
+    total = seconds_until(lambda: serves(target, version), f"{target.name} serves {version}", began, interval)
+    return Times(local, total)
 
 
 def time_rsync(source: Home, target: Home, folder: str) -> float:
@@ -107,13 +117,16 @@ def start_rsync(home: Home) -> None:
 
 def changes(title: str, home: Home, parents: Home, folder: str, plan: Plan) -> list[Row]:
     """Changes one page of a site that both homes have."""
-    ours, theirs = [], []
+    ours, local, theirs = [], [], []
     for change in range(plan.changes):
         # rsync overlooks a change that keeps the size within one second.
-        ours.append(1000 * time_bramble(home, parents, folder, title + "." * change, 0.005))
+        times = time_bramble(home, parents, folder, title + "." * change, 0.005)
+        ours.append(1000 * times.total)
+        local.append(1000 * times.local)
         theirs.append(1000 * time_rsync(home, parents, folder))
         say(f"{title}: {ours[-1]:.0f} ms, rsync {theirs[-1]:.0f} ms")
-    return table.median_and_max(title, [ours, theirs], 1000, 1000)
+    inside_home = Row(f"{title}, inside the first home, median", "ms", [Figure(statistics.median(local)), NONE])
+    return [*table.median_and_max(title, [ours, theirs], 1000, 1000), inside_home]
 
 
 def small_site(home: Home, parents: Home) -> str:
@@ -130,10 +143,11 @@ def copies(home: Home, parents: Home, plan: Plan) -> list[Row]:
     large, files = f"{home.directory}/large", plan.megabytes * MEGABYTE // FILE_SIZE
     make_site(large, files, FILE_SIZE)
     ours, theirs = time_bramble(home, parents, large, "large", 0.1), time_rsync(home, parents, large)
-    say(f"first copy: {ours:.1f} s, rsync {theirs:.1f} s")
+    say(f"first copy: {ours.total:.1f} s, rsync {theirs:.1f} s")
     title = f"first copy of {plan.megabytes} MB over {MBITS} Mbit/s"
-    first = Row(title, "s", [Figure(ours), Figure(theirs)], 1.1 * theirs)
-    return [*changes(f"one changed page of {files}", home, parents, large, plan), first]
+    first = Row(title, "s", [Figure(ours.total), Figure(theirs)], 1.1 * theirs)
+    inside_home = Row("first copy, inside the first home", "s", [Figure(ours.local), NONE])
+    return [*changes(f"one changed page of {files}", home, parents, large, plan), first, inside_home]
 
 
 def files_of(*homes: Home) -> dict[Path, tuple[int, int]]:
