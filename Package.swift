@@ -40,7 +40,7 @@ let layers: [Target] = [
     .executableTarget(
         name: "bramble",
         dependencies: [
-            "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "ClusterState", "Wire", system,
+            "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
         ],
         swiftSettings: strict,
@@ -51,14 +51,16 @@ let layers: [Target] = [
         dependencies: [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
-            "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", logging, lifecycle, signals,
+            "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
+            signals,
         ],
         swiftSettings: strict),
     .target(
         name: "OperatorTools",
         dependencies: [
             "ControlAPI", "Settings", "Outside", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
-            "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes", "Wire",
+            "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes",
+            "Alerting", "Wire",
             crypto,
             system, .product(name: "Subprocess", package: "swift-subprocess"),
         ],
@@ -90,14 +92,16 @@ let layers: [Target] = [
     .target(
         name: "Settings",
         dependencies: [
-            "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Wire", crypto,
+            "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Alerting", "Wire",
+            crypto,
             system, .product(name: "TOMLKit", package: "TOMLKit"),
         ],
         swiftSettings: strict),
     .target(
         name: "Outside",
         dependencies: [
-            "LinuxPlatform", "Homes", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1, nioSSL,
+            "LinuxPlatform", "Homes", "Alerting", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
+            nioSSL,
         ],
         swiftSettings: strict),
     .target(
@@ -131,6 +135,7 @@ let layers: [Target] = [
     .target(
         name: "Homes", dependencies: ["Publishing", "Releases", "ClusterState", "Wire", crypto],
         swiftSettings: simulated),
+    .target(name: "Alerting", dependencies: ["Membership", "ClusterState", "Wire"], swiftSettings: simulated),
     .target(
         name: "NodeCore",
         dependencies: ["Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire"],
@@ -160,7 +165,7 @@ let layers: [Target] = [
 let tests: [Target] = [
     .testTarget(name: "WireTests", dependencies: ["Wire"], swiftSettings: tested),
     .testTarget(
-        name: "OutsideTests", dependencies: ["Outside", "LinuxPlatform", "Wire", nioCore, nioPosix],
+        name: "OutsideTests", dependencies: ["Outside", "LinuxPlatform", "Alerting", "Wire", nioCore, nioPosix],
         swiftSettings: tested),
     .testTarget(
         name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
@@ -177,6 +182,8 @@ let tests: [Target] = [
             "ClusterState", "Wire",
         ],
         exclude: ["Fixtures"], swiftSettings: tested),
+    .testTarget(
+        name: "AlertingTests", dependencies: ["Alerting", "Membership", "ClusterState", "Wire"], swiftSettings: tested),
     .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
     .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: tested),
     .testTarget(
@@ -213,7 +220,8 @@ let tests: [Target] = [
     .testTarget(
         name: "SettingsTests",
         dependencies: [
-            "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Wire",
+            "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting",
+            "Wire",
         ],
         exclude: ["Cases"], swiftSettings: tested),
     .testTarget(
@@ -231,14 +239,15 @@ let tests: [Target] = [
         name: "OperatorToolsTests",
         dependencies: [
             "TestSupport", "OperatorTools", "ControlAPI", "Settings", "Certificates", "Exchange", "LinuxPlatform",
-            "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Homes", "Wire",
+            "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Homes", "Alerting", "Wire",
         ],
         exclude: ["Status/Snapshots"], swiftSettings: tested),
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
             "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "HTTPCore",
-            "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Wire", logging,
+            "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting", "Wire",
+            logging,
             "Outside", lifecycle,
         ],
         swiftSettings: tested),
@@ -279,7 +288,8 @@ let decoders: [Target.Dependency] = [
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",
-    "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1, hpack,
+    "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Alerting", "Wire", nioCore,
+    nioHTTP1, hpack,
     .product(name: "NIOEmbedded", package: "swift-nio"),
 ]
 let fuzzing: [Target] =

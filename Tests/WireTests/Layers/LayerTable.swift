@@ -64,6 +64,7 @@ struct Layer: Sendable {
             others: ["Crypto", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
         Layer(name: "LinuxPlatform", others: cModules.union(["Glibc", "Synchronization", "SystemPackage"])),
         Layer(name: "Homes", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto"]),
+        Layer(name: "Alerting", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(name: "NodeCore", isPure: true, butNot: ["Archives"]),
         Layer(name: "Publishing", isPure: true, butNot: ["Membership", "VRRP", "DHCP", "Archives"]),
         Layer(name: "Membership", isPure: true),

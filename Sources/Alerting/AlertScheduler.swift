@@ -1,0 +1,154 @@
+public import Wire
+
+/// Decides which messages the sending node sends, and when.
+///
+/// A message is the difference between the raised alerts and what the ``AlertLedger`` says that a target knows. So a new
+/// sender needs only the ledger to carry on. It repeats a message only if its predecessor died between the delivery
+/// and the replication of the receipt.
+public struct AlertScheduler: Sendable {
+    /// What the sender sees at one moment.
+    public struct Input: Sendable {
+        /// The conditions of all subjects that exist.
+        public var conditions: [AlertCondition]
+        /// The targets to which this home sends.
+        public var targets: [AlertTarget]
+        /// The sending node.
+        public var node: NodeID
+
+        /// Creates an input.
+        public init(conditions: [AlertCondition], targets: [AlertTarget], node: NodeID) {
+            (self.conditions, self.targets, self.node) = (conditions, targets, node)
+        }
+    }
+
+    /// A request to make. Report its result with ``AlertScheduler/finish(_:error:ledger:at:)``.
+    public struct Delivery: Sendable {
+        /// Where to send it.
+        public let target: AlertTarget
+        /// What to send, most severe first.
+        public let alerts: [Alert]
+    }
+
+    private let timing: AlertTiming
+    private var states: [AlertSubject: AlertState] = [:]
+    private var queues: [String: TargetQueue] = [:]
+    private var lastUpdate: Instant?
+
+    /// The longest step that counts as failing time. A sender that was paused has seen nothing meanwhile.
+    private static let maxStep = Duration.seconds(2)
+
+    /// Creates a scheduler.
+    /// - Parameter delay: How long a failure must last. All other intervals follow from it.
+    public init(delay: Duration) { timing = AlertTiming(delay: delay) }
+
+    /// Whether no alert is raised, on this node or by an earlier sender, apart from those whose subjects work now.
+    public func isAllWell(_ ledger: AlertLedger) -> Bool {
+        !states.values.contains(where: \.isRaised) && ledger.subjects.allSatisfy { states[$0]?.condition.state == .ok }
+    }
+
+    /// Applies the current conditions, and returns the requests that are due. Call it at least once a second.
+    public mutating func update(_ input: Input, ledger: inout AlertLedger, at now: Instant) -> [Delivery] {
+        queues = Dictionary(input.targets.map { ($0.name, queues[$0.name] ?? TargetQueue($0)) }) { first, _ in first }
+        updateStates(input.conditions, ledger: &ledger, at: now)
+        // The others have reported this node as gone, so it was cut off itself.
+        if !ledger[AlertSubject(.nodeGone, "\(input.node)")].isEmpty {
+            for name in queues.keys.sorted() { queues[name]?.missed = [:] }
+        }
+        let names = Set(queues.keys)
+        for subject in ledger.subjects { ledger[subject].formIntersection(names) }
+        ledger.failures = ledger.failures.filter { names.contains($0.key) || $0.key == AlertTarget.heartbeatName }
+        return input.targets.compactMap { target in
+            queues[target.name]?.apply(target)
+            let alerts = pendingAlerts(for: target, ledger: &ledger, at: now)
+            // A failure from an earlier sender stays until its alerts are delivered or obsolete.
+            if alerts.isEmpty, ledger.failures[target.name] != nil, isSettled(for: target, ledger) {
+                ledger.failures[target.name] = nil
+                queues[target.name]?.failures = 0
+            }
+            return queues[target.name]?.start(alerts, timing, at: now) == true
+                ? Delivery(target: target, alerts: alerts) : nil
+        }
+    }
+
+    /// Records the result of the request to a target. `error` is nil if the target has taken it.
+    public mutating func finish(_ target: String, error: DeliveryError?, ledger: inout AlertLedger, at now: Instant) {
+        guard var queue = queues[target], let alerts = queue.inFlight else { return }
+        queue.finish(error, timing, at: now)
+        defer { queues[target] = queue }
+        if let error {
+            // Reasons may alternate, and each change is written to all cards.
+            if queue.failures.nonzeroBitCount == 1 { ledger.failures[target] = error.reason }
+            return
+        }
+        ledger.failures[target] = nil
+        for alert in alerts {
+            queue.missed[alert.subject] = nil
+            if alert.change == .raised {
+                ledger[alert.subject].insert(target)
+            } else {
+                ledger[alert.subject].remove(target)
+            }
+        }
+    }
+
+    private mutating func updateStates(_ conditions: [AlertCondition], ledger: inout AlertLedger, at now: Instant) {
+        let elapsed = min(lastUpdate?.duration(to: now) ?? .zero, Self.maxStep)
+        lastUpdate = now
+        let current = Dictionary(conditions.map { ($0.subject, $0) }) { first, _ in first }
+        for subject in conditions.map(\.subject) + ledger.subjects where states[subject] == nil {
+            states[subject] = AlertState(AlertCondition(subject, name: "", .unknown), at: now)
+        }
+        // The subjects are independent, so their order doesn't matter.
+        for (subject, var state) in states {
+            if state.update(current[subject], elapsed: elapsed, timing, at: now) == .resolved {
+                noteMissed(state.condition, by: Set(queues.keys).subtracting(ledger[subject]))
+            }
+            let isRetired = state.isRetired(timing, at: now)
+            states[subject] = isRetired ? nil : state
+            if isRetired { ledger[subject] = [] }
+        }
+    }
+
+    private mutating func noteMissed(_ condition: AlertCondition, by targets: Set<String>) {
+        for name in targets {
+            guard let queue = queues[name], !Self.isMuted(condition, for: queue.target) else { continue }
+            // If neither the target nor the other home could be reached, this home was offline. The other reports that.
+            if condition.subject.kind == .homeGone, queue.failures > 0 { continue }
+            queues[name]?.missed[condition.subject] = Alert(condition, .missed)
+        }
+    }
+
+    /// Returns what a target doesn't know yet. What another home tells it is only recorded.
+    private func pendingAlerts(for target: AlertTarget, ledger: inout AlertLedger, at now: Instant) -> [Alert] {
+        var alerts = queues[target.name]?.missed ?? [:]
+        let isRetry = queues[target.name]?.failures ?? 0 > 0
+        for (subject, state) in states {
+            let isKnown = ledger[subject].contains(target.name)
+            // A retry leaves out what has just recovered: the cause of both may have been this node's connection.
+            let isHeld = isRetry && state.okSince != nil && !state.isFlapping
+            let isNew = state.isRaised && !isKnown && !isHeld
+            guard isNew || isKnown && state.isHealthy else { continue }
+            if Self.isMuted(state.condition, for: target) {
+                ledger[subject].formSymmetricDifference([target.name])
+                continue
+            }
+            var alert = Alert(state.condition, isNew ? .raised : .resolved)
+            alert.isFlapping = isNew && state.isFlapping
+            alert.age = (isNew ? state.failedAt : state.okSince ?? now).duration(to: now)
+            alerts[subject] = alert
+        }
+        return alerts.values.sorted { $0.subject < $1.subject }
+    }
+
+    /// Whether no alert for a target is about to be raised or resolved.
+    private func isSettled(for target: AlertTarget, _ ledger: AlertLedger) -> Bool {
+        states.allSatisfy { subject, state in
+            let isFailing = state.isRaised || state.condition.state != .ok
+            return state.condition.state == .unknown || isFailing == ledger[subject].contains(target.name)
+        }
+    }
+
+    private static func isMuted(_ condition: AlertCondition, for target: AlertTarget) -> Bool {
+        condition.isReportedElsewhere && !target.isLocal
+    }
+}

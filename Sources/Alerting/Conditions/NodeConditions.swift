@@ -1,0 +1,40 @@
+public import ClusterState
+public import Membership
+internal import Wire
+
+extension AlertCondition {
+    /// The delay factor for a node that was stopped gracefully or hasn't started yet. It allows for a restart.
+    static let restartFactor = 10
+
+    /// Returns the conditions of all nodes and of their hardware. Forgotten nodes have none.
+    /// - Parameters:
+    ///   - unseen: The peers of an earlier run that haven't been seen in this one.
+    ///   - isCutOff: Whether this node has no network, so that it knows nothing about the others.
+    public static func nodes(_ members: [Member], unseen: [KnownPeer], records: SharedRecords, isCutOff: Bool) -> [Self]
+    {
+        let nodes: [(id: NodeID, name: String, state: Member.State)] =
+            members.filter { !$0.info.isForgotten }.map { ($0.id, $0.info.name, $0.state) }
+            + unseen.map { ($0.id, $0.name, .left) }
+        let aliveCount = nodes.count { $0.state.isPresent }
+        let remaining = aliveCount == 1 ? "Only one node is left." : "\(aliveCount) nodes are left."
+        return nodes.flatMap { id, givenName, state in
+            let (key, name) = ("\(id)", givenName.isEmpty ? id.short : givenName)
+            let isExcused = isCutOff || records[.drain(of: id)]?.isDrained == true
+            let presence: State =
+                switch state {
+                case .alive: .ok
+                case .suspect: .unknown
+                case .dead: isExcused ? .unknown : .failing(delayFactor: 1)
+                case .left: isExcused ? .unknown : .failing(delayFactor: restartFactor)
+                }
+            let problems = records.hardwareProblems(of: id)
+            let hardware = AlertSubject.Kind.allCases.compactMap { kind in
+                kind.hardwareProblem.map { problem in
+                    let current: State = problems.contains(problem) ? .failing(delayFactor: 1) : .ok
+                    return Self(AlertSubject(kind, key), name: name, state == .alive ? current : .unknown)
+                }
+            }
+            return [Self(AlertSubject(.nodeGone, key), name: name, presence, detail: remaining)] + hardware
+        }
+    }
+}
