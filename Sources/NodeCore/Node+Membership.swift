@@ -100,6 +100,7 @@ extension Node {
         info.readsAppDrainRecords = true
         info.sharesSettings = true
         info.canBeWorker = true
+        info.sendsAlerts = true
         info.protectedPathsHash = privatePagesFingerprint
         info.cannotFetchReleases = siteGossip.areReleaseSourcesUnreachable
         siteGossip.lastGossipedIsServing = siteAccess == .open

@@ -54,6 +54,7 @@ extension Node {
         info.readsAppDrainRecords = true
         info.sharesSettings = true
         info.canBeWorker = true
+        info.sendsAlerts = true
         privatePagesFingerprint = configuration.privatePagesFingerprint
         info.protectedPathsHash = privatePagesFingerprint
         settings = SettingsReplica(

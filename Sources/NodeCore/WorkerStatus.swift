@@ -16,6 +16,8 @@ public struct WorkerStatus: Hashable, Sendable {
     public var isClaimed = false
     /// Whether the worker can't serve visitors, and this node is the first of those that can.
     public var mayTakeOver = false
+    /// Whether this node sends the alerts, and is ready. That is the worker, unless it has an older version.
+    public var sendsAlerts = false
 
     /// Creates the status of a node that has just started.
     public init() {}
@@ -30,6 +32,9 @@ public struct WorkerStatus: Hashable, Sendable {
         peerAddress = isWorker ? nil : (incumbent ?? first)?.address
         isClaimed = incumbent != nil
         mayTakeOver = incumbent?.info.isServing == false && first?.id == node && first?.info.isServing == true
+        let isCapable = (incumbent ?? first)?.info.sendsAlerts == true
+        let sender = isCapable ? worker : Member.ranked(members, among: \.sendsAlerts).first?.id
+        sendsAlerts = node != nil && sender == node
     }
 }
 

@@ -34,6 +34,16 @@ struct WorkerStatusTests {
         #expect(status.worker == id(state.isPresent ? 2 : 1) && !status.mayTakeOver)
     }
 
+    @Test("the worker sends the alerts, or else the first node whose version can")
+    func alertSender() {
+        var members = [member(1), member(2), member(3)]
+        (members[1].info.sendsAlerts, members[2].info.sendsAlerts) = (true, true)
+        func senders(claim: UInt64) -> [UInt64] {
+            [1, 2, 3].filter { WorkerStatus(members: members, claim: id(claim), node: id($0)).sendsAlerts }
+        }
+        #expect(senders(claim: 3) == [3] && senders(claim: 1) == [2])
+    }
+
     @Test("only the first node that serves may replace a worker that doesn't")
     func takeover() {
         let members = [member(1, serves: false), member(2), member(3)]

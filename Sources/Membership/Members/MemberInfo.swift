@@ -11,8 +11,8 @@ public struct MemberInfo: Sendable, Hashable {
     /// The state of the member's cluster keys; nil if its version does not support key rotation.
     public var keys: MemberKeyState?
     /// Bit 0 is `answersTCPProbes`, bit 1 `isForgotten`, bit 2 `replicatesSite`, bit 3 `cannotFetchReleases`, bit 4
-    /// `readsAppDrainRecords`, bit 5 `sharesSettings`, bit 6 `canBeWorker`. Nil if no bit is set, as in records from
-    /// older versions.
+    /// `readsAppDrainRecords`, bit 5 `sharesSettings`, bit 6 `canBeWorker`, bit 7 `sendsAlerts`. Nil if no bit is
+    /// set, as in records from older versions.
     var extendedFlags: UInt8?
     /// A hash of the member's password-protected paths and their users, equal on nodes with the same settings. Both 0
     /// and nil mean none. Any field added after it requires it to be present.
@@ -110,6 +110,12 @@ public struct MemberInfo: Sendable, Hashable {
     public var canBeWorker: Bool {
         get { contains(extendedFlag: 64) }
         set { set(extendedFlag: 64, newValue) }
+    }
+
+    /// Whether the member can send alerts. Older versions can't, even as the worker.
+    public var sendsAlerts: Bool {
+        get { contains(extendedFlag: 128) }
+        set { set(extendedFlag: 128, newValue) }
     }
 
     private func contains(extendedFlag: UInt8) -> Bool { (extendedFlags ?? 0) & extendedFlag != 0 }
