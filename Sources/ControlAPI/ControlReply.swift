@@ -50,6 +50,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var sshKeys: [SSHKeyStatus]?
     /// The linked homes, for a `home` request.
     public var homes: HomesReport?
+    /// The results of a test of alerts.
+    public var alerts: [AlertTargetStatus]?
     /// The log lines, if requested.
     public var logs: LogReport?
     /// The support file, if requested.

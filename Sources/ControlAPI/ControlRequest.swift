@@ -67,6 +67,8 @@ public enum ControlRequest: Hashable, Sendable {
     case settings(SettingsRequest)
     /// Lists, links or removes homes.
     case home(HomeRequest)
+    /// Sends a test message to the alert with this name, or to all of them and the heartbeat.
+    case testAlert(name: String?)
     /// Returns the latest log lines of one or all nodes.
     case logs(LogRequest)
     /// Restarts a node's machine, or switches it off.

@@ -65,6 +65,7 @@ struct RequestPayload: Codable {
             }
             return .resign(address: address)
         case "check_outside": return .checkOutside(name: try site.map(Self.validateHost))
+        case "test_alert": return .testAlert(name: name)
         case "reload": return .reload
         case "config": return .settings(try (config ?? SettingsRequestPayload(action: "")).request())
         case "home":
@@ -220,6 +221,7 @@ extension RequestPayload {
         case .power(let request): self.init(command: "power", power: request)
         case .support: self.init(command: "support")
         case .logs(let request): self.init(command: "logs", logs: request)
+        case .testAlert(let name): self.init(command: "test_alert", name: name)
         case .reload: self.init(command: "reload")
         case .settings(let request): self.init(command: "config", config: SettingsRequestPayload(request))
         }

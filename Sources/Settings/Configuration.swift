@@ -283,6 +283,8 @@ public struct Configuration: Hashable, Sendable {
     public var internet = Internet()
     /// `[dns]`
     public var dns = DNS()
+    /// `[alerts]`, and each `[[alert]]`
+    public var alerts = Alerts()
     /// `[lights]`
     public var lights = Lights()
     /// `[log]`

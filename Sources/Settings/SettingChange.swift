@@ -1,3 +1,5 @@
+internal import Alerting
+
 /// A setting that differs after a reload.
 public struct SettingChange: Hashable, Sendable, CustomStringConvertible {
     /// The key, such as `floating.interval`.
@@ -23,11 +25,15 @@ extension Configuration {
             // The listing omits password hashes, the environment of apps and the options of virtual hosts.
             if old == new, setting.path == "protect", protect != newer.protect {
                 (old, new) = ("old passwords", "new passwords")
-            } else if old == new, setting.path == "dns.secret", dns.secret != newer.dns.secret {
+            } else if old == new,
+                setting.path == "dns.secret" && dns.secret != newer.dns.secret
+                    || setting.path == "alerts.heartbeat" && alerts.heartbeat != newer.alerts.heartbeat
+            {
                 (old, new) = ("old secret", "new secret")
             } else if old == new,
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
                     || setting.path == "tunnel" && tunnels != newer.tunnels
+                    || setting.path == "alert" && alerts.targets != newer.alerts.targets
             {
                 (old, new) = ("old settings", "new settings")
             }

@@ -24,7 +24,7 @@ struct Bramble: AsyncParsableCommand {
             Logs.self, Support.self, Reboot.self, Poweroff.self,
             Vitals.self, Traffic.self, Events.self,
             Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Key.self, Pair.self, Admit.self,
-            Home.self, DNS.self, Image.self, Tidy.self, PrintGitSettings.self,
+            Home.self, DNS.self, AlertCommand.self, Image.self, Tidy.self, PrintGitSettings.self,
         ])
 
     static func main() async { await runCommand() }

@@ -195,6 +195,11 @@ CLUSTER_CASES = {
     "dns.home_names": Case({"parents": "parents.example.org"}, None),
     # The lab has no systemd to start it: see test_homes_tunnels.py.
     "tunnel": Case({"command": "sleep 600"}, lambda node: report(node).get("tunnels"), path="tunnel.vps"),
+    # Their effects need a receiver: see test_dashboard_alerts.py.
+    "alert": Case({"url": f"http://{FLOATING}/"}, lambda node: report(node).get("alerts"), path="alert.hook"),
+    "alerts.delay": Case("10s", None),
+    "alerts.heartbeat": Case(f"http://{FLOATING}/", None, shown="<secret>"),
+    "alerts.heartbeat_interval": Case("20s", None),
     "lights.quiet": Case(hours(-2, 4), lambda node: shown(node) == "○○○○", {"lights.output": "terminal"}),
     "lights.quiet_shows_trouble": Case(True, None, {"lights.quiet": hours(-2, 4)}),
 }

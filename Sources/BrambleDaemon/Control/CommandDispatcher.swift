@@ -98,7 +98,7 @@ final class CommandDispatcher {
             return makeCertificateHandler(at: now).statusReply
         // `ControlSocketHandler` passes these to `SettingsCommandService`.
         case .settings: return .failure("the node thread doesn't handle settings")
-        case .checkOutside: return .failure("the node thread doesn't run checks")
+        case .checkOutside, .testAlert: return .failure("the node thread doesn't run checks")
         case .home: return .failure("the node thread doesn't handle homes")
         case .logs, .power, .support: return .failure("the node thread doesn't handle maintenance")
         case .reload:

@@ -154,6 +154,7 @@ private final class ControlSocketWorker {
         case .route53Failover(let isOn): setup.dns.setRoute53Failover(isOn: isOn, respond: respond)
         case .telemetry(let request): setup.daemonState.telemetry.enqueue(request, respond: respond)
         case .access(.setupReport): respond(SetupInspector.reply(setup.daemonState.snapshot))
+        case .testAlert(let name): setup.alerts.test(name, respond: respond)
         case .checkOutside(let name): setup.internet.check(name, respond: respond)
         case .home(let homeRequest):
             setup.daemonState.homeLinks.commands.continuation.yield(.init(request: homeRequest, respond: respond))

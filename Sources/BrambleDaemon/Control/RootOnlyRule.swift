@@ -13,7 +13,12 @@ enum RootOnlyRule {
             return "Nothing was changed, because only root may change the SSH keys. Use sudo."
         }
         // The daemon's own user can read the secrets anyway.
-        guard userID != geteuid(), edits.contains(where: \.key.selectsDNSServer) else { return nil }
+        guard userID != geteuid() else { return nil }
+        if edits.contains(where: \.key.isAlertTarget) {
+            return
+                "Nothing was changed. An alert's url decides who gets its token, so only root may change it. Use sudo."
+        }
+        guard edits.contains(where: \.key.selectsDNSServer) else { return nil }
         return "Nothing was changed. dns.provider and dns.server decide who gets dns.secret, so only root may change "
             + "them. Use sudo."
     }

@@ -1,5 +1,3 @@
-internal import ControlAPI
-internal import Glibc
 internal import Outside
 internal import Settings
 
@@ -22,16 +20,10 @@ extension Configuration.DNS {
     }
 
     /// Creates a client for the provider; nil without credentials. Nothing is sent before its first use.
-    func makeProvider() -> (any DNSProvider)? { credentials?.makeProvider(http: Self.makeHTTPClient()) }
+    func makeProvider() -> (any DNSProvider)? { credentials?.makeProvider(http: OutsideHTTPClient.forDaemon()) }
 
     /// Creates a client for Route 53's own failover; nil for any other provider.
     func makeRoute53Failover() -> Route53Failover? {
-        credentials.flatMap { Route53Failover($0, http: Self.makeHTTPClient()) }
-    }
-
-    private static func makeHTTPClient() -> OutsideHTTPClient {
-        OutsideHTTPClient(
-            userAgent: "bramble/\(Version.current)", trustRootsFile: getenv("SSL_CERT_FILE").map { String(cString: $0) }
-        )
+        credentials.flatMap { Route53Failover($0, http: OutsideHTTPClient.forDaemon()) }
     }
 }

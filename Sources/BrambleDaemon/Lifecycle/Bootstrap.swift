@@ -141,6 +141,7 @@ struct Bootstrap {
             store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let dns = DNSService(
             .init(daemonState: daemonState, mailbox: mailbox, addresses: internet.addresses, logger: logger))
+        let alerts = AlertService(daemonState: daemonState, mailbox: mailbox, logger: logger)
         let reloader = ConfigurationReloader()
         // The reload that needs a restart also publishes the site folder.
         let restart = RestartTrigger(shutdown) { [folderPublisher] in
@@ -153,7 +154,7 @@ struct Bootstrap {
                 dashboard,
                 privatePages, daemonState, threshold, internet, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
-                certificates, accessLog, web, tunnels, dns,
+                certificates, accessLog, web, tunnels, dns, alerts,
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
@@ -184,7 +185,8 @@ struct Bootstrap {
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
                 mdns: mdns, internet: internet, drain: drain, site: site,
                 activator: activator,
-                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns, maintenance: maintenance,
+                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns, alerts: alerts,
+                maintenance: maintenance,
                 shutdown: shutdown,
                 logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
@@ -206,6 +208,7 @@ struct Bootstrap {
             .init(service: KeptAliveService(homeBackups)),
             .init(service: folderPublisher),
             .init(service: dns),
+            .init(service: alerts),
             .init(service: publishServer),
             .init(service: uploads),
             .init(service: fetcher),

@@ -37,6 +37,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var tunnels: [TunnelStatus]?
     /// Where the names in `[dns]` point; nil without a DNS provider.
     public var dns: DNSReport?
+    /// The services that get alerts, and the heartbeat; nil if there are none.
+    public var alerts: [AlertTargetStatus]?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -86,7 +88,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case forwarding
         case tunnels
         case problems = "troubles"
-        case dns, dashboard
+        case dns, dashboard, alerts
         case realTime = "real_time"
     }
 

@@ -5,6 +5,7 @@ extension Route {
     private static let areas: [[Route]] = [
         SiteRoutes.all, AppRoutes.all,
         StatusRoutes.all,
+        AlertRoutes.all,
         NodeRoutes.all, LogRoutes.all,
         TelemetryRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,

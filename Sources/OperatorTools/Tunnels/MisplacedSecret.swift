@@ -7,6 +7,9 @@ public enum MisplacedSecret {
     private static let tunnelAdvice =
         "A token doesn't go on the command line: `bramble tunnel add NAME` asks for it. NAME is the tunnel's name, "
         + "such as cloudflare. See `bramble tunnel --help`."
+    private static let alertAdvice =
+        "A URL or a token doesn't go on the command line: `bramble alert add NAME` asks for it. See `bramble alert "
+        + "--help`."
 
     /// Returns a message if `bramble tunnel` is given a Cloudflare token. As a path or a URL, errors would show it, and
     /// as part of a command, the settings would.
@@ -19,13 +22,13 @@ public enum MisplacedSecret {
 
     /// Returns the argument parser's message without the quoted arguments that may be secrets; nil if it has none.
     public static func masking(_ message: String, arguments: [String]) -> String? {
-        // Any word can be the token of a tunnel.
-        let isTunnel = arguments.first == "tunnel"
+        // Any word can be the token of a tunnel or of an alert.
+        let wordAdvice = ["tunnel": tunnelAdvice, "alert": alertAdvice][arguments.first ?? ""]
         let words = arguments.flatMap { [$0] + $0.split(separator: "=", maxSplits: 1).map(String.init) }
-        let masked = words.filter { $0.count >= minLength || isTunnel && !$0.hasPrefix("--") }
+        let masked = words.filter { $0.count >= minLength || wordAdvice != nil && !$0.hasPrefix("--") }
             .reduce(message) { $0.replacing("'\($1)'", with: "'…'") }
         guard masked != message else { return nil }
-        let advice = isTunnel ? tunnelAdvice : "A long argument isn't shown, because it may be a secret. See --help."
+        let advice = wordAdvice ?? "A long argument isn't shown, because it may be a secret. See --help."
         return masked + (masked.hasSuffix(".") || masked.hasSuffix("?") ? " " : ". ") + advice
     }
 }

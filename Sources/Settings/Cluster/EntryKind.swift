@@ -1,9 +1,10 @@
+internal import Alerting
 internal import ClusterState
 internal import Wire
 
 /// A repeated section whose entries are one cluster setting each, with an inline table as the value.
 enum EntryKind: String, CaseIterable {
-    case sites, app, service, tunnel
+    case sites, app, service, tunnel, alert
 
     /// What messages call one entry.
     var noun: String { self == .sites ? "site" : rawValue }
@@ -12,7 +13,7 @@ enum EntryKind: String, CaseIterable {
     var identityField: String? {
         switch self {
         case .sites: nil
-        case .app, .tunnel: "name"
+        case .app, .tunnel, .alert: "name"
         case .service: "port"
         }
     }
@@ -30,7 +31,7 @@ enum EntryKind: String, CaseIterable {
             switch self {
             // The reader requires a dot, so a host with one label keeps its trailing dot.
             case .sites: name.contains(".") ? HostName(name).map { "\($0)".contains(".") ? "\($0)" : "\($0)." } : nil
-            case .app, .tunnel: name
+            case .app, .tunnel, .alert: name
             case .service: UInt16(name).map { String($0) }
             }
         return canonical.map { SettingKey([rawValue, $0]) }
@@ -58,6 +59,7 @@ enum EntryKind: String, CaseIterable {
             defaults.targetPort = UInt16(key.parts[1]) ?? 0
             return Self.canonical(table, SectionField.service, defaults: defaults)
         case .tunnel: return Self.canonical(table, SectionField.tunnel, defaults: Configuration.Tunnel())
+        case .alert: return Self.canonical(table, SectionField.alert, defaults: AlertTarget())
         case .app:
             var result = Self.canonical(table, SectionField.app(), defaults: Configuration.App())
             // An app must have one of these fields. An empty list is how a file says that visitors can't open the app.

@@ -34,8 +34,8 @@ extension SettingKey {
     private func canonical(_ node: TOMLNode, _ definition: SettingDefinition) -> TOMLNode? {
         // A flag has one spelling, and the listing of some depends on other settings.
         if definition.type == .boolean { return node }
-        // The listing has only a placeholder for this secret.
-        if self == .dnsSecret { return node }
+        // The listing has only a placeholder for these secrets.
+        if self == .dnsSecret || self == .heartbeat { return node }
         // The listing has only a checksum of this secret.
         if self == .eabHMACKey {
             return (try? Configuration.HTTPS.parseHMACKey(node)).map { .string(Configuration.HTTPS.encodeHMACKey($0)) }

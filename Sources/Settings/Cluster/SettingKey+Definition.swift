@@ -28,11 +28,15 @@ extension SettingKey {
     static let own = SettingKey(["node", "own"])
     static let dnsProvider = SettingKey(["dns", "provider"])
     static let dnsSecret = SettingKey(["dns", "secret"])
+    static let heartbeat = SettingKey(["alerts", "heartbeat"])
     static let eabKeyID = SettingKey(["https", "eab_key_id"])
     static let eabHMACKey = SettingKey(["https", "eab_hmac_key"])
 
     /// Whether the value decides which server gets `dns.secret`, so that only root may change it.
     public var selectsDNSServer: Bool { self == .dnsProvider || parts == ["dns", "server"] }
+
+    /// Whether the value is an `[[alert]]`. Its URL decides who gets its token, so only root may change it.
+    public var isAlertTarget: Bool { parts.first == EntryKind.alert.rawValue }
 
     /// Whether the value may contain a secret, so that only ``SettingsEditor/display(_:of:)`` may show it. That
     /// includes every app, because of its `env`, all files, and keys that this version doesn't know.

@@ -135,12 +135,11 @@ extension SettingsEditor {
                     return .table(table)
                 })
         }
-        restore("env", in: "app", identifiedBy: "name") { name in
-            EntryKind.app.key(named: name).flatMap { $0.known(values[$0]) }?.fields?["env"]
-        }
-        for field in ["token", "files"] {
-            restore(field, in: "tunnel", identifiedBy: "name") { name in
-                EntryKind.tunnel.key(named: name).flatMap { $0.known(values[$0]) }?.fields?[field]
+        for kind in EntryKind.allCases where kind.identityField == "name" {
+            for field in kind.fields where field.isSecret {
+                restore(field.key, in: kind.rawValue, identifiedBy: "name") { name in
+                    kind.key(named: name).flatMap { $0.known(values[$0]) }?.fields?[field.key]
+                }
             }
         }
         restore("users", in: "protect", identifiedBy: "path") { path in
@@ -159,6 +158,10 @@ extension SettingsEditor {
         {
             dns["secret"] = SecretMask.restoring(dns["secret"], from: SettingKey.dnsSecret.known(values[.dnsSecret]))
             root["dns"] = .table(dns)
+        }
+        if var alerts = root["alerts"]?.fields, let url = alerts["heartbeat"] {
+            alerts["heartbeat"] = SecretMask.restoring(url, from: SettingKey.heartbeat.known(values[.heartbeat]))
+            root["alerts"] = .table(alerts)
         }
         return root
     }

@@ -14,7 +14,7 @@ extension SettingsEditor {
             return try write(current != nil && node == SecretMask.node ? current : node, at: path.key)
         case .entry(let kind, let key): return try replaceEntry(kind, key, with: try parse(.table).fields ?? [:])
         case .field(let kind, let key, let field):
-            var (table, node) = (try entry(key, mustExist: kind == .app || kind == .tunnel), try parse(field.type))
+            var (table, node) = (try entry(key, mustExist: kind.identityField == "name"), try parse(field.type))
             if field.isSecret { node = SecretMask.restoring(node, from: table[field.key]) ?? node }
             table[field.key] = node
             return try write(.table(table), at: key)

@@ -108,8 +108,11 @@ public struct SettingDefinition: Sendable {
 extension SettingDefinition {
     /// The settings table. Settings are read in this order, and messages name them in this order.
     public static let all: [SettingDefinition] = Array(
-        [cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, lights, log]
-            .joined())
+        [
+            cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, alerts, lights,
+            log,
+        ]
+        .joined())
 
     /// The table in the order of listings and change reports.
     static let listed = all.moving(["floating.interface"], before: "floating.mode")

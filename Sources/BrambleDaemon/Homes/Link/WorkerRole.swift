@@ -18,10 +18,13 @@ struct WorkerRole: Sendable {
     /// task is cancelled.
     ///
     /// Call this on every node, and only while there is work: it writes a shared record.
-    func whileWorker(_ body: @escaping @Sendable () async -> Void) async {
+    /// - Parameter hasRole: Whether this node has the role, for work that older workers can't do.
+    func whileWorker(
+        _ hasRole: @Sendable (WorkerStatus) -> Bool = { $0.isWorker }, body: @escaping @Sendable () async -> Void
+    ) async {
         await withDiscardingTaskGroup { group in
             group.addTask { await daemonState.worker.run(forEach: Self.claimDelay) { await claim(after: $0) } }
-            await daemonState.worker.run(forEach: { $0.isWorker ? true : nil }) { _ in
+            await daemonState.worker.run(forEach: { hasRole($0) ? true : nil }) { _ in
                 if await waitForRecords() { await body() }
             }
         }

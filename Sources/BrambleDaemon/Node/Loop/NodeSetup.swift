@@ -33,6 +33,7 @@ struct NodeSetup: Sendable {
     var programs: ProgramDeployer
     var tunnels: TunnelService
     var dns: DNSService
+    var alerts: AlertService
     var maintenance: MaintenanceService
     var shutdown: Shutdown
     var logger: Logger

@@ -95,6 +95,7 @@ enum StatusBuilder {
         report.cluster.keys = keys
         HomeStatusBuilder.addHomes(of: snapshot, at: now, to: &report)
         report.dns = dns
+        AlertTargets(snapshot).add(to: &report)
         report.dashboard = DashboardStatus(snapshot)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report

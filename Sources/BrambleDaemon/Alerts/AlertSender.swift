@@ -1,0 +1,107 @@
+internal import Alerting
+internal import ClusterState
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Logging
+internal import NodeCore
+internal import Outside
+internal import Settings
+internal import Wire
+
+/// The loop of the node that sends alerts: it drives `AlertScheduler` and `Heartbeat`, and makes their requests.
+struct AlertSender {
+    private enum Event: Sendable {
+        case tick
+        case delivered(AlertMessage, target: String, DeliveryError?)
+        case pinged(DeliveryError?)
+    }
+
+    private let client: AlertClient
+    private let daemonState: DaemonState
+    private let writer: RecordWriter
+    private let logger: Logger
+    private let tickInterval: Duration
+    private var scheduler: AlertScheduler
+    private var heartbeat: (settings: Configuration.Alerts, schedule: Heartbeat)?
+
+    init(delay: Duration, client: AlertClient, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
+        (self.client, self.daemonState, self.logger) = (client, daemonState, logger)
+        writer = RecordWriter(daemonState: daemonState, mailbox: mailbox)
+        tickInterval = min(delay / 4, .seconds(1))
+        scheduler = AlertScheduler(delay: delay)
+    }
+
+    /// Runs until the task is cancelled.
+    mutating func run() async {
+        let (events, continuation) = AsyncStream.makeStream(of: Event.self)
+        await withDiscardingTaskGroup { group in
+            continuation.yield(.tick)
+            for await event in events where !Task.isCancelled {
+                let old = AlertLedger(writer.records)
+                var ledger = old
+                for work in handle(event, &ledger) { group.addTask { continuation.yield(await work()) } }
+                guard ledger != old else { continue }
+                report(failures: ledger.failures, after: old.failures)
+                // The next event must see this change, or a message would be sent again.
+                await writer.update({ [ledger] in ledger.write(changesSince: old, to: &$0) }) { AlertLedger($0) != old }
+            }
+        }
+    }
+
+    /// Handles an event, and returns the tasks to start. Each ends with another event.
+    private mutating func handle(_ event: Event, _ ledger: inout AlertLedger) -> [@Sendable () async -> Event] {
+        let now = MonotonicClock.now()
+        switch event {
+        case .tick:
+            let timer: @Sendable () async -> Event = { [tickInterval] in
+                _ = await sleepUnlessCancelled(tickInterval)
+                return .tick
+            }
+            return [timer] + dueRequests(&ledger, at: now)
+        case .delivered(let message, let target, let error):
+            scheduler.finish(target, error: error, ledger: &ledger, at: now)
+            guard error == nil else { return [] }
+            let text = "Sent to \(target): " + message.alerts.map(\.summary).joined(separator: " ")
+            logger.notice("an alert was sent to \(target): \(message.title)")
+            daemonState.events.record(.alert, text, level: .info)
+        case .pinged(let error): heartbeat?.schedule.finish(error: error, ledger: &ledger, at: now)
+        }
+        return []
+    }
+
+    private mutating func dueRequests(_ ledger: inout AlertLedger, at now: Instant) -> [@Sendable () async -> Event] {
+        let (snapshot, homes, client) = (daemonState.snapshot, daemonState.homeLinks.homes, client)
+        guard let node = snapshot.node, !snapshot.isNodeStale(at: now) else { return [] }
+        let input = AlertScheduler.Input(
+            conditions: AlertConditions.all(snapshot, node, homes: homes, at: now),
+            targets: AlertTargets(snapshot).used,
+            node: node.session.node)
+        var requests: [@Sendable () async -> Event] = []
+        for delivery in scheduler.update(input, ledger: &ledger, at: now) {
+            let message = AlertMessage(delivery.alerts, home: homes?.alertName)
+            requests.append {
+                .delivered(message, target: delivery.target.name, await client.send(message, to: delivery.target))
+            }
+        }
+        let settings = snapshot.configuration.alerts
+        if settings.heartbeat.isEmpty {
+            heartbeat = nil
+            Heartbeat.removeFailure(from: &ledger)
+        } else if heartbeat?.settings != settings {
+            heartbeat = (settings, Heartbeat(interval: settings.heartbeatInterval))
+        }
+        let isAllWell = scheduler.isAllWell(ledger) && AlertConditions.isSiteServed(node)
+        if heartbeat?.schedule.start(isAllWell: isAllWell, at: now) == true {
+            requests.append { .pinged(await client.ping(settings.heartbeat)) }
+        }
+        return requests
+    }
+
+    /// Logs each target that has begun to fail.
+    private func report(failures: [String: String], after old: [String: String]) {
+        for (name, reason) in failures where old[name] == nil {
+            logger.warning("nothing arrives at \(name). \(reason) Bramble keeps trying")
+            daemonState.events.record(.alert, "Nothing arrives at \(name). \(reason)", level: .warning)
+        }
+    }
+}

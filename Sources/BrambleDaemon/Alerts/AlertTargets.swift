@@ -1,0 +1,54 @@
+internal import Alerting
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import NodeCore
+internal import Settings
+
+/// The targets of alerts in this home, and their part of the status.
+struct AlertTargets: Sendable {
+    /// The targets to which this home sends.
+    private(set) var used: [AlertTarget] = []
+    /// All targets, and then the heartbeat.
+    private(set) var statuses: [AlertTargetStatus] = []
+
+    init(_ snapshot: DaemonState.Snapshot) {
+        let settings = snapshot.configuration.alerts
+        guard settings.isEnabled, let node = snapshot.node else { return }
+        let failure = { (name: String) in
+            node.records[RecordKey<DeliveryFailure>(name)].map { TerminalText.escape($0.reason) }
+        }
+        for target in settings.targets {
+            var status = AlertTargetStatus(name: target.name, kind: target.kind.rawValue)
+            // Here, that address would be another machine, which must not get the token.
+            if target.isLocal, SettingRegisters(node.settings).isReceived(SettingKey(["alert", target.name])) {
+                status.isElsewhere = true
+            } else {
+                used.append(target)
+                status.problem = failure(target.name)
+            }
+            statuses.append(status)
+        }
+        guard !settings.heartbeat.isEmpty else { return }
+        let name = AlertTarget.heartbeatName
+        statuses.append(AlertTargetStatus(name: name, kind: name, problem: failure(name)))
+    }
+
+    /// Adds the targets to a status report, with a warning for each that fails.
+    func add(to report: inout StatusReport) {
+        report.alerts = statuses.isEmpty ? nil : statuses
+        report.warnings += statuses.compactMap { status in
+            let subject =
+                status.name == AlertTarget.heartbeatName
+                ? "The heartbeat doesn't arrive." : "Alerts to \(status.name) don't arrive."
+            return status.problem.map {
+                "\(subject) \($0) Bramble keeps trying. After a change, run `bramble alert test`."
+            }
+        }
+    }
+}
+
+extension LinkedHomes {
+    /// The name with which this home signs its alerts; nil if there is no other.
+    var alertName: String? { others.isEmpty || own.isRemoved ? nil : own.name }
+}

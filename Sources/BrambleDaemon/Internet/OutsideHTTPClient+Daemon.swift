@@ -1,0 +1,12 @@
+internal import ControlAPI
+internal import Glibc
+internal import Outside
+
+extension OutsideHTTPClient {
+    /// Creates a client that names this version, and trusts the roots in `SSL_CERT_FILE` if that is set.
+    static func forDaemon() -> OutsideHTTPClient {
+        OutsideHTTPClient(
+            userAgent: "bramble/\(Version.current)", trustRootsFile: getenv("SSL_CERT_FILE").map { String(cString: $0) }
+        )
+    }
+}

@@ -1,0 +1,117 @@
+public import Alerting
+
+extension Configuration {
+    /// Each `[[alert]]`, and the `[alerts]` section.
+    public struct Alerts: Hashable, Sendable {
+        /// The max size of a URL or a token, in bytes.
+        public static let maxSecretSize = 2 << 10
+
+        /// The services that get alerts.
+        public var targets: [AlertTarget] = []
+        /// How long a failure must last until it is reported.
+        public var delay = Duration.seconds(30)
+        /// The URL that is requested while all is well; empty for none. It is a secret.
+        public var heartbeat = ""
+        /// How often that URL is requested.
+        public var heartbeatInterval = Duration.seconds(30)
+
+        /// Whether there is anything to send.
+        public var isEnabled: Bool { !targets.isEmpty || !heartbeat.isEmpty }
+
+        /// Whether `name` can be a target's name.
+        public static func isValidName(_ name: String) -> Bool {
+            name.utf8.count <= AlertTarget.maxNameLength && name != AlertTarget.heartbeatName
+                && (try? App.parseName(.string(name))) != nil
+        }
+    }
+
+    /// Reads each `[[alert]]`.
+    mutating func readAlertTargets(_ reader: inout SettingReader) {
+        var targets: [AlertTarget] = []
+        reader.forEachArrayTable("alert", keys: SectionField.alert.map(\.field.key)) { reader, section in
+            let target = reader.read(SectionField.alert, in: section, defaults: AlertTarget())
+            if !reader.hasErrors(in: section + ".") {
+                for (key, problem) in Alerts.problems(of: target, among: targets) {
+                    reader.report("\(section).\(key)", nil, problem)
+                }
+            }
+            targets.append(target)
+        }
+        if targets.count > AlertTarget.maxCount {
+            let problem = SettingProblem("is there \(targets.count) times, and \(AlertTarget.maxCount) are the most")
+            reader.report("alert[\(AlertTarget.maxCount)]", nil, problem)
+        }
+        alerts.targets = targets
+    }
+}
+
+/// Parsing and validation. No message includes a URL or a token.
+extension Configuration.Alerts {
+    static func parseName(_ node: TOMLNode) throws(SettingProblem) -> String {
+        guard let name = node.text, isValidName(name) else {
+            throw SettingProblem(
+                "must be 1 to \(AlertTarget.maxNameLength) small letters, digits and hyphens, such as \"phone\", and "
+                    + "not \"\(AlertTarget.heartbeatName)\"")
+        }
+        return name
+    }
+
+    static func parseURL(_ node: TOMLNode) throws(SettingProblem) -> String {
+        guard node != SecretMask.node else { throw SecretMask.problem() }
+        guard let url = node.text, url.utf8.count <= maxSecretSize, url.isEmpty || AlertTarget.isValidURL(url) else {
+            throw SettingProblem(
+                "must be a URL of at most \(maxSecretSize >> 10) KB that starts with https:// or http://",
+                advice: "It can't have spaces, a password or a #.")
+        }
+        return url
+    }
+
+    static func parseToken(_ node: TOMLNode) throws(SettingProblem) -> String {
+        guard node != SecretMask.node else { throw SecretMask.problem() }
+        guard let token = node.text, token.utf8.count <= maxSecretSize,
+            token.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
+        else {
+            throw SettingProblem("must be at most \(maxSecretSize >> 10) KB of ASCII text without spaces, in quotes")
+        }
+        return token
+    }
+
+    static func parseChat(_ node: TOMLNode) throws(SettingProblem) -> String {
+        if case .integer(let id) = node { return String(id) }
+        guard let chat = node.text, chat.isEmpty || Int64(chat) != nil || isChannel(chat) else {
+            throw SettingProblem("must be the number of a chat, such as \"-100123456\", or a channel: \"@name\"")
+        }
+        return chat
+    }
+
+    private static func isChannel(_ text: String) -> Bool {
+        text.hasPrefix("@") && text.utf8.count <= 64 && TOMLNode.isBareKey(String(text.dropFirst()))
+    }
+
+    /// The problems with combinations of valid fields, each with its key.
+    fileprivate static func problems(of target: AlertTarget, among others: [AlertTarget]) -> [(String, SettingProblem)]
+    {
+        var problems: [(String, SettingProblem)] = []
+        let unused = SettingProblem("can't be used with kind = \"\(target.kind.rawValue)\"", advice: "Remove it.")
+        if others.contains(where: { $0.name == target.name }) {
+            problems.append(("name", SettingProblem("is the name of another alert, too", advice: "Rename one.")))
+        }
+        guard target.kind == .telegram else {
+            if target.url.isEmpty { problems.append(("url", SettingProblem("is missing"))) }
+            if !target.chat.isEmpty { problems.append(("chat", unused)) }
+            if [.slack, .discord].contains(target.kind), !target.token.isEmpty { problems.append(("token", unused)) }
+            if target.kind == .gotify, target.token.isEmpty, !target.url.contains("token=") {
+                problems.append(("token", SettingProblem("is missing", advice: "Add the token of an app in Gotify.")))
+            }
+            return problems
+        }
+        // The token becomes a part of the URL.
+        let parts = target.token.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+        if parts.count != 2 || !parts.allSatisfy(TOMLNode.isBareKey) {
+            problems.append(("token", SettingProblem("must be the bot's token from BotFather, like 123456:ABC-DEF")))
+        }
+        if target.chat.isEmpty { problems.append(("chat", SettingProblem("is missing", advice: "Add the chat's ID."))) }
+        if target.url.contains("?") { problems.append(("url", SettingProblem("can't have a query"))) }
+        return problems
+    }
+}
