@@ -71,7 +71,8 @@ def scoped_token(node: Node, scope: str) -> str:
     return made.stdout.strip()
 
 
-def boot_card(node: Node, contents: bytes, name: str = "admin-password.txt", is_locked: bool = False) -> tuple[str, str]:
+def boot_card(node: Node, contents: bytes, name: str = "admin-password.txt",
+              is_locked: bool = False) -> tuple[str, str]:
     """Runs what a card runs at boot, with this file on a read-only boot partition that exists only meanwhile.
 
     Returns the names that are left on the partition, and the notice for the owner."""

@@ -10,6 +10,8 @@ import sys
 import tarfile
 
 from cluster_settings import PLUM
+from dashboard import PASSWORD, READ_ONLY_PASSWORD, set_password
+from dashboard_access import call, scoped_token, sign_in
 from issuer import ADDRESS, DIRECTORY, Issuer
 from lab import FLOATING, Lab
 from node import Node
@@ -36,7 +38,7 @@ def publish(node: Node, text: str, *options: str) -> dict:
 
 
 def fill(lab: Lab) -> dict:
-    """Releases, a removal, a draft, a host's site, a token, certificates and settings. Returns what a test needs."""
+    """Releases, a draft, a host's site, tokens, certificates, settings and passwords. Returns what a test needs."""
     node, issuer = lab.nodes[0], Issuer(lab, lifetime=TWENTY_YEARS)
     issuer.lead(NAME, FLOATING)
     issuer.lead(FAILING, ADDRESS)
@@ -61,6 +63,12 @@ def fill(lab: Lab) -> dict:
         command(node, "config", "set", 'protect."/private".users.ann', PLUM)
         command(node, "config", "set", "http.idle_timeout", "31s")
         known["change"] = command(node, "config", "set", "http.idle_timeout", "32s")["id"]
+    if "--admin" in node.run_command("password", "--help").stdout:
+        set_password(node)
+        set_password(node, READ_ONLY_PASSWORD, "--read-only")
+        call(node, "DELETE", "/api/session", sign_in(node))
+        known["passwords"] = {"admin": PASSWORD, "read": READ_ONLY_PASSWORD}
+        known["scoped"] = {scope: scoped_token(node, scope) for scope in ("admin", "read", f"site:{HOST}")}
     node.stop()
     return known
 

@@ -140,7 +140,8 @@ def test_an_older_node_passes_on_passwords_and_scoped_tokens_and_accepts_neither
     new, old = (second, first) if first.program == os.environ["BRAMBLE_OLD"] else (first, second)
     lab.start()
     wait_shared(lab)
-    subprocess.run(new.command("password", "--admin", "--socket", new.socket_path), input=PASSWORD, text=True, check=True)
+    setting = new.command("password", "--admin", "--socket", new.socket_path)
+    subprocess.run(setting, input=PASSWORD, text=True, timeout=60, check=True)
     tokens = {scope: scoped_token(new, scope) for scope in ("site", "read", "admin")}
     new_token(new)
     lab.wait_until(lambda: known(old) == ["laptop"], "it has the one token that it understands")

@@ -127,11 +127,21 @@ def test_each_scope_has_its_rights_and_no_more(single):
         assert set(statuses.values()) <= {200, 401, 403}, statuses
         return {name for name, status in statuses.items() if status == 200}
 
+    def upload(token: str, query: str) -> tuple:
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/octet-stream"}
+        archive = Path(single.directory, "site.zip").read_bytes()
+        return single.http(f"/api/site/archive{query}", node.address, "POST", headers, PORT, 120, archive)
+
     admins = {"admin", "admin session"}
-    assert allowed(lambda token: curl(single, node, token, "-T", "site.zip")) == {"sites", "site"}
-    assert allowed(lambda token: curl(single, node, token, "-T", "site.zip", place=f"s/{BLOG}")) == {"sites", f"site:{BLOG}"}
+    site, blog = {"site"}, {f"site:{BLOG}"}
+    assert allowed(lambda token: curl(single, node, token, "-T", "site.zip")) == {"sites"} | site
+    assert allowed(lambda token: curl(single, node, token, "-T", "site.zip", place=f"s/{BLOG}")) == {"sites"} | blog
+    assert allowed(lambda token: upload(token, "")) == admins | site
+    assert allowed(lambda token: upload(token, f"?site={BLOG}")) == admins | blog
     assert allowed(lambda token: call(node, "GET", "/api/status", token)) == admins | {"read", "read session"}
     assert allowed(lambda token: call(node, "GET", "/api/tokens", token)) == admins
+    apps = {name for name, token in holders.items() if call(node, "GET", "/api/apps/book", token)[0] != 403}
+    assert apps == admins | {"app:book"} and call(node, "GET", "/api/apps/other", holders["app:book"])[0] == 403
     assert call(node, "POST", "/api/tokens", admin, {"name": "x", "scope": "site:book.bramble-app"})[0] == 400
     assert call(node, "DELETE", "/api/tokens/read", admin)[0] == 200
     assert role(node, holders["read"]) == 401
@@ -176,8 +186,8 @@ def test_the_commands_in_the_manual(single):
     single.wait_formed()
 
     def run(commands: str, typed: str = "") -> str:
-        script = f'sudo() {{ shift; nsenter --net=/run/netns/{node.namespace} {node.program} "$@" --socket {node.socket_path}; }}\n'
-        return subprocess.run(["bash", "-ec", script + commands], input=typed, capture_output=True, text=True, timeout=60,
+        script = f'sudo() {{ shift; {" ".join(node.command())} "$@" --socket {node.socket_path}; }}\n{commands}'
+        return subprocess.run(["bash", "-ec", script], input=typed, capture_output=True, text=True, timeout=60,
                               check=True).stdout
 
     run(block("access.md", "password --admin"), PASSWORD)

@@ -1,6 +1,7 @@
 """Where the first admin password may come from: a browser in a new cluster, and a file on a card."""
 
 import os
+import re
 import tarfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -18,14 +19,16 @@ pytestmark = pytest.mark.dashboard
 AN_HOUR = 3600
 
 
-def setup(node: Node) -> str:
+def verdict(node: Node) -> str:
     """Whether a browser may set the password: "open", "has password" or the reason against it."""
     status = call(node, "GET", "/api/setup")[1]
-    return "has password" if status["has_password"] else "open" if status["can_set_first_password"] else status["reason"]
+    if status["has_password"]:
+        return "has password"
+    return "open" if status["can_set_first_password"] else status["reason"]
 
 
-def wait_setup(node: Node, expected: str) -> None:
-    node.lab.wait_until(lambda: setup(node) == expected, f"{node.name} says {expected}")
+def wait_verdict(node: Node, expected: str) -> None:
+    node.lab.wait_until(lambda: verdict(node) == expected, f"{node.name} says {expected}")
 
 
 def claim(node: Node, password: str = PASSWORD) -> tuple[int, dict]:
@@ -33,7 +36,7 @@ def claim(node: Node, password: str = PASSWORD) -> tuple[int, dict]:
 
 
 def assert_closed(node: Node, reason: str, advice: str = "admin-password.txt") -> None:
-    wait_setup(node, reason)
+    wait_verdict(node, reason)
     status, answer = claim(node)
     assert (status, answer["error"]["code"]) == (403, "setup_closed") and advice in answer["error"]["message"]
 
@@ -57,7 +60,7 @@ def test_the_window_opens_when_any_machine_boots_and_not_when_a_daemon_restarts(
 
         third.kill()
         power_on(third)
-        wait_setup(first, "open")
+        wait_verdict(first, "open")
         second.kill()
         lab.wait_until(lambda: first.status().members[second.name] == "dead", "it is known to be off")
         status, session = claim(first)
@@ -69,9 +72,9 @@ def test_the_window_opens_when_any_machine_boots_and_not_when_a_daemon_restarts(
             node.kill()
         power_on(second)
         lab.wait_until(lambda: second.status().report["site"], "it serves")
-        lab.stays_true(lambda: setup(second) == "not_ready", "it offers no password", seconds=12)
+        lab.stays_true(lambda: verdict(second) == "not_ready", "it offers no password", seconds=12)
         power_on(first)
-        wait_setup(second, "has password")
+        wait_verdict(second, "has password")
 
 
 def test_one_of_several_browsers_wins_and_later_pis_join_its_cluster():
@@ -79,7 +82,7 @@ def test_one_of_several_browsers_wins_and_later_pis_join_its_cluster():
         early, late = lab.nodes[:2], lab.nodes[2:]
         gather(*early)
         for node in early:
-            wait_setup(node, "open")
+            wait_verdict(node, "open")
         with ThreadPoolExecutor(4) as pool:
             answers = list(pool.map(lambda number: claim(early[number % 2], f"password {number}"), range(4)))
         assert sorted(status for status, _ in answers) == [200, 409, 409, 409], answers
@@ -98,7 +101,7 @@ def test_what_makes_a_cluster_used_closes_it_on_every_node():
         first, second = lab.nodes
         gather(first, second)
         close(lab, first)
-        wait_setup(first, "open")
+        wait_verdict(first, "open")
         second.configuration["hooks"] = {"on_leader": ["/bin/true"]}
         second.write_configuration()
         second.reload()
@@ -106,7 +109,7 @@ def test_what_makes_a_cluster_used_closes_it_on_every_node():
         del second.configuration["hooks"]
         second.write_configuration()
         second.reload()
-        wait_setup(first, "open")
+        wait_verdict(first, "open")
 
         config(second, "set", "site.listings", "true")
         config(second, "unset", "site.listings")
@@ -121,8 +124,10 @@ def test_a_card_that_was_prepared_is_not_new(reason):
         node = lab.nodes[0]
         if reason == "published":
             write(f"{node.site_path}/index.html", "mine")
+        elif reason == "key_in_file":
+            node.configuration["cluster"] = {"key": lab.key}
         else:
-            node.configuration |= {"cluster": {"key": lab.key}} if reason == "key_in_file" else {"https": {"redirect": True}}
+            node.configuration["site"]["listings"] = True
         power_on(node)
         assert_closed(node, reason)
 
@@ -140,8 +145,7 @@ def test_a_removed_password_does_not_open_the_cluster_again():
 def make_old(node: Node) -> None:
     """Gives a stopped node the random group number that versions without the dashboard chose."""
     file = Path(node.data_path) / "pairing"
-    lines = file.read_text(encoding="utf-8").splitlines()
-    file.write_text("".join(("group 1234" if line.startswith("group") else line) + "\n" for line in lines), encoding="utf-8")
+    file.write_bytes(re.sub(rb"\ngroup \w+", b"\ngroup 1234", file.read_bytes()))
 
 
 def test_a_new_pi_neither_is_claimed_beside_a_cluster_nor_opens_the_old_one_that_it_joins():
@@ -169,7 +173,7 @@ def test_an_update_opens_no_data_folder_of_an_earlier_version(name):
         with tarfile.open(f"{FOLDER}/{name}") as archive:
             archive.extractall(node.directory)
         power_on(node)
-        lab.wait_until(lambda: setup(node) in ("existing_cluster", "has password"), "it is known not to be new")
+        lab.wait_until(lambda: verdict(node) in ("existing_cluster", "has password"), "it is known not to be new")
         assert claim(node)[0] in (403, 409)
 
 
@@ -212,7 +216,8 @@ def test_a_file_replaces_a_forgotten_password_once_but_not_from_a_newly_flashed_
 
 
 @pytest.mark.parametrize(("contents", "is_locked", "advice"), [
-    (b"short", False, "8 to 72"), (PASSWORD.encode("utf-16"), False, "UTF-8"), (PASSWORD.encode(), True, "can't be removed")])
+    (b"short", False, "8 to 72"), (PASSWORD.encode("utf-16"), False, "UTF-8"),
+    (PASSWORD.encode(), True, "can't be removed")], ids=["short", "utf-16", "locked"])
 def test_a_file_that_cannot_be_used_stays_and_the_owner_is_told(single, contents, is_locked, advice):
     node = single.nodes[0]
     left, notice = boot_card(node, contents, is_locked=is_locked)

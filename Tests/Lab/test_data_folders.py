@@ -6,6 +6,7 @@ import tarfile
 
 import pytest
 from cluster_settings import get, status_at
+from dashboard_access import role, sign_in
 from data_folder import FOLDER, HOST, NAME, command
 from lab import FLOATING
 from test_upload import curl, shell
@@ -39,6 +40,10 @@ def test_everything_is_still_there(single, name):
         assert get(node, "http.idle_timeout") == "32s"
         command(node, "config", "undo", known["change"])
         assert get(node, "http.idle_timeout") == "31s"
+
+    if "passwords" in known:
+        assert [role(node, sign_in(node, password)) for password in known["passwords"].values()] == ["admin", "read"]
+        assert [role(node, token) for token in known["scoped"].values()] == ["admin", "read", 403]
 
     numbers = [release.get("number") for release in command(node, "releases")]
     assert known["numbers"]["removed"] not in numbers

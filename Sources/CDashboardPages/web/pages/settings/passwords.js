@@ -8,7 +8,10 @@ import { badge, button, card, confirmDialog, field, formDialog, h, load, row, st
 
 const secret = { type: "password", required: true, autocomplete: "new-password" };
 
-/** Lets a password manager tell the two passwords apart. @param {string} name */
+/**
+ * Lets a password manager tell the two passwords apart.
+ * @param {string} name
+ */
 const userName = (name) => h("input", { hidden: true, autocomplete: "username", value: name });
 
 const newPasswordFields = () => [
