@@ -1,3 +1,5 @@
+internal import Settings
+
 /// A tunnel, and its connector on each node.
 public struct TunnelStatus: Codable, Hashable, Sendable {
     /// The connector on one node.
@@ -66,6 +68,9 @@ public struct TunnelStatus: Codable, Hashable, Sendable {
     public var program: String?
     /// The connectors of the nodes that are alive, sorted by name.
     public var connectors: [Connector]
+
+    /// Whether the connector is cloudflared.
+    public var isCloudflare: Bool { kind == Configuration.Tunnel.Kind.cloudflare.rawValue }
 
     /// Creates a tunnel's status.
     public init(name: String, kind: String, port: UInt16, program: String?, connectors: [Connector]) {

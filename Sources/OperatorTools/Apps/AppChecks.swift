@@ -1,4 +1,5 @@
 internal import Balancing
+internal import ControlAPI
 internal import ReverseProxy
 internal import Settings
 internal import Wire

@@ -1,4 +1,5 @@
 internal import Balancing
+internal import ControlAPI
 internal import LinuxPlatform
 internal import ReverseProxy
 internal import Settings

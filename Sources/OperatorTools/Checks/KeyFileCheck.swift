@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import SystemPackage
 
 /// Checks the permissions of the configuration file, which holds the cluster key.

@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import Settings
 
 /// Checks that the hardware for the status LEDs is present: GPIO lines, or the board's activity (ACT) LED.

@@ -50,7 +50,4 @@ public struct TunnelTable {
 extension TunnelStatus {
     /// The URL to which the connector must send visitors.
     public var service: String { "http://localhost:\(port)" }
-
-    /// Whether the connector is cloudflared.
-    public var isCloudflare: Bool { kind == Configuration.Tunnel.Kind.cloudflare.rawValue }
 }

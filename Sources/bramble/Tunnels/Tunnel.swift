@@ -20,7 +20,8 @@ struct Tunnel: ParsableCommand {
               bramble tunnel update cloudflare
               bramble tunnel remove cloudflare
             """,
-        subcommands: [Add.self, List.self, Update.self, Remove.self, Supervise.self], defaultSubcommand: List.self)
+        subcommands: [Add.self, List.self, Update.self, Remove.self, Download.self, Supervise.self],
+        defaultSubcommand: List.self)
 
     /// Validates a tunnel's name, and returns the pseudo host of its program. The error omits the name, which may be a
     /// misplaced token.
@@ -123,6 +124,24 @@ struct Tunnel: ParsableCommand {
             _ = try? options.daemon.client.send(removeProgram)
             try options.print(change, as: SettingsText.change)
         }
+    }
+
+    struct Download: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Give all nodes cloudflared for a tunnel that may not exist yet. The dashboard starts this.",
+            discussion: """
+                EXAMPLES
+                  bramble tunnel download cloudflare
+                """,
+            shouldDisplay: false)
+
+        @Argument(help: "The tunnel's name.")
+        var name: String
+
+        @OptionGroup var program: TunnelProgramOptions
+        @OptionGroup var daemon: DaemonOptions
+
+        func run() async throws { try await program.publish(for: name, isCloudflare: true, daemon) }
     }
 
     struct Supervise: ParsableCommand {

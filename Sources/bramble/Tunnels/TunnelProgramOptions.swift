@@ -23,7 +23,7 @@ struct TunnelProgramOptions: ParsableArguments {
     func validate() throws {
         guard let from else { return }
         guard files.isEmpty else { throw ValidationError("Use --program or --from, not both.") }
-        guard from.utf8.count <= 2048, from.hasPrefix("https://") || from.hasPrefix("http://") else {
+        guard TunnelEntry.isValidMirror(from) else {
             throw ValidationError("--from must be an address that starts with https://.")
         }
     }

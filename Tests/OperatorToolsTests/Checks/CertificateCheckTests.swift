@@ -1,5 +1,6 @@
 import Certificates
 import ClusterState
+import ControlAPI
 import LinuxPlatform
 import Publishing
 import Testing

@@ -1,3 +1,4 @@
+import ControlAPI
 import DHCP
 import NodeCore
 import Testing

@@ -1,3 +1,4 @@
+import ControlAPI
 import Exchange
 import LinuxPlatform
 import Testing

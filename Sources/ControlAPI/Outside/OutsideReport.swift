@@ -1,11 +1,10 @@
-public import ControlAPI
 internal import Homes
 internal import Settings
 
 /// The conclusions of `bramble check --outside`, in the order in which a visitor's request meets each part.
-public struct OutsideReport: Hashable, Sendable, Encodable {
+public struct OutsideReport: Hashable, Sendable, Codable {
     /// The overall result.
-    public enum Verdict: String, Sendable, Encodable {
+    public enum Verdict: String, Sendable, Codable, CaseIterable {
         /// A request to the public address or the name has arrived, and nothing is broken.
         case reachable
         /// Something keeps visitors out of this home.
@@ -15,7 +14,7 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case name, ipv4, ipv6, findings, verdict
+        case name, ipv4, ipv6, findings, verdict, summary
         case isStandby = "is_standby"
     }
 
@@ -31,6 +30,8 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
     public let findings: [Finding]
     /// The overall result.
     public let verdict: Verdict
+    /// The overall result, as a clause.
+    public let summary: String
 
     /// Draws the conclusions from the daemon's facts.
     public init(_ facts: OutsideFacts) {
@@ -49,6 +50,7 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
         isStandby = names.route == .linkedHome && !names.findings.contains { $0.severity == .problem }
         let hasArrived = isStandby ? ports.isReachable : names.isServedElsewhere || ports.hasArrived
         verdict = findings.contains { $0.severity == .problem } ? .unreachable : hasArrived ? .reachable : .unknown
+        summary = Self.summary(of: verdict, for: facts.name ?? "the site", isStandby: isStandby)
     }
 
     /// The command's exit status.
@@ -60,20 +62,16 @@ public struct OutsideReport: Hashable, Sendable, Encodable {
         }
     }
 
-    /// Renders the findings and the verdict.
-    public func text(terminal: TerminalInfo) -> String {
-        let site = name ?? "the site"
+    private static func summary(of verdict: Verdict, for site: String, isStandby: Bool) -> String {
         let elsewhere = "visitors can reach \(site) in another home"
-        let summary =
-            switch verdict {
-            case .reachable where isStandby: "\(elsewhere), and this home could take over"
-            case .unreachable where isStandby: "\(elsewhere), but this home could not take over"
-            case .unknown where isStandby: "\(elsewhere), but it isn't known whether this home could take over"
-            case .reachable: "visitors can reach \(site)"
-            case .unreachable: "some or all visitors can't reach \(site)"
-            case .unknown: "it isn't known whether visitors can reach \(site)"
-            }
-        return CheckReport(findings: findings).text(terminal: terminal, summary: TerminalText.escape(summary))
+        return switch verdict {
+        case .reachable where isStandby: "\(elsewhere), and this home could take over"
+        case .unreachable where isStandby: "\(elsewhere), but this home could not take over"
+        case .unknown where isStandby: "\(elsewhere), but it isn't known whether this home could take over"
+        case .reachable: "visitors can reach \(site)"
+        case .unreachable: "some or all visitors can't reach \(site)"
+        case .unknown: "it isn't known whether visitors can reach \(site)"
+        }
     }
 
     private static func site(_ facts: OutsideFacts) -> Finding {

@@ -1,4 +1,3 @@
-public import ControlAPI
 public import Settings
 
 /// The settings that `bramble tunnel add` writes.
@@ -13,7 +12,8 @@ public struct TunnelEntry {
     public var port: UInt16
     /// The names of the headers that are believed.
     public var trustedHeaders: [String] = []
-    private var files: [String: TOMLNode] = [:]
+    /// The text of each file, by name.
+    public var files: [String: String] = [:]
 
     /// Creates an entry with the port that the tunnel `name` already has, or else with the first free one.
     public init(name: String, in status: StatusReport) {
@@ -26,16 +26,9 @@ public struct TunnelEntry {
         port = tunnels.first { $0.name == name }?.port ?? free ?? Configuration.Tunnel.defaultPort
     }
 
-    /// Adds a file, given as `PATH` or `NAME=PATH`.
-    public mutating func addFile(_ argument: String) throws(FileEditError) {
-        let parts = argument.split(separator: "=", maxSplits: 1).map(String.init)
-        let hasName = parts.count == 2 && !parts[0].contains("/")
-        let path = hasName ? parts[1] : argument
-        let name = hasName ? parts[0] : String(path.split(separator: "/").last ?? "")
-        guard files[name] == nil else {
-            throw FileEditError("two files are called \(TerminalText.escape(name)). Write NAME=PATH to rename one.")
-        }
-        files[name] = .string(try InputFile.readText(path))
+    /// Whether cloudflared can be downloaded from this URL of a folder.
+    public static func isValidMirror(_ url: String) -> Bool {
+        url.utf8.count <= 2048 && !url.utf8.contains(0) && (url.hasPrefix("https://") || url.hasPrefix("http://"))
     }
 
     /// Reads the token from what a person has pasted or piped.
@@ -55,7 +48,7 @@ public struct TunnelEntry {
     public var value: String {
         TOMLNode.table([
             "kind": .string(kind.rawValue), "token": .string(token), "command": .string(command),
-            "files": .table(files), "port": .integer(Int64(port)),
+            "files": .table(files.mapValues(TOMLNode.string)), "port": .integer(Int64(port)),
             "trusted_headers": .array(trustedHeaders.map(TOMLNode.string)),
         ]).line
     }

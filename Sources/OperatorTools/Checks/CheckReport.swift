@@ -1,62 +1,5 @@
+public import ControlAPI
 internal import Settings
-
-/// The result of one check of `bramble check`, with advice.
-public struct Finding: Hashable, Sendable, Codable {
-    /// The severity of a finding.
-    public enum Severity: String, Hashable, Sendable, Codable {
-        /// Nothing is wrong.
-        case good
-        /// The node works, but with limitations.
-        case warning
-        /// Something will not work.
-        case problem
-
-        /// The symbol printed before the finding.
-        public var symbol: String {
-            switch self {
-            case .good: "✓"
-            case .warning: "!"
-            case .problem: "✗"
-            }
-        }
-    }
-
-    /// The finding's severity.
-    public var severity: Severity
-    /// What was checked, in a word or two, such as `site`.
-    public var subject: String
-    /// The description of the result.
-    public var message: String
-    /// What still works despite the problem; nil for a good finding.
-    public var unaffected: String?
-    /// How to fix the problem; nil for a good finding.
-    public var advice: String?
-
-    /// A finding that nothing is wrong.
-    public static func good(_ subject: String, _ message: String) -> Finding {
-        Finding(severity: .good, subject: subject, message: message)
-    }
-
-    /// A finding that the node works, but with limitations.
-    public static func warning(
-        _ subject: String, _ message: String, unaffected: String? = nil, advice: String
-    ) -> Finding {
-        Finding(severity: .warning, subject: subject, message: message, unaffected: unaffected, advice: advice)
-    }
-
-    /// A finding that something will not work.
-    public static func problem(
-        _ subject: String, _ message: String, unaffected: String? = nil, advice: String
-    ) -> Finding {
-        Finding(severity: .problem, subject: subject, message: message, unaffected: unaffected, advice: advice)
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case subject, unaffected, advice
-        case severity = "mark"
-        case message = "found"
-    }
-}
 
 /// All findings of `bramble check`.
 public struct CheckReport: Hashable, Sendable, Codable {
@@ -97,5 +40,12 @@ public struct CheckReport: Hashable, Sendable, Codable {
             LineWrap.lines(of: TerminalText.escape($0), width: terminal.width - 2, indent: 4)
         }
         return wrapped.enumerated().map { ($0 == 0 ? symbol : " ") + " " + $1 }
+    }
+}
+
+extension OutsideReport {
+    /// Renders the findings and the verdict.
+    public func text(terminal: TerminalInfo) -> String {
+        CheckReport(findings: findings).text(terminal: terminal, summary: TerminalText.escape(summary))
     }
 }

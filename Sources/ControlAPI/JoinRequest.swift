@@ -1,4 +1,3 @@
-public import ControlAPI
 internal import Homes
 
 /// An invitation code as a person has pasted it, checked before the daemon gets it.
