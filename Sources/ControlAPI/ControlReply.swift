@@ -38,6 +38,10 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var pending: UInt32?
     /// The settings in force, if requested.
     public var settings: SettingsListing?
+    /// The table of settings, if requested.
+    public var settingsTable: SettingsTable?
+    /// Why a change of the settings was refused, if its values are the reason.
+    public var rejection: SettingsRejection?
     /// The value of one setting, if requested.
     public var setting: SettingValueReport?
     /// The latest changes of the settings, newest first, if requested.

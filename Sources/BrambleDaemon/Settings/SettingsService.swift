@@ -20,6 +20,8 @@ actor SettingsService: Service {
     private(set) var file: Configuration.LoadResult
     /// The cluster's settings that are in force.
     private(set) var store: SettingsStore
+    /// The timers of the provisional changes in `store`.
+    private(set) var undoTimers: ProvisionalChangeTimers
     /// Settings that need a restart have the values that the daemon started with.
     private var running: Configuration
     private let subscribers: [any SettingsSubscriber]
@@ -47,6 +49,7 @@ actor SettingsService: Service {
         (self.mailbox, self.fileWriter, self.daemonState) = (mailbox, fileWriter, daemonState)
         (self.subscribers, self.sharedFiles, self.restart, self.logger) = (subscribers, sharedFiles, restart, logger)
         verifier = SettingsVerifier(startup.resolved.configuration, daemonState: daemonState)
+        undoTimers = ProvisionalChangeTimers(mailbox: mailbox)
         (events, eventQueue) = AsyncStream.makeStream()
     }
 
@@ -94,6 +97,7 @@ actor SettingsService: Service {
     func run() async {
         warnings.update(ResolvedConfiguration(file: file, values: store.orderedValues), file: file, store: store)
         publishWarnings()
+        undoTimers.update(store.shared.provisionalChanges)
         for await event in events.cancelOnGracefulShutdown() {
             switch event {
             case .task(let task): await execute(task)
@@ -104,6 +108,7 @@ actor SettingsService: Service {
             }
         }
         eventQueue.finish()
+        undoTimers.update([])
         verification?.cancel()
         for continuation in (waiting ?? [:]).values { continuation.resume(returning: .interrupted) }
         waiting = nil
@@ -134,6 +139,7 @@ actor SettingsService: Service {
         SettingsEvents.record(changesFrom: store, to: newStore, in: daemonState)
         warnings.storeChanged(from: store, to: newStore)
         store = newStore
+        undoTimers.update(store.shared.provisionalChanges)
         await apply()
         mailbox.post(.updateSettings { replica, _ in replica.commitCompleted(generation) })
         daemonState.settingsCommits.update { $0 += 1 }
@@ -171,7 +177,7 @@ actor SettingsService: Service {
 
     private func logUndoneChanges(in newStore: SettingsStore) {
         let known = Set(store.shared.history.filter { $0.undoReason != nil }.map(\.stamp.nonce))
-        for change in newStore.shared.history where !known.contains(change.stamp.nonce) {
+        for change in newStore.shared.effectiveHistory where !known.contains(change.stamp.nonce) {
             guard let reason = change.undoReason.map(TerminalText.escape) else { continue }
             logger.warning("change \(change.stamp.number) of the settings was undone. On \(reason)")
         }

@@ -35,6 +35,10 @@ struct SettingsWarnings {
                 + "all, run `bramble config set \(Self.shellWord("\($0)")) VALUE`, or `bramble config unset` for the "
                 + "default."
         }
+        others += store.shared.provisionalChanges.map {
+            "Change \($0.change.stamp.number) of the settings is undone within \($0.seconds) s, unless you keep it. "
+                + "If all works, run `bramble config keep`."
+        }
         let held = FileChanges(from: store.baseline.values, to: file, cluster: store.values).heldRemovals
         let names = held.map(\.key).filter { !$0.isProtection || $0.isProtectedArea }.map(\.description)
         guard !names.isEmpty else { return }

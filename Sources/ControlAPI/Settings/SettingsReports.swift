@@ -31,20 +31,8 @@ public struct SettingValueReport: Codable, Hashable, Sendable {
 
     /// Creates the report of a value.
     public init(path: String, _ node: TOMLNode?) {
-        (self.path, value) = (path, node.map(Self.json) ?? .null)
+        (self.path, value) = (path, node.map(JSONValue.init) ?? .null)
         text = if case .string(let text)? = node { text } else { node?.line ?? "" }
-    }
-
-    private static func json(_ node: TOMLNode) -> JSONValue {
-        switch node {
-        case .string(let text): .string(text)
-        case .integer(let number): .integer(number)
-        case .float(let number): number.isFinite ? .number(number) : .null
-        case .boolean(let flag): .bool(flag)
-        case .dateTime: .null
-        case .array(let elements): .array(elements.map(json))
-        case .table(let fields): .object(fields.mapValues(json))
-        }
     }
 }
 
@@ -126,6 +114,13 @@ public struct SettingsChangeReport: Codable, Hashable, Sendable {
     public var notes: [String]
     /// Where the change is in force; nil if nothing was sent to the nodes.
     public var nodes: Nodes?
+    /// The seconds after which the change is undone unless it is kept; nil if it stays.
+    public var undoAfter: UInt16?
+
+    enum CodingKeys: String, CodingKey {
+        case id, differences, notes, nodes
+        case undoAfter = "undo_after"
+    }
 
     /// Creates a report.
     public init(id: String? = nil, differences: [SettingDifference], notes: [String] = [], nodes: Nodes? = nil) {

@@ -39,6 +39,12 @@ public enum SettingsRequest: Hashable, Sendable {
     case undo(change: String?)
     /// Confirms the removals that wait on this node.
     case confirm
+    /// Returns the table of settings with their values.
+    case table
+    /// Makes a change that has several edits, or conditions.
+    case update(SettingsUpdate)
+    /// Keeps a provisional change; nil for the latest one.
+    case keep(change: String?)
     /// Gives all nodes the owner's certificate chain and key, as PEM.
     case setCertificate(pem: String)
     /// Lists the cards' SSH keys.
@@ -54,8 +60,9 @@ public enum SettingsRequest: Hashable, Sendable {
     /// Whether the request may change the settings.
     public var isChange: Bool {
         switch self {
-        case .show, .get, .history, .diff, .dryRun, .preview, .sshKeys: false
-        case .set, .unset, .apply, .protect, .undo, .confirm, .setCertificate, .addSSHKeys, .removeSSHKey: true
+        case .show, .get, .history, .diff, .dryRun, .preview, .sshKeys, .table: false
+        case .update(let update): update.dryRun != true
+        case .set, .unset, .apply, .protect, .undo, .confirm, .keep, .setCertificate, .addSSHKeys, .removeSSHKey: true
         }
     }
 
@@ -79,6 +86,7 @@ struct SettingsRequestPayload: Codable {
     var defaults: Bool?
     var local: Bool?
     var force: Bool?
+    var update: SettingsUpdate?
 
     private static let maxNameLength = 4 << 10
     private static let maxValueLength = 64 << 10
@@ -105,6 +113,13 @@ struct SettingsRequestPayload: Codable {
                 path: try validPath(), user: try require(user, "user", max: Self.maxNameLength), hash: try validValue())
         case "undo": return .undo(change: try validChange(change))
         case "confirm": return .confirm
+        case "table": return .table
+        case "update":
+            guard let update else { throw ParseError(description: "the \"update\" is missing") }
+            if let problem = update.problem { throw ParseError(description: problem) }
+            _ = try validChange(update.undo)
+            return .update(update)
+        case "keep": return .keep(change: try validChange(change))
         case "set_certificate": return .setCertificate(pem: try validValue())
         case "ssh_keys": return .sshKeys
         case "add_ssh_keys": return .addSSHKeys(try validValue())
@@ -113,7 +128,8 @@ struct SettingsRequestPayload: Codable {
         default:
             throw ParseError(
                 description: "the \"config\" needs an \"action\": show, get, history, diff, dry_run, preview, set, "
-                    + "unset, apply, protect, undo, confirm, set_certificate, ssh_keys, add_ssh_keys or remove_ssh_key")
+                    + "unset, apply, protect, undo, confirm, table, update, keep, set_certificate, ssh_keys, "
+                    + "add_ssh_keys or remove_ssh_key")
         }
     }
 
@@ -157,6 +173,9 @@ extension SettingsRequestPayload {
         case .protect(let path, let user, let hash): self.init(action: "protect", path: path, value: hash, user: user)
         case .undo(let change): self.init(action: "undo", change: change)
         case .confirm: self.init(action: "confirm")
+        case .table: self.init(action: "table")
+        case .update(let update): self.init(action: "update", update: update)
+        case .keep(let change): self.init(action: "keep", change: change)
         case .setCertificate(let pem): self.init(action: "set_certificate", value: pem)
         case .sshKeys: self.init(action: "ssh_keys")
         case .addSSHKeys(let text): self.init(action: "add_ssh_keys", value: text)

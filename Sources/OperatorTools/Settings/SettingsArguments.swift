@@ -3,7 +3,7 @@ internal import Settings
 /// Interprets the arguments of `bramble config` where the argument parser can't.
 public enum SettingsArguments {
     private static let flags = ["--json", "--help", "-h"]
-    private static let options = ["--config", "--socket"]
+    private static let options = ["--config", "--socket", "--undo-after"]
 
     /// Returns the program's arguments so that the value of `config set` may start with a dash: the options come first,
     /// then `--`, then the path and the value, without a `=` between them. The arguments of other commands stay as they

@@ -62,6 +62,9 @@ public enum SettingsText {
                 "An older version of Bramble runs on \(HumanFormat.list(nodes.older)). It doesn't get the cluster's "
                     + "settings. Update it.")
         }
+        if let seconds = report.undoAfter {
+            summary.append("It is undone in \(seconds) s, unless you run `bramble config keep` on any node.")
+        }
         return joined(lines + summary)
     }
 

@@ -49,6 +49,9 @@ extension SettingKey {
         }
     }
 
+    /// Whether a wrong value can make the dashboard unreachable.
+    public var canLockOut: Bool { definition?.canLockOut ?? false }
+
     /// Which linked homes have the same value. Files, and keys that this version doesn't know, never cross.
     public var crossing: SettingDefinition.Crossing {
         switch kind {

@@ -12,6 +12,8 @@ public struct SettingsEditor: Sendable {
     let protectedPaths: ProtectedPaths
     let resolved: ResolvedConfiguration
     private let orderedValues: OrderedValues
+    /// Whether edits are only steps of a change that is validated as a whole.
+    var defersValidation = false
 
     /// Creates an editor for the cluster's `values` on the node that has `file`. Of two values that conflict, the one
     /// whose key sorts first counts as in force; use ``init(file:oldestFirst:)`` if their ages are known.
@@ -42,6 +44,7 @@ public struct SettingsEditor: Sendable {
     /// before and isn't edited may stay skipped.
     @discardableResult
     public func validate(_ edits: [SettingEdit]) throws(SettingsEditError) -> [String] {
+        guard !defersValidation else { return [] }
         let (errors, warnings) = check(edits)
         guard errors.isEmpty else {
             throw .invalid(

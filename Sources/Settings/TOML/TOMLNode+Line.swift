@@ -1,4 +1,10 @@
 extension TOMLNode {
+    /// Parses what ``line`` returns.
+    public init?(line: String) {
+        guard let node = LineParser.value(line) else { return nil }
+        self = node
+    }
+
     /// The value as one line of valid TOML that is safe to print on a terminal. The keys of a table are sorted.
     public var line: String {
         switch self {

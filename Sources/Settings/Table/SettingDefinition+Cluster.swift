@@ -46,13 +46,13 @@ extension SettingDefinition {
     /// `[floating]`
     static let floating: [Self] = [
         Self(
-            "floating.mode", \.floating.mode, .choice, [.reloadable],
+            "floating.mode", \.floating.mode, .choice, [.reloadable, .locksOut],
             help: "`\"sealed\"` is encrypted, and for Bramble only. `\"standard\"` is plain VRRP, for [keepalived or "
                 + "a router](keepalived.md)",
             comment: "\"sealed\": nobody without the cluster key can fake the nodes' messages. \"standard\": "
                 + "keepalived or a router can take part."),
         Self(
-            "floating.addresses", .list, [.reloadable], alternativeKey: "address",
+            "floating.addresses", .list, [.reloadable, .locksOut], alternativeKey: "address",
             read: { $0.readFloatingAddresses(&$1) },
             format: {
                 TOMLNode.list(($0.floating.usesDHCP ? ["auto"] : []) + $0.floating.addresses.map(\.description))
@@ -87,13 +87,13 @@ extension SettingDefinition {
             [.reloadable],
             help: "with `preempt`, how long that node waits before it takes over"),
         Self(
-            "floating.router_id", \.floating.routerID, .integer(1...255), [.reloadable],
+            "floating.router_id", \.floating.routerID, .integer(1...255), [.reloadable, .locksOut],
             help: "the VRRP group number (VRID) of the first floating address. The others count up from there. In "
                 + "standard mode, all have the same",
             comment: "The VRRP number (VRID) of the first address; each further address has the next one. In standard "
                 + "mode, all share it."),
         Self(
-            "floating.checksum", \.floating.checksum, .choice, [.reloadable],
+            "floating.checksum", \.floating.checksum, .choice, [.reloadable, .locksOut],
             help: "in standard mode, how the IPv4 checksum is calculated: like keepalived does, or with `\"message\"` "
                 + "[like the RFC says](keepalived.md#what-to-watch-out-for)",
             comment: "In standard mode, what the IPv4 checksum covers: \"pseudo_header\" (like keepalived) or "
@@ -117,7 +117,7 @@ extension SettingDefinition {
             "floating.weight", \.floating.weight, .integer(1...100), [.node, .reloadable],
             help: "how many visitors this node gets compared to the others, from 1 to 100. Give a faster Pi more"),
         Self(
-            "floating.virtual_mac", \.floating.usesVirtualMAC, .boolean, [.reloadable],
+            "floating.virtual_mac", \.floating.usesVirtualMAC, .boolean, [.reloadable, .locksOut],
             help: "gives the floating address [a MAC address of its own](#a-mac-address-for-the-floating-address)",
             comment: "Whether the address keeps the same MAC address when it moves to another node. Only for wired "
                 + "interfaces."),
@@ -133,7 +133,8 @@ extension SettingDefinition {
             help: "what happens if one of them is down. `0`: this node can't be leader. Any other number is taken off "
                 + "its priority; a running leader is then only replaced if `preempt` is on"),
         Self(
-            "floating.mdns", \.floating.mdnsName, .string(SettingParser.mdnsLabel) { $0 ?? "off" }, [.reloadable],
+            "floating.mdns", \.floating.mdnsName, .string(SettingParser.mdnsLabel) { $0 ?? "off" },
+            [.reloadable, .locksOut],
             help: "the name in `.local` that points to the floating address. `\"off\"` for none",
             comment: "The name of your site on your network: http://bramble.local/. \"off\" for none. A second "
                 + "cluster on the same network needs\nanother name."),

@@ -3,12 +3,12 @@ extension SettingDefinition {
     /// `[dashboard]`
     static let dashboard: [Self] = [
         Self(
-            "dashboard.enabled", \.dashboard.isEnabled, .boolean, [.reloadable],
+            "dashboard.enabled", \.dashboard.isEnabled, .boolean, [.reloadable, .locksOut],
             help: "whether the nodes serve the dashboard and [its API](api.md)",
             comment: "Whether the nodes serve the dashboard, and on which ports. Only your own network reaches it."),
-        Self("dashboard.port", \.dashboard.port, .port, [.reloadable], help: "its port"),
+        Self("dashboard.port", \.dashboard.port, .port, [.reloadable, .locksOut], help: "its port"),
         Self(
-            "dashboard.https_port", \.dashboard.httpsPort, .port, [.reloadable],
+            "dashboard.https_port", \.dashboard.httpsPort, .port, [.reloadable, .locksOut],
             help: "its port for HTTPS, with the site's certificate"),
     ]
 }

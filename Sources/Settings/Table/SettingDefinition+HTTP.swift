@@ -16,12 +16,12 @@ extension SettingDefinition {
             help: "how long running requests get to finish when a node is drained or stopped",
             comment: "How long visitors' requests may take to finish when you drain or stop the node."),
         Self(
-            "http.trusted_proxies", \.http.trustedProxies, .list(AddressParser.proxy), [.reloadable],
+            "http.trusted_proxies", \.http.trustedProxies, .list(AddressParser.proxy), [.reloadable, .locksOut],
             help: "the addresses of [your own proxies](internet.md#who-the-visitors-are), which may say who the "
                 + "visitor is: `[\"192.168.1.5\"]`",
             comment: "Your own proxies or tunnels, such as [\"192.168.1.5\"], which may say who the visitor is."),
         Self(
-            "http.sign_in_proxies", \.http.signInProxies, .list(AddressParser.proxy), [.reloadable],
+            "http.sign_in_proxies", \.http.signInProxies, .list(AddressParser.proxy), [.reloadable, .locksOut],
             help: "the addresses of your proxies that [may tell apps which user has signed in](apps.md#behind-a-proxy)",
             comment: "Your proxies that make people sign in. Only they may tell your apps which user it is."),
         Self(
@@ -37,7 +37,7 @@ extension SettingDefinition {
             help: "whether the log leaves out the last part of each visitor's address"),
         Self(
             "http.show_status_to", \.http.statusAudience,
-            .value(.stringOrList, AudienceFormat.parse, format: AudienceFormat.format), [.reloadable],
+            .value(.stringOrList, AudienceFormat.parse, format: AudienceFormat.format), [.reloadable, .locksOut],
             help: "who may see [the state of the cluster](internet.md#what-visitors-see): `\"local\"` is your own "
                 + "network; or `\"everyone\"`, `\"nobody\"`, or a list of networks to add to your own",
             comment: "Who can see the nodes' names, addresses and problems, on the first page and under /.bramble/: "
@@ -45,7 +45,7 @@ extension SettingDefinition {
                 + "\"nobody\", or other networks besides your own, such as\n[\"100.64.0.0/10\"] for a VPN. Use "
                 + "\"nobody\" if your router makes visitors from the Internet look local."),
         Self(
-            "http.status_names", \.http.statusNames, .list(SettingParser.hostName), [.reloadable],
+            "http.status_names", \.http.statusNames, .list(SettingParser.hostName), [.reloadable, .locksOut],
             help: "[public names](internet.md#what-visitors-see) under which those pages open, too: "
                 + "`[\"pi.example.org\"]`",
             comment: "Public names under which those pages open, too, such as [\"pi.example.org\"]. Addresses and "
@@ -88,7 +88,7 @@ extension SettingDefinition {
     /// `[https]`
     static let https: [Self] = [
         Self(
-            "https.enabled", \.https.isEnabled, .boolean, [.reloadable],
+            "https.enabled", \.https.isEnabled, .boolean, [.reloadable, .locksOut],
             help: "whether the site is also served over [HTTPS](https.md)",
             comment: "Whether the site is also there over HTTPS, and on which port."),
         Self("https.port", \.https.port, .port, [.reloadable], help: "its port"),

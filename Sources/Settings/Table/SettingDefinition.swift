@@ -22,7 +22,8 @@ public struct SettingDefinition: Sendable {
     /// `mustMatch` marks a setting with node scope that is nevertheless the same on all nodes.
     /// `crosses` and `credential` select a ``Crossing``. A linked home can set such a setting, so it must not name a
     /// file, or a command that runs outside the apps' sandbox.
-    enum Trait { case node, mustMatch, secret, reloadable, crosses, credential }
+    /// `locksOut` marks a setting whose wrong value can make the dashboard unreachable.
+    enum Trait { case node, mustMatch, secret, reloadable, crosses, credential, locksOut }
 
     /// The section and key, such as `floating.interval`; only the name for repeated sections, such as `app`.
     public let path: String
@@ -40,6 +41,8 @@ public struct SettingDefinition: Sendable {
     public let isSecret: Bool
     /// Whether a change takes effect only after the daemon restarts.
     public let needsRestart: Bool
+    /// Whether a wrong value can make the dashboard unreachable, so that a change from there is provisional.
+    public let canLockOut: Bool
     /// What the setting does, in Markdown, with links relative to `docs/`.
     public let help: String
     /// The default in words, such as "the host name"; nil if `defaultValue` is clear enough.
@@ -64,6 +67,9 @@ public struct SettingDefinition: Sendable {
 
     /// The key in the section, such as `interval`; empty for repeated sections.
     public var key: String { String(path.drop { $0 != "." }.dropFirst()) }
+
+    /// The key that names an entry of a repeated section; nil for other rows, and if the section's header does.
+    public var identityField: String? { path == "protect" ? "path" : EntryKind(rawValue: path)?.identityField }
 
     /// The default in TOML syntax, from the initial value of the property; nil if it is unset or empty.
     public var defaultValue: String? { format(Configuration(nodeName: "")).flatMap(TOMLNode.nonEmpty) }
@@ -100,6 +106,7 @@ public struct SettingDefinition: Sendable {
         mayDiffer = scope == .node && !traits.contains(.mustMatch)
         crossing = traits.contains(.credential) ? .credential : traits.contains(.crosses) ? .always : .never
         (isSecret, needsRestart) = (traits.contains(.secret), !traits.contains(.reloadable))
+        canLockOut = traits.contains(.locksOut)
         (self.read, self.format, self.copy) = (read, format, copy)
         (self.defaultDescription, self.example, self.help, self.comment) = (defaultDescription, example, help, comment)
     }

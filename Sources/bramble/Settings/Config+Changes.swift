@@ -15,7 +15,7 @@ extension Config {
 
                 EXAMPLES
                   bramble config set https.redirect true
-                  bramble config set floating.addresses 192.168.1.250
+                  bramble config set floating.addresses 192.168.1.250 --undo-after 60s
                   bramble config set app.guestbook '{ path = "/guestbook", port = 8000 }'
                   bramble config set app.guestbook.env.DATABASE_URL - < url.txt
                 """)
@@ -26,6 +26,7 @@ extension Config {
         @Argument(help: "The value, at most 32 KB; - reads it from standard input.")
         var value: String
 
+        @OptionGroup var safety: UndoAfterOption
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
@@ -33,7 +34,7 @@ extension Config {
             do throws(FileEditError) { text = value == "-" ? try Self.readValue() : value } catch {
                 throw Output.report(error)
             }
-            try options.change(.set(path: path, value: text))
+            try options.change(safety.applied(to: .set(path: path, value: text)))
         }
 
         /// Prompts on the terminal, or reads piped input without its last newline.
@@ -63,9 +64,10 @@ extension Config {
         @Argument(help: "The setting, or an app, a site, a service, a private path or one of its users.")
         var path: String
 
+        @OptionGroup var safety: UndoAfterOption
         @OptionGroup var options: SettingsOptions
 
-        func run() throws { try options.change(.unset(path: path)) }
+        func run() throws { try options.change(safety.applied(to: .unset(path: path))) }
     }
 
     struct Apply: ParsableCommand {
@@ -86,11 +88,12 @@ extension Config {
         @Flag(name: .long, help: "Only print what would change.")
         var dryRun = false
 
+        @OptionGroup var safety: UndoAfterOption
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
             let document = try SettingsRequest.Document.read(file)
-            guard dryRun else { return try options.change(.apply(document, original: nil)) }
+            guard dryRun else { return try options.change(safety.applied(to: .apply(document, original: nil))) }
             try options.print(try options.fetch(\.change, .dryRun(document)), as: SettingsText.difference)
         }
     }
@@ -110,9 +113,29 @@ extension Config {
         @Argument(help: "The change, as `bramble config history` lists it. Default: the latest one by a person.")
         var change: String?
 
+        @OptionGroup var safety: UndoAfterOption
         @OptionGroup var options: SettingsOptions
 
-        func run() throws { try options.change(.undo(change: change)) }
+        func run() throws { try options.change(safety.applied(to: .undo(change: change))) }
+    }
+
+    struct Keep: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Keep a change that would otherwise be undone.",
+            discussion: """
+                That is a change with --undo-after, or one in the dashboard that could lock you out. Run this on any node.
+
+                EXAMPLES
+                  bramble config keep
+                  bramble config keep 12
+                """)
+
+        @Argument(help: "The change, as `bramble config history` lists it. Default: the latest one that waits.")
+        var change: String?
+
+        @OptionGroup var options: SettingsOptions
+
+        func run() throws { try options.change(.keep(change: change)) }
     }
 
     struct Confirm: ParsableCommand {

@@ -23,7 +23,7 @@ struct Config: ParsableCommand {
             """,
         subcommands: [
             Show.self, Get.self, SetValue.self, Unset.self, Edit.self, Apply.self, History.self, Difference.self,
-            Undo.self, Confirm.self,
+            Undo.self, Keep.self, Confirm.self,
         ], defaultSubcommand: Show.self)
 
     /// The subcommands as people type them.

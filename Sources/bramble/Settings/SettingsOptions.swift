@@ -27,6 +27,29 @@ struct SettingsOptions: ParsableArguments {
     func change(_ request: SettingsRequest) throws { try print(try fetch(\.change, request), as: SettingsText.change) }
 }
 
+/// The `--undo-after` option, which makes a change provisional.
+struct UndoAfterOption: ParsableArguments {
+    @Option(
+        name: .long,
+        help: .init(
+            "Undo the change after this time, from 1s to 60min, unless you run `bramble config keep`.",
+            valueName: "time"), transform: Self.parse)
+    var undoAfter: UInt16?
+
+    /// Returns the request, as a provisional change if the option is given.
+    func applied(to request: SettingsRequest) -> SettingsRequest {
+        undoAfter.flatMap { SettingsUpdate(request, undoAfter: $0) }.map(SettingsRequest.update) ?? request
+    }
+
+    private static func parse(_ text: String) throws -> UInt16 {
+        let seconds = DurationFormat.parse(text).flatMap { UInt16(exactly: $0.components.seconds) }
+        guard let seconds, (1...SettingsUpdate.maxUndoAfter).contains(seconds) else {
+            throw ValidationError("Write a time from 1s to 60min, such as 60s.")
+        }
+        return seconds
+    }
+}
+
 extension SettingsRequest.Document {
     /// Reads the file at `path`, or standard input for `-`. If that fails, prints why and throws exit code 1.
     static func read(_ path: String) throws -> Self {

@@ -61,9 +61,10 @@ struct SettingsCommandService: Service {
         do {
             if job.request.isChange { try await waitUntilCurrent(since: job.receivedAt) }
             let (state, access) = (await settings.state, daemonState.snapshot.node?.siteAccess)
-            let commands = SettingsCommands(
+            var commands = SettingsCommands(
                 file: state.file, store: state.store,
                 lacksProtection: access == .lacksPrivatePages || access == .settingsDamaged)
+            commands.secondsLeft = await settings.undoTimers.secondsLeft
             switch try commands.evaluate(job.request) {
             case .reply(let reply): return reply
             case .submit(let plan):
@@ -72,7 +73,10 @@ struct SettingsCommandService: Service {
                 return reply
             }
         } catch {
-            return .failure("\(error)")
+            var reply = ControlReply.failure("\(error)")
+            if let error = error as? SettingsEditError { reply.rejection = SettingsRejection(error) }
+            if error is SettingsUpdatePlanner.Conflict { reply.rejection = .conflict }
+            return reply
         }
     }
 
@@ -114,7 +118,7 @@ struct SettingsCommandService: Service {
         let stamp = history.changes.map(\.stamp).first {
             $0.number == number && $0.author == snapshot.configuration.node.name
         }
-        report.id = stamp.map(history.id) ?? number.map { "\($0)" }
+        report.id = stamp.map(history.id) ?? number.map { "\($0)" } ?? report.id
         report.nodes = snapshot.node.map {
             SettingsChangeReport.Nodes(
                 $0.members, unseen: $0.unseenPeers.map(\.name), confirmed: confirmed.union([$0.session.node]))
@@ -123,7 +127,10 @@ struct SettingsCommandService: Service {
             report.notes.append(
                 "This node waits to be admitted. When it joins, the cluster's settings replace its own.")
         }
-        if let id = report.id { logger.info("user \(userID.map { "\($0)" } ?? "?") made change \(id) of the settings") }
+        let verb = proposal.keptChange == nil ? "made" : "kept"
+        if let id = report.id {
+            logger.info("user \(userID.map { "\($0)" } ?? "?") \(verb) change \(id) of the settings")
+        }
         return report
     }
 }

@@ -25,6 +25,15 @@ extension SettingsCommands {
             outOfDateLines: editor.outOfDateLines().map(\.description))
     }
 
+    var table: SettingsTable {
+        let provisional = store.shared.provisionalChanges.first.map {
+            SettingsTable.Provisional(
+                id: history.id(of: $0.change.stamp), secondsLeft: secondsLeft[$0] ?? Int($0.seconds),
+                paths: $0.change.differences.map(\.key.description))
+        }
+        return SettingsTable(editor, revision: store.shared.number, provisional: provisional)
+    }
+
     /// A TOML comment for each kind of shared file that the cluster has.
     private var sharedFileComments: String {
         var text = ""

@@ -11,7 +11,7 @@ struct SettingsCommands {
         var report: SettingsChangeReport
 
         /// Whether there is nothing to submit.
-        var isEmpty: Bool { proposal.edits.isEmpty && !proposal.acceptsMissingProtection }
+        var isEmpty: Bool { proposal.edits.isEmpty && !proposal.acceptsMissingProtection && proposal.keptChange == nil }
     }
 
     /// What a request leads to.
@@ -24,6 +24,8 @@ struct SettingsCommands {
     let store: SettingsStore
     let editor: SettingsEditor
     let history: SettingsHistory
+    /// The time until this node undoes each provisional change.
+    var secondsLeft: [ProvisionalChange: Int] = [:]
     /// Whether the node serves nothing because it may lack private pages.
     private let lacksProtection: Bool
 
@@ -57,6 +59,12 @@ struct SettingsCommands {
             return .submit(try plan(editor.setPassword(hash: hash, user: user, protecting: path)))
         case .undo(let id): return .submit(try plan(undoing: id))
         case .confirm: return .submit(try planConfirmation())
+        case .table: reply.settingsTable = table
+        case .keep(let id): return .submit(try SettingsUpdatePlanner(commands: self).plan(keeping: id))
+        case .update(let update):
+            let plan = try SettingsUpdatePlanner(commands: self).plan(update)
+            guard update.dryRun == true else { return .submit(plan) }
+            reply.change = plan.report
         }
         return .reply(reply)
     }
@@ -65,15 +73,14 @@ struct SettingsCommands {
         try plan(edits, deciding: SettingsEditor.keys(store.shared.openConflicts, at: path))
     }
 
-    private func plan(applying document: SettingsRequest.Document, original: String?) throws(SettingsEditError) -> Plan
-    {
+    func plan(applying document: SettingsRequest.Document, original: String?) throws(SettingsEditError) -> Plan {
         let (edits, notes) = try editor.apply(document.text, name: document.name, editedFrom: original)
         // A whole document says what all nodes should have. An edit says that only about the lines that it changes.
         let conflicts = original == nil ? store.shared.openConflicts.filter { !file.isOwn($0) && !$0.isFile } : []
         return try plan(edits, deciding: conflicts, notes: notes)
     }
 
-    private func plan(undoing id: String?) throws -> Plan {
+    func plan(undoing id: String?) throws -> Plan {
         let undo = try history.undo(id)
         let (values, conflicts) = (store.values, store.shared.openConflicts)
         let edits = editor.keepingUsersPrivate(undo.edits)

@@ -10,10 +10,11 @@ struct SettingsHistory {
 
     private static let suffixLength = 4
 
-    init(_ shared: SharedSettings) { (changes, values) = (shared.history, shared.values) }
+    init(_ shared: SharedSettings) { (changes, values) = (shared.effectiveHistory, shared.values) }
 
     /// Returns the number of a change, with the start of its nonce if concurrent changes share the number.
     func id(of stamp: ChangeStamp) -> String {
+        let stamp = changes.first { $0.stamp.kept == stamp }?.stamp ?? stamp
         let others = changes.map(\.stamp).filter { $0.number == stamp.number && $0.nonce != stamp.nonce }
         guard !others.isEmpty else { return "\(stamp.number)" }
         let short = Self.digits(of: stamp).prefix(Self.suffixLength)

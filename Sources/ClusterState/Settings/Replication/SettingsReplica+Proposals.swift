@@ -43,9 +43,13 @@ extension SettingsReplica {
         _ proposal: SettingsProposal, nonce: UInt64, to store: inout SettingsStore, at now: Instant
     ) -> UInt64? {
         store.baseline = proposal.baseline ?? store.baseline
+        if let change = proposal.keptChange { store.shared.keep(change) }
         let (values, conflicts) = (store.settledValues, store.shared.openConflicts)
-        let edits = proposal.edits.filter { values[$0.key] != $0.value || conflicts.contains($0.key) }
-        guard !edits.isEmpty || proposal.acceptsMissingProtection else { return nil }
+        // A marker needs the stamp of its change, even if an earlier one has left the same value.
+        let edits = proposal.edits.filter {
+            values[$0.key] != $0.value || conflicts.contains($0.key) || $0.key.isProvisionalMarker
+        }
+        guard !edits.allSatisfy(\.key.isProvisionalMarker) || proposal.acceptsMissingProtection else { return nil }
         store.resolveOffer(author: name, seniority: seniority ?? makeSeniority(at: now), using: &random)
         store.establish(nonce: nonce)
         if proposal.acceptsMissingProtection {

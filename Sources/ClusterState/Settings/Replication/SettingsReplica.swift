@@ -245,6 +245,9 @@ public struct SettingsReplica: Sendable {
         if generation >= undoGeneration { journal.markVerified(generation) }
     }
 
+    /// Undoes a provisional change whose time is up, unless it has been kept.
+    public mutating func expire(_ change: ProvisionalChange) { journal.update { $0.shared.expire(change) } }
+
     /// Sets whether the daemon has to restart. It gets ``SettingsTask/restart`` when no other node is restarting.
     public mutating func setNeedsRestart(_ isNeeded: Bool) { restarts.setNeeded(isNeeded) }
 

@@ -27,6 +27,8 @@ public struct SettingsProposal: Hashable, Sendable {
     public var acceptsMissingProtection = false
     /// The name of the linked home that the change comes from, for the history; nil for a change on this node.
     public var author: String?
+    /// The provisional change to keep, in place of edits.
+    public var keptChange: ProvisionalChange?
 
     /// Creates a proposal.
     public init(_ edits: [SettingEdit], source: ChangeStamp.Source, time: UInt64 = 0, baseline: FileBaseline? = nil) {

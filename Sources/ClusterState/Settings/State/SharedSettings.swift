@@ -91,7 +91,7 @@ public struct SharedSettings: Hashable, Sendable {
 
     /// Adds a change to the history without writing any setting.
     mutating func record(_ differences: [SettingsChange.Difference], stamp: ChangeStamp) {
-        let differences = differences.filter { !$0.key.isReceipt && !$0.key.isHomeEntry }
+        let differences = differences.filter { !$0.key.isReceipt && !$0.key.isHomeEntry && !$0.key.isProvisionalMarker }
         guard !differences.isEmpty else { return }
         mergeHistory([SettingsChange(stamp: stamp, differences: differences.sorted { $0.key < $1.key })])
     }
@@ -130,7 +130,8 @@ public struct SharedSettings: Hashable, Sendable {
         }
     }
 
-    private mutating func write(_ edit: SettingEdit, stamp: ChangeStamp) {
+    /// Writes one setting without adding to the history.
+    mutating func write(_ edit: SettingEdit, stamp: ChangeStamp) {
         var register = Register(stamp: stamp, lastWritten: edit.value)
         if edit.key.isProtectedArea {
             // All first files share one tag, so a removal also covers those that it hasn't seen.

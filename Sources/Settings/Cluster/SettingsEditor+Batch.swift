@@ -1,0 +1,38 @@
+public import ClusterState
+
+/// Changes to several settings at once.
+extension SettingsEditor {
+    /// Returns the edits for these calls of ``set(_:to:)``, or of ``unset(_:)`` where `text` is nil. Only their combined
+    /// result has to be valid. An error has all problems, each with the path of its setting.
+    public func set(_ assignments: [(path: String, text: String?)]) throws(SettingsEditError) -> [SettingEdit] {
+        var next = values
+        var problems: [ConfigurationProblem] = []
+        for (path, text) in assignments {
+            var step = SettingsEditor(file: file, values: next)
+            step.defersValidation = true
+            do throws(SettingsEditError) {
+                if let text {
+                    next = next.applying(try step.set(path, to: text))
+                } else {
+                    next = next.applying(try step.unset(path))
+                }
+            } catch .invalid(let found) {
+                problems += found
+            } catch {
+                throw error
+            }
+        }
+        let edits = Set(values.keys).union(next.keys).sorted().filter { values[$0] != next[$0] }
+            .map { SettingEdit($0, to: next[$0]) }
+        let namesSecret = assignments.contains { !Self.keys([.dnsSecret], at: $0.path).isEmpty }
+        if let old = values[.dnsProvider], let new = next[.dnsProvider], old != new, next[.dnsSecret] != nil,
+            !namesSecret
+        {
+            let problem = SettingProblem("belongs to the previous provider", advice: "Set the new one's secret, too.")
+            problems.append(ConfigurationProblem(problem, at: SettingKey.dnsSecret.description))
+        }
+        guard problems.isEmpty else { throw .invalid(problems + check(edits).errors.map(\.problem)) }
+        try validate(edits)
+        return edits
+    }
+}
