@@ -16,17 +16,20 @@ struct DashboardService: Service {
     private let daemonState: DaemonState
 
     init(
-        certificates: ServerCertificateStore, topics: [StreamTopic], releases: DashboardReleases,
+        certificates: CertificateManager, topics: [StreamTopic], releases: DashboardReleases,
         access: AccessService, daemonState: DaemonState, logger: Logger
     ) {
         server = DashboardServer(
-            addresses: daemonState.snapshot.configuration.http.addresses, certificates: certificates, logger: logger
+            addresses: daemonState.snapshot.configuration.http.addresses, certificates: certificates.certificates,
+            logger: logger
         ) { daemonState.snapshot.trustedClients.mayOpenDashboard($0) }
         listeners = DashboardListeners(server, daemonState: daemonState, logger: logger)
         var backend = Self.makeBackend(daemonState, authenticator: access.authenticator)
         backend.passwords = access.passwords
         backend.topics += topics
         backend.releases = releases
+        backend.connectors = CloudflaredInstaller(daemonState: daemonState)
+        backend.caCertificate = { certificates.caCertificate }
         self.backend = backend
         self.access = access
         self.daemonState = daemonState

@@ -133,7 +133,7 @@ struct Bootstrap {
         let dashboardReleases = DashboardReleases(
             uploads: uploads, comparisons: folderPublisher.comparisons, daemonState: daemonState, logger: logger)
         let dashboard = DashboardService(
-            certificates: certificates.certificates, topics: telemetry.topics, releases: dashboardReleases,
+            certificates: certificates, topics: telemetry.topics, releases: dashboardReleases,
             access: AccessService(files: files, daemonState: daemonState, mailbox: mailbox, logger: logger),
             daemonState: daemonState, logger: logger)
         let internet = InternetServices(daemonState: daemonState, logger: logger)

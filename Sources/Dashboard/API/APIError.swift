@@ -1,3 +1,5 @@
+internal import ControlAPI
+
 /// An error that is sent as `{"error": {"code": "…", "message": "…"}}`. Any other error of a handler is a 500.
 public struct APIError: Error, Hashable, Sendable {
     /// The HTTP status code.
@@ -8,6 +10,8 @@ public struct APIError: Error, Hashable, Sendable {
     public var message: String
     /// The value of the `Retry-After` header, in seconds.
     public var retryAfter: Int?
+    /// The problems of single settings.
+    var fields: [SettingsRejection.Problem]?
 
     /// Creates an error with a code of its own.
     public init(status: Int, code: String, message: String, retryAfter: Int? = nil) {
@@ -42,6 +46,15 @@ public struct APIError: Error, Hashable, Sendable {
         APIError(status: 409, code: "refused", message: message)
     }
 
+    /// The error for a failure reply: 422 for invalid settings, and otherwise 409.
+    static func failure(_ reply: ControlReply) -> APIError {
+        var error = refused(reply.error ?? "The node has refused the request.")
+        guard let rejection = reply.rejection else { return error }
+        (error.status, error.code) = rejection.isConflict ? (409, "conflict") : (422, "invalid_settings")
+        error.fields = rejection.problems.isEmpty ? nil : rejection.problems
+        return error
+    }
+
     /// 413: the body is longer than `limit` bytes.
     public static func tooLarge(limit: Int) -> APIError {
         APIError(status: 413, code: "too_large", message: "The request is longer than \(limit) bytes.")
@@ -63,9 +76,10 @@ struct ErrorBody: Codable, Hashable, Sendable {
     struct Detail: Codable, Hashable, Sendable {
         var code: String
         var message: String
+        var fields: [SettingsRejection.Problem]?
     }
 
     var error: Detail
 
-    init(_ error: APIError) { self.error = Detail(code: error.code, message: error.message) }
+    init(_ error: APIError) { self.error = Detail(code: error.code, message: error.message, fields: error.fields) }
 }

@@ -13,6 +13,10 @@ public struct Backend: Sendable {
     public var releases: (any ReleaseStore)?
     /// Signs in and out, and sets the passwords.
     public var passwords: PasswordService?
+    /// Downloads the programs of tunnels.
+    public var connectors: (any ConnectorInstaller)?
+    /// Returns the certificate of the cluster's authority; nil if it has none.
+    public var caCertificate: @Sendable () -> [UInt8]? = { nil }
     /// The events of `GET /api/stream`.
     public var topics: [StreamTopic] = []
 

@@ -84,7 +84,7 @@ struct Call: Sendable {
         let validated: ControlRequest
         do { validated = try ControlRequest(line: line) } catch { throw .invalid(error.description) }
         let reply = await backend.control(validated, principal)
-        guard reply.ok else { throw .refused(reply.error ?? "The node has refused the request.") }
+        guard reply.ok else { throw .failure(reply) }
         return reply
     }
 

@@ -89,6 +89,9 @@ public struct PasswordService: Sendable {
         return try await execute(.setPassword(role: .read, hash: checker.hash(password)))
     }
 
+    /// Validates and hashes the password of a private page's user.
+    func hash(_ password: String) async throws(APIError) -> String { try await checker.hash(password) }
+
     private func settledState() async throws(APIError) -> AccessState {
         guard let state = await access.settledState() else {
             throw APIError(

@@ -7,6 +7,7 @@ extension Route {
         StatusRoutes.all,
         AlertRoutes.all,
         NodeRoutes.all, LogRoutes.all,
+        SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
         TelemetryRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,
     ]

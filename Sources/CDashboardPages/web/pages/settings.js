@@ -1,6 +1,6 @@
 // The page Settings: its navigation, and the section that the URL names.
 import { emptyState, h, keep, pageHeader, tabs, update } from "../ui/index.js";
-import { unconfirmedBanner } from "./settings/keep.js";
+import { provisionalBanner } from "./settings/keep.js";
 
 /** Each section is a module in `settings/` with a `show` function, like a page. */
 const sections = [
@@ -29,7 +29,7 @@ export async function show(page) {
   update(
     page.root,
     pageHeader("Settings", { text: "Change them once, and all nodes follow." }),
-    unconfirmedBanner(page.signal),
+    provisionalBanner(page.signal),
     h("div", { class: "settings" }, tabs("Settings", links), root),
   );
   if (!links.some((link) => link.current)) return update(root, emptyState({ icon: "search", title: "There's no such section" }));

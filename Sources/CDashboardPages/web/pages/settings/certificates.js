@@ -90,7 +90,7 @@ export function show({ root, signal }) {
       details("Another issuer", controls(select(table, ["https.issuer", "https.email", "https.eab_*"]))),
     ],
   });
-  const authority = button("Download", { icon: "download", label: "Download the authority", onclick: () => download("/api/certificate/authority", "bramble-ca.crt") });
+  const authority = button("Download", { icon: "download", label: "Download the authority", onclick: () => download("/api/certificate/authority", "bramble-authority.crt") });
   update(
     root,
     card({ title: "Certificate", icon: "shield", text: "What browsers get over HTTPS." }, content),

@@ -8,7 +8,7 @@ import { badge, h, notice } from "../../ui/index.js";
  * @property {string} [id]
  * @property {Difference[]} differences
  * @property {string[]} notes
- * @property {number} [confirm_within]
+ * @property {number} [undo_after]
  * @property {Record<"applied" | "off" | "unconfirmed" | "older", string[]>} [nodes]
  */
 

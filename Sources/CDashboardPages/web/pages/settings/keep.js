@@ -26,13 +26,13 @@ function decisionButtons(id, done) {
  * A notice while a change waits to be kept, whoever made it.
  * @param {AbortSignal} signal
  */
-export function unconfirmedBanner(signal) {
-  const element = keep(h("div", { class: "unconfirmed" }));
-  /** @type {import("./store.js").Unconfirmed | undefined} */
+export function provisionalBanner(signal) {
+  const element = keep(h("div", { class: "provisional" }));
+  /** @type {import("./store.js").Provisional | undefined} */
   let change;
   watchSettings((table) => {
     if (!table) return;
-    change = table.unconfirmed;
+    change = table.provisional;
     const id = change?.id;
     update(
       element,
@@ -84,7 +84,7 @@ export function newAddress({ differences }) {
  * @returns {Promise<ChangeReport>}
  */
 export async function keepDialog(preview, address, request) {
-  const deadline = performance.now() + 1000 * (preview.confirm_within ?? 0);
+  const deadline = performance.now() + 1000 * (preview.undo_after ?? 0);
   const report = { ...preview };
   const failure = await dialog({ title: address ? "The dashboard moves" : "Keep this change?" }, (close, signal) => {
     const countdown = keep(h("p", { class: "countdown", role: "timer" }));

@@ -13,7 +13,7 @@ function setPassword(title, known) {
     { title, submit: "Save", onsubmit },
     !known.path && field("Path", { name: "path", required: true, placeholder: "/family", hint: "This path and everything below it. / is the whole site." }),
     !known.user && field("User name", { name: "user", required: true }),
-    field("Password", { name: "password", type: "password", required: true, autocomplete: "new-password", hint: "At most 72 bytes. Only its hash is stored." }),
+    field("Password", { name: "password", type: "password", required: true, autocomplete: "new-password", hint: "At least 8 characters. Only its hash is stored." }),
   );
 }
 

@@ -34,7 +34,7 @@ export async function reportSaved({ nodes }) {
 export async function saveSettings(change, question) {
   /** @type {ChangeReport} */
   const preview = await api.patch("/api/settings", { ...change, dry_run: true }, { retry: true });
-  const seconds = preview.confirm_within;
+  const seconds = preview.undo_after;
   const address = seconds ? newAddress(preview) : null;
   if (preview.differences.length > 0 && (question || seconds || preview.notes.length > 0)) {
     const where = address ? `Have your password ready: you sign in again at ${address.host}.` : "";

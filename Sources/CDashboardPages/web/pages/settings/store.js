@@ -22,8 +22,8 @@ import { errorState, h, loadingState, update } from "../../ui/index.js";
  *   path: string, value?: any, is_default: boolean, per_node: boolean, needs_restart: boolean, can_lock_out: boolean,
  *   not_in_force?: string, fields?: Field[], identity?: string,
  * }} Setting
- * @typedef {{id: string, seconds_left: number, paths: string[]}} Unconfirmed
- * @typedef {{node: string, revision: number, settings: Setting[], unconfirmed?: Unconfirmed}} Settings
+ * @typedef {{id: string, seconds_left: number, paths: string[]}} Provisional
+ * @typedef {{node: string, revision: number, settings: Setting[], toml: string, provisional?: Provisional}} Settings
  */
 
 /** @param {AbortSignal} [signal] @returns {Promise<Settings>} */

@@ -1,8 +1,8 @@
 // The settings as TOML text.
-import { APIError, api } from "../../api.js";
+import { APIError } from "../../api.js";
 import { button, card, field, form, h, load, update } from "../../ui/index.js";
 import { mask } from "./control.js";
-import { saveSettings } from "./save.js";
+import { loadSettings, saveSettings } from "./save.js";
 
 /** @param {HTMLFormElement} element @param {number} line */
 function selectLine(element, line) {
@@ -18,8 +18,9 @@ function selectLine(element, line) {
 export function show({ root, signal }) {
   const content = h("div");
   let loads = 0;
-  load(content, () => api.get("/api/settings/toml", { signal }), (/** @type {{toml: string, revision?: number}} */ loaded, reload) => {
-    let { revision } = loaded;
+  load(content, () => loadSettings(signal), (loaded, reload) => {
+    /** @type {number | undefined} */
+    let revision = loaded.revision;
     /** @param {import("../../ui/form.js").Values} values @param {HTMLFormElement} element */
     async function onsubmit({ toml }, element) {
       try {
