@@ -214,7 +214,8 @@ def browser(lab: Lab, address: str = FLOATING, port: int = PORT, **options: Any)
             except Exception as error:
                 error.add_note(f"The browser's errors: {dashboard.errors}")
                 with contextlib.suppress(Exception):
-                    error.add_note(f"{dashboard.page.url} shows:\n{dashboard.page.inner_text('body', timeout=5000)}")
+                    text = " | ".join(filter(None, dashboard.page.inner_text("body", timeout=5000).splitlines()))
+                    error.add_note(f"{dashboard.page.url} shows:\n{text}")
                 raise
             assert not dashboard.errors, "\n".join(dashboard.errors)
 

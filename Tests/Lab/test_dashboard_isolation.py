@@ -40,8 +40,8 @@ def test_a_script_on_a_published_site_can_do_nothing(formed):
         site.goto(f"http://{FLOATING}/")
         given = {"dashboard": dashboard.origin, "node": target.status().node_id, "password": PASSWORD, "token": token}
         assert site.evaluate(SCRIPT, given) == {
-            "storage": "{}", "read": "blocked", "blind_action": 0, "action_with_token": "blocked", "sign_in": "blocked",
-            "own_origin": True, "frame": "blocked", "popup": "blocked"}
+            "storage": "{}", "read": "blocked", "blind_action": "blocked", "action_with_token": "blocked",
+            "sign_in": "blocked", "own_origin": True, "frame": "blocked", "popup": "blocked"}
         # The dashboard refused to load in the frame, so no click can be stolen.
         assert [frame.url for frame in site.main_frame.child_frames] == ["chrome-error://chromewebdata/"]
         assert not target.status().report["node"]["draining"]

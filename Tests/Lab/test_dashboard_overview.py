@@ -102,13 +102,13 @@ def test_the_charts_can_be_read_with_the_keyboard(single):
         for key in ["End"] + 10 * ["ArrowLeft"]:
             slider.press(key)
             spoken.append(slider.get_attribute("aria-valuetext"))
-        assert any("lights.quiet" in text for text in spoken), spoken
+        assert any("[lights]" in text for text in spoken), spoken
         assert any(re.search(r"Requests [1-9]\d*, Errors 0, Latency \d", text) for text in spoken), spoken
         with page.expect_response("**/api/traffic?range=day"):
             dashboard.button("Last day").click()
         expect(dashboard.button("Last day")).to_have_attribute("aria-pressed", "true")
         page.get_by_text("Show as a table").click()
-        expect(page.get_by_role("table")).to_contain_text("lights.quiet")
+        expect(page.get_by_role("table")).to_contain_text("[lights]")
 
 
 def test_fifty_nodes_fit_and_their_names_stay_text(single):
