@@ -22,8 +22,8 @@ PUBLIC = {("GET", "/api/openapi.json"), ("GET", "/api/setup"), ("POST", "/api/se
 # The scopes of tokens that a route with a scope refuses. The requests are about the main site, or about x.test.
 OTHERS = ["sites", "site:other.test", "app:other"]
 LESSER = {"read": [*OTHERS, "site"], "publish": [*OTHERS, "read"], "admin": [*OTHERS, "site", "read"]}
-# The stream never ends, and the others would reach beyond the lab's namespaces on a machine with Bramble's package.
-NOT_FUZZED = "^/api/stream$|/(restart|reboot|poweroff)$"
+# The stream never ends, and the others would take the node away.
+NOT_FUZZED = "^/api/stream$|/(restart|poweroff)$"
 
 
 @pytest.fixture

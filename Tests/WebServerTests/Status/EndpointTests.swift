@@ -33,6 +33,24 @@ struct EndpointTests {
         }
     }
 
+    @Test("the overview shows names and problems as text, and leads to the dashboard's port")
+    func overview() async throws {
+        var endpoints = NodeEndpoints.test()
+        endpoints.overview = {
+            var overview = ClusterOverview()
+            overview.apps = [.init(name: "<i>", state: "<u>", condition: .bad, details: ["<script>"])]
+            return overview
+        }
+        endpoints.dashboardPorts = { (7000, 7001) }
+        try await TestServer.with(endpoints: endpoints) { server async throws in
+            let text = try await server.get("/.bramble/").text
+            #expect(text.contains("<h3>&lt;i&gt;</h3><b>&lt;u&gt;</b></div><p>&lt;script&gt;</p>"))
+            #expect(text.contains("href=\"dashboard\""))
+            let location = try await server.get("/.bramble/dashboard")["Location"]
+            #expect(location?.hasPrefix("http://") == true && location?.hasSuffix(":7000/") == true)
+        }
+    }
+
     @Test("they answer without a site, and the prefix alone leads to the list")
     func withoutSite() async throws {
         try await TestServer.with(files: nil) { server async throws in
