@@ -292,7 +292,7 @@ def test_the_api_checks_its_parameters_and_keeps_sign_ins_from_readers(single):
         as_reader("vitals")
         sign_in(single, PASSWORD)
         assert as_admin("admin_event")["kind"] == "sign_in"
-        run(node, "drain", "--force")
+        assert run(node, "drain", "--yes", "--no-wait").returncode == 0
         assert as_reader("event")["kind"] == "drain"
 
 
