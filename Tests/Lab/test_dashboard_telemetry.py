@@ -121,7 +121,7 @@ def test_heat_and_card_errors_outlast_a_restart_and_end_with_the_node(lab):
     wait_warning(n3, "n1 is too hot.")
     wait_warning(n3, "The card of n2 has errors. It may lose data. Replace the card.")
     assert run(n3, "status").returncode == 1
-    table = run(n3, "vitals", COLUMNS="200").stdout
+    table = run(n3, "vitals").stdout
     assert "84 °C" in table and "n1 is too hot." in table
     assert by_name(ask(n3, "vitals"))["n1"]["throttling"] == "now"
 

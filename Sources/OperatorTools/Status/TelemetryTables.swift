@@ -8,32 +8,33 @@ public struct TelemetryTables: Sendable {
     /// Creates a renderer for `terminal`.
     public init(terminal: TerminalInfo) { self.terminal = terminal }
 
-    /// Renders a row for each node, followed by the problems.
+    /// Renders the nodes' roles, their hardware, and the problems. Two tables fit into 80 columns.
     public func text(_ report: VitalsReport) -> String {
-        var table = TextTable(header: [
-            "node", "role", "share", "lights", "temp.", "low voltage", "throttled", "free memory", "free card",
-            "errors",
-            "up", "version",
+        var roles = TextTable(header: ["node", "role", "share", "lights", "up", "version"])
+        var hardware = TextTable(header: [
+            "node", "temp.", "low voltage", "throttled", "free RAM", "free card", "errors",
         ])
         for node in report.nodes {
+            let uptime = node.uptimeSeconds.map { HumanFormat.duration(seconds: $0) }
+            let share = "\(Int((node.share * 100).rounded())) %"
+            roles.add(Self.row(node, [node.role.rawValue, share, node.lights?.signal, uptime, node.version]))
             let readings: [String?] = [
                 node.temperatureCelsius.map { "\(Int($0.rounded())) °C" },
                 node.undervoltage == .unknown ? nil : node.undervoltage.rawValue,
                 node.throttling == .unknown ? nil : node.throttling.rawValue,
                 node.memory.map { HumanFormat.size($0.freeBytes) }, node.card.map { HumanFormat.size($0.freeBytes) },
-                node.cardErrors.map { "\($0)" }, node.uptimeSeconds.map { HumanFormat.duration(seconds: $0) },
-                node.version,
+                node.cardErrors.map { "\($0)" },
             ]
-            let isFine = node.problems.isEmpty && node.role != .gone
-            let cells: [String?] = [node.role.rawValue, "\(Int((node.share * 100).rounded())) %", node.lights?.signal]
-            table.add(
-                [StyledText(TerminalText.escape(node.name), isFine ? .plain : .warning)]
-                    + (cells + readings).map {
-                        $0.map { StyledText(TerminalText.escape($0)) } ?? StyledText("?", .faint)
-                    })
+            hardware.add(Self.row(node, readings))
         }
         let problems = report.nodes.flatMap(\.problems).map { "\($0.text) \($0.advice)" }
-        return render(table, notes: problems)
+        return render(roles, notes: []) + "\n" + render(hardware, notes: problems)
+    }
+
+    private static func row(_ node: NodeVitals, _ cells: [String?]) -> [StyledText] {
+        let isFine = node.problems.isEmpty && node.role != .gone
+        return [StyledText(TerminalText.escape(node.name), isFine ? .plain : .warning)]
+            + cells.map { $0.map { StyledText(TerminalText.escape($0)) } ?? StyledText("?", .faint) }
     }
 
     /// Renders a row for each step with requests, followed by the total.
