@@ -17,6 +17,7 @@ struct CanonicalValueTests {
         "lights.quiet": "21:00 - 06:00", "path": "/b//c/", "names": "www.example.org", "routes": "example.org/api",
         "check": "/other", "service.5432.check": "http://:8008", "check_host": "example.org", "fallback": "index.html",
         "backup": "https://Example.org/", "env": "{ B = \"2\", A = \"1\" }",
+        "alerts.heartbeat": "https://example.org/ping",
         "internet.address": "203.0.113.7", "stun_servers": "STUN.example.org", "echo_servers": "https://example.org/",
     ]
 
@@ -57,7 +58,9 @@ struct CanonicalValueTests {
             #expect(try after.set(path, to: after.get(path)) == [], "\(path)")
             let shown = after.render(includingDefaults: true, includingNodeSettings: true) { _ in nil }
             #expect(try after.apply(shown, name: "f").edits == [], "\(path)")
-            guard !edits.contains(where: { [.eabHMACKey, .dnsSecret].contains($0.key) }), !path.hasSuffix(".env") else {
+            guard !edits.contains(where: { [.eabHMACKey, .dnsSecret, .heartbeat].contains($0.key) }),
+                !path.hasSuffix(".env")
+            else {
                 continue
             }
             let lines = after.render(includingDefaults: false, includingNodeSettings: false) { _ in nil }
