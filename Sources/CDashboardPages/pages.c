@@ -44,8 +44,29 @@ static const dashboard_file files[] = {
     BEGIN("pages/events/list.js")
 #embed "web/pages/events/list.js"
     END
+    BEGIN("pages/guides.css")
+#embed "web/pages/guides.css"
+    END
     BEGIN("pages/guides.js")
 #embed "web/pages/guides.js"
+    END
+    BEGIN("pages/guides/home.js")
+#embed "web/pages/guides/home.js"
+    END
+    BEGIN("pages/guides/list.js")
+#embed "web/pages/guides/list.js"
+    END
+    BEGIN("pages/guides/name.js")
+#embed "web/pages/guides/name.js"
+    END
+    BEGIN("pages/guides/router.js")
+#embed "web/pages/guides/router.js"
+    END
+    BEGIN("pages/guides/steps.js")
+#embed "web/pages/guides/steps.js"
+    END
+    BEGIN("pages/guides/tunnel.js")
+#embed "web/pages/guides/tunnel.js"
     END
     BEGIN("pages/logs/viewer.js")
 #embed "web/pages/logs/viewer.js"
@@ -94,6 +115,9 @@ static const dashboard_file files[] = {
     END
     BEGIN("pages/settings.js")
 #embed "web/pages/settings.js"
+    END
+    BEGIN("pages/settings/alerts.js")
+#embed "web/pages/settings/alerts.js"
     END
     BEGIN("pages/settings/certificates.js")
 #embed "web/pages/settings/certificates.js"

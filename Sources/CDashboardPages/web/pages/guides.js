@@ -1,6 +1,17 @@
-import { pageHeader, update } from "../ui/index.js";
+// The page Guides: their list, and the one that the URL names.
+import { h, keep, pageHeader, update } from "../ui/index.js";
+import { guideLinks, guides } from "./guides/list.js";
 
 /** @param {import("../router.js").Page} page */
-export function show({ root }) {
-  update(root, pageHeader("Guides"));
+export async function show(page) {
+  const guide = guides.find(([name]) => name === page.path[0]);
+  if (!guide) return update(page.root, pageHeader("Guides", { text: "Short steps, and Bramble tests each one." }), guideLinks());
+  const [name, , title, text] = guide;
+  const root = keep(h("div", { class: "stack guide" }));
+  const module = await import(`./guides/${name}.js`).catch(() => {
+    throw new Error("The connection broke while this page was loading.");
+  });
+  if (page.signal.aborted) return;
+  update(page.root, pageHeader(title, { text, back: { href: "#/guides", label: "Guides" } }), root);
+  await module.show({ ...page, root });
 }

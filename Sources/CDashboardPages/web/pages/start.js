@@ -1,13 +1,7 @@
 // The first five minutes after the password: publish a site, see it, and choose what comes next.
 import { button, h, icon, keep, pageHeader, update } from "../ui/index.js";
 import { publisher } from "../upload.js";
-
-/** @type {[string, import("../ui/icons.js").IconName, string, string][]} */
-const guides = [
-  ["name", "lock", "Your own name, with HTTPS", "Serve your site under a name like example.org."],
-  ["tunnel", "tunnel", "A tunnel", "Let the Internet in without changing your router."],
-  ["home", "home", "A second home", "Keep your site up through a power cut."],
-];
+import { guideLinks } from "./guides/list.js";
 
 /** @param {number} done how many steps are done */
 const steps = (done) =>
@@ -24,16 +18,7 @@ const steps = (done) =>
     ),
   );
 
-const nextSteps = () => [
-  h("h2", null, "What next?"),
-  h(
-    "div",
-    { class: "grid" },
-    guides.map(([name, symbol, title, text]) =>
-      h("a", { class: "card", href: `#/guides/${name}` }, h("span", { class: "tile accent" }, icon(symbol)), h("div", null, h("h3", null, title), h("p", { class: "quiet" }, text))),
-    ),
-  ),
-];
+const nextSteps = () => [h("h2", null, "What next?"), guideLinks(3)];
 
 /** @param {import("../router.js").Page} page */
 export function show({ root, signal }) {

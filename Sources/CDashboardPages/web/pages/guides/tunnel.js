@@ -1,0 +1,69 @@
+// The guide to a Cloudflare tunnel.
+import { advice } from "../../advice.js";
+import { latest, subscribe } from "../../stream.js";
+import { badge, button, copyable, emptyState, field, form, format, h, loadingState, row, update } from "../../ui/index.js";
+import { addTunnel } from "../settings/tunnels.js";
+import { checkOutside, hostOf, link, steps, verdictResult } from "./steps.js";
+
+/** @typedef {import("../settings/tunnels.js").Tunnel} Tunnel */
+
+/** @param {Tunnel} tunnel @param {string[]} warnings @returns {import("./steps.js").Result} */
+function connectorResult({ name, connectors }, warnings) {
+  const expected = connectors.filter(({ state }) => state !== "stopped" && state !== "absent");
+  const connected = expected.filter(({ state }) => state === "connected").length;
+  if (connected > 0 && connected === expected.length) return { tone: "good", text: `The tunnel is connected on ${format.count(connected, "node")}.` };
+  const problems = warnings.filter((text) => text.includes(`he tunnel ${name} `));
+  if (problems.length > 0) return { tone: "bad", text: problems.map((text) => h("p", null, advice(text))) };
+  return { tone: "accent", text: `${connected} of ${expected.length} are connected so far.` };
+}
+
+/** @param {import("../../router.js").Page} page */
+export function show({ root, signal }) {
+  /** @type {{name: string, report: import("./steps.js").Report} | null} */
+  let tested = null;
+
+  /** @param {import("../../ui/form.js").Values} values */
+  async function onsubmit(values) {
+    const name = hostOf(values.name);
+    tested = { name, report: await checkOutside(name, signal) };
+    render();
+  }
+
+  function render() {
+    /** @type {{tunnels?: Tunnel[], warnings: string[]}} */
+    const { tunnels = [], warnings } = latest("status");
+    const tunnel = tunnels.find(({ kind }) => kind === "cloudflare");
+    const connectors = tunnel?.connectors.map(({ name, state }) => (state === "connected" ? badge(`${name} is connected`, "good", "check") : badge(`${name} isn't connected`)));
+    update(
+      root,
+      steps(
+        [
+          {
+            title: "Create a tunnel at Cloudflare",
+            body: [
+              h("p", null, "You need an account and a domain at ", link("Cloudflare", "https://dash.cloudflare.com/"), ". Create a tunnel there, and copy the command that it shows. Don't run it: paste it here."),
+              row(button(tunnel ? "Replace the token" : "Paste the token", { kind: tunnel ? undefined : "primary", onclick: addTunnel })),
+            ],
+            result: tunnel && { tone: "good", text: `The cluster has the tunnel ${tunnel.name}.` },
+          },
+          {
+            title: "Watch the nodes connect",
+            body: [h("p", null, "Each node opens its own connection, so the tunnel survives the loss of any of them."), connectors && row(connectors)],
+            result: tunnel && connectorResult(tunnel, warnings),
+          },
+          {
+            title: "Give the tunnel a name",
+            body: [
+              h("p", null, "At Cloudflare, add a public hostname to the tunnel, with the service ", copyable(`http://localhost:${tunnel?.port ?? 7390}`, "the service")),
+              form({ submit: "Test the name", onsubmit }, field("The public hostname", { name: "name", required: true, placeholder: "www.example.org" })),
+            ],
+            result: tested && verdictResult(tested.report),
+          },
+        ],
+        emptyState({ icon: "tunnel", tone: "good", title: "Your site is on the Internet", actions: button(`Open ${tested?.name}`, { kind: "primary", icon: "external", href: `https://${tested?.name}/` }) }),
+      ),
+    );
+  }
+  update(root, loadingState());
+  subscribe("status", render, signal);
+}

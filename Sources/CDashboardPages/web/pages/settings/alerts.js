@@ -1,0 +1,73 @@
+// The services that get alerts, and the heartbeat.
+import { advice } from "../../advice.js";
+import { api } from "../../api.js";
+import { subscribe } from "../../stream.js";
+import { badge, button, card, details, emptyState, h, notice, row, toast, update } from "../../ui/index.js";
+import { entryItems } from "./entries.js";
+import { select, settingsEditor } from "./form.js";
+import { settingsView } from "./store.js";
+
+/** @typedef {{name: string, kind: string, problem?: string, elsewhere?: boolean}} Target */
+
+/** @type {Record<string, string>} */
+const services = { gotify: "Gotify", slack: "Slack", discord: "Discord", telegram: "Telegram", "home-assistant": "Home Assistant", json: "JSON to a URL" };
+
+/** @param {string} key @param {Record<string, any>} values */
+const shows = (key, { kind }) => (key === "chat" ? kind === "telegram" : key !== "token" || !["slack", "discord"].includes(kind));
+
+/** @param {string} name */
+async function sendTest(name) {
+  /** @type {{alerts: Target[]}} */
+  const { alerts } = await api.post("/api/alerts/test", undefined, { query: { name }, timeout: 40_000 });
+  if (alerts[0].problem) throw new Error(`The test for ${name} failed. ${alerts[0].problem}`);
+  toast(`The test for ${name} was delivered.`);
+}
+
+/** @param {Target | undefined} target */
+const testButton = (target) =>
+  target && !target.elsewhere && button("Send a test", { small: true, icon: "bell", label: `Send a test to ${target.name}`, onclick: () => sendTest(target.name) });
+
+/** @param {Target | undefined} target */
+const failure = (target) => target?.problem && notice("bad", h("strong", null, `Nothing arrives at ${target.name}. `), advice(target.problem), " Bramble keeps trying.");
+
+/** @param {import("../../router.js").Page} page */
+export function show({ root, signal }) {
+  /** @type {Target[]} */
+  let targets = [];
+  /** @param {string} name */
+  const find = (name) => targets.find((target) => target.name === name);
+
+  const list = settingsView(signal, (table) => [
+    targets.filter((target) => target.name !== "heartbeat").map(failure),
+    entryItems(table, {
+      section: "alert",
+      noun: "alert",
+      shows,
+      summary: ({ kind = "json" }, name) => row(services[kind] ?? kind, find(name)?.elsewhere && badge("Used by another home")),
+      actions: (name) => testButton(find(name)),
+      empty: emptyState({ icon: "bell", title: "Nobody is told yet", text: "The easiest is ntfy: subscribe to a topic in its app, and add the topic's URL here." }),
+    }),
+  ]);
+  const heartbeat = settingsEditor({
+    signal,
+    layout: (table, controls) => [failure(find("heartbeat")), controls(select(table, ["alerts.heartbeat"])), details("Timing", controls(select(table, ["alerts.heartbeat_interval", "alerts.delay"])))],
+  });
+
+  function render() {
+    update(
+      root,
+      card({ title: "Alerts", icon: "bell", text: "A message when a Pi or a home is gone, an app is down, the certificate won't renew, or a Pi has trouble with its card, heat or power." }, list.element),
+      card({ title: "Heartbeat", icon: "clock", text: "When the last Pi dies, it can't tell you. Another service can, if it stops hearing from the cluster.", actions: testButton(find("heartbeat")) }, heartbeat.element),
+    );
+  }
+  render();
+  subscribe(
+    "status",
+    ({ alerts = [] }) => {
+      if (JSON.stringify(alerts) === JSON.stringify(targets)) return;
+      targets = alerts;
+      for (const draw of [list.render, heartbeat.render, render]) draw();
+    },
+    signal,
+  );
+}

@@ -1,0 +1,132 @@
+"""The page Alerts and the three guides, in Chromium."""
+
+import pytest
+from alert_services import SECRET, stand_ins
+from dashboard import Dashboard, expect, open_dashboard
+from internet_servers import Pebble
+from tunnels import SITE, Cloudflare, systemd, token
+
+pytestmark = pytest.mark.dashboard
+
+
+def expect_done(dashboard: Dashboard, *numbers: int) -> None:
+    """Waits until exactly these steps are done."""
+    steps = dashboard.page.locator(".guide ol > li")
+    for index in range(steps.count()):
+        expect(steps.nth(index).get_by_role("img", name="Done:")).to_have_count(int(index + 1 in numbers))
+
+
+def test_an_alert_is_added_tested_and_removed(single):
+    single.start()
+    single.wait_formed()
+    with stand_ins(single.client) as services, open_dashboard(single) as dashboard:
+        dashboard.go("settings/alerts")
+        expect(dashboard.main).to_contain_text("Nobody is told yet")
+        dashboard.button("Add alert").click()
+        dashboard.dialog.locator("[name=name]").fill("team")
+        dashboard.dialog.locator("[name=kind]").select_option("slack")
+        expect(dashboard.dialog.locator("[name=token]")).to_have_count(0)
+        dashboard.dialog.locator("[name=url]").fill(services.fields("slack")["url"])
+        dashboard.check("alerts-add")
+        dashboard.button("Save").click()
+        expect(dashboard.dialog).to_have_count(0)
+        dashboard.button("Send a test to team").click()
+        expect(dashboard.toasts).to_contain_text("The test for team was delivered.")
+        assert services.texts("slack") == ["Bramble: This is a test. Alerts will arrive here."]
+        services.failing = {"slack": (403, {}), "heartbeat": (404, {})}
+        dashboard.button("Send a test to team").click()
+        expect(dashboard.toasts).to_contain_text("The test for team failed. It answers with the status 403.")
+
+        dashboard.main.locator("[name='alerts.heartbeat']").fill(services.heartbeat)
+        dashboard.main.get_by_text("Timing").click()
+        dashboard.main.locator("[name='alerts.heartbeat_interval']").fill("1s")
+        dashboard.button("Save").click()
+        expect(dashboard.main).to_contain_text("Nothing arrives at heartbeat. It answers with the status 404.")
+        assert SECRET not in dashboard.page.content()
+        dashboard.check("alerts")
+        dashboard.button("Remove team").click()
+        expect(dashboard.dialog).to_be_visible()
+        dashboard.button("Remove").click()
+        expect(dashboard.main).to_contain_text("Nobody is told yet")
+
+
+def test_the_guide_to_a_name_tests_the_record_the_ports_and_the_certificate(internet):
+    internet.start_stun()
+    internet.start_pebble()
+    home = internet.add_home("home", configuration={"https": {"issuer": Pebble.directory}}, forward=())
+    internet.start()
+    with open_dashboard(home) as dashboard:
+        dashboard.go("guides")
+        dashboard.check("guides")
+        dashboard.main.get_by_role("link", name="Your own name").click()
+        dashboard.page.get_by_label("Your name").fill(f"https://{SITE}/")
+        dashboard.button("Test the name").click()
+        expect(dashboard.main).to_contain_text(f"{SITE} has no address")
+        expect(dashboard.main).to_contain_text(f"an A record with {home.public_address}")
+        expect_done(dashboard)
+        dashboard.check("guide-name-failed")
+
+        internet.dns.set(SITE, "A", home.public_address)
+        internet.dns.flush_cache()
+        dashboard.button("Test the name").click()
+        expect_done(dashboard, 1)
+        home.router.forward(80, 443, hairpin=True)
+        dashboard.button("Test the ports").click()
+        expect_done(dashboard, 1, 2)
+        dashboard.button("Get the certificate").click()
+        expect(dashboard.main).to_contain_text("Your site has its own name")
+        dashboard.check("guide-name-done")
+        assert internet.visitor.get(f"https://{SITE}/").served_by == "n1"
+
+
+def test_the_guide_to_a_tunnel_tests_the_connectors_and_the_name(internet):
+    cloudflare, home = Cloudflare(internet), internet.add_home("home", 2, forward=())
+    cloudflare.configure(service="http://localhost:7391")
+    internet.start()
+    with systemd(home), open_dashboard(home) as dashboard:
+        dashboard.go("guides/tunnel")
+        dashboard.check("guide-tunnel")
+        dashboard.button("Paste the token").click()
+        dashboard.dialog.get_by_label("Token").fill(f"sudo cloudflared service install {token()}")
+        dashboard.button("Add").click()
+        expect(dashboard.main).to_contain_text("The tunnel is connected on 2 nodes.")
+        dashboard.page.get_by_label("The public hostname").fill(SITE)
+        dashboard.button("Test the name").click()
+        expect(dashboard.main.locator(".notice:not(.good)")).to_contain_text(SITE)
+        expect_done(dashboard, 1, 2)
+        cloudflare.configure()
+        dashboard.button("Test the name").click()
+        expect(dashboard.main).to_contain_text("Your site is on the Internet")
+        dashboard.check("guide-tunnel-done")
+
+
+def test_the_guide_to_a_second_home_tests_the_port_the_link_and_the_copy(internet):
+    internet.start_stun()
+    home, parents = internet.add_home("home", hairpin=True), internet.add_home("parents", cgnat=True)
+    internet.start()
+    home.publish({"index.html": "from home"})
+    with open_dashboard(home) as dashboard:
+        dashboard.go("guides/home")
+        dashboard.button("Test the port").click()
+        expect_done(dashboard, 1)
+        dashboard.button("Create a code").click()
+        dashboard.dialog.get_by_label("Name of the other home").fill("parents")
+        dashboard.dialog.get_by_label("Address of this home").fill(home.public_address)
+        dashboard.button("Create the code").click()
+        code = dashboard.dialog.locator(".copyable code").inner_text()
+        dashboard.button("Done").click()
+        expect(dashboard.main).to_contain_text("Waiting for parents to join.")
+        dashboard.check("guide-home")
+    with open_dashboard(parents) as dashboard:
+        dashboard.go("guides/home/join")
+        dashboard.button("Paste the code").click()
+        dashboard.dialog.get_by_label("Invitation code").fill(code)
+        dashboard.button("Continue").click()
+        expect(dashboard.dialog).to_contain_text("Join?")
+        dashboard.button("Join").click()
+        expect(dashboard.main).to_contain_text("Your site has a second home")
+        parents.wait_until(lambda: parents.http("/").body == b"from home", "it serves the first home's site")
+        dashboard.check("guide-home-done")
+        home.nodes[0].kill()
+        expect(dashboard.main).to_contain_text("home can't be reached.")
+        expect_done(dashboard, 1)
