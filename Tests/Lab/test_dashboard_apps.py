@@ -61,9 +61,9 @@ def test_a_program_is_published_drained_and_rolled_back_while_the_leader_is_unpl
         confirm(dashboard, "Roll back to release 1", "Roll back")
         runs(3, 2)
         assert ask(lab)["app"] == "one"
-        dashboard.button("Publish again").click()
         drop(dashboard, version("bad", RUN.replace("app.py {name}", "-m http.server")))
-        expect(main).to_contain_text("Release 4 doesn't answer on")
+        expect(main).to_contain_text("The earlier one keeps running")
+        expect(main).to_contain_text("Drop your program here")
         dashboard.check("apps-refused")
         main.get_by_role("link", name="The log shows why.").click()
         expect(main.get_by_label("Level")).to_be_visible()

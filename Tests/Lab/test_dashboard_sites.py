@@ -65,7 +65,6 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
         confirm(dashboard, "Remove Release 2", "Remove")
         expect(dashboard.main.get_by_role("table")).not_to_contain_text("Release 2")
 
-        dashboard.button("Publish again").click()
         page.get_by_label("As a draft").check()
         choose(dashboard, make_folder(tmp_path / "draft", {"index.html": b"draft"}))
         expect(box).to_contain_text("Your draft is ready")
@@ -127,7 +126,7 @@ def test_a_host_gets_a_site_mistakes_are_caught_and_visits_stay_text(single, tmp
 
         (tmp_path / "damaged.zip").write_bytes(zipped({"a.txt": b"content"}).replace(b"content", b"CONTENT"))
         drop(dashboard, tmp_path / "damaged.zip")
-        expect(box.get_by_role("alert")).to_contain_text("The archive is damaged")
+        expect(box.get_by_role("alert")).to_contain_text("Nothing was published")
         with tarfile.open(tmp_path / "site.tar.gz", "w:gz") as archive:
             archive.add(make_folder(tmp_path / "site", {"post.html": b"post"}), "site")
         drop(dashboard, tmp_path / "site.tar.gz")

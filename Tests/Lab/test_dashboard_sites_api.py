@@ -120,7 +120,7 @@ def test_a_token_publishes_its_own_app_as_the_command_does(single, program):  # 
         Path(folder, "run").chmod(0o755)
         assert release[:8] in publish(node, folder).stdout, "the same files give the same release"
 
-        succeeds(node, token, "POST", path, packed(program("two")))
+        assert "warnings" not in succeeds(node, token, "POST", path, packed(program("two")))
         single.wait_until(lambda: b'"two"' in single.http("/guestbook/").body, "the second one runs")
         succeeds(node, token, "POST", "/api/apps/guestbook/releases/1/publish")
         single.wait_until(lambda: b'"one"' in single.http("/guestbook/").body, "the first one runs")

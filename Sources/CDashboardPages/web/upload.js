@@ -19,6 +19,7 @@ import { publish } from "./upload/transfer.js";
  * @property {{files?: number, bytes: number}} [sent]
  * @property {boolean} [wasRetried]
  * @property {Report} [report]
+ * @property {boolean} [wasListed] whether the status has shown the release as the report describes it
  * @property {unknown} [error]
  */
 
@@ -34,6 +35,19 @@ const changes = new EventTarget();
 const isRunning = (upload) => !upload.report && !upload.error;
 /** @param {import("./upload/progress.js").Release} release */
 const identity = (release) => `${release.number} ${release.release}`;
+
+/**
+ * Whether a finished upload's release has since been replaced, removed, or made live as a draft.
+ * @param {Upload} upload
+ */
+function isOutdated(upload) {
+  const outcome = upload.report?.outcome;
+  if (!outcome) return false;
+  const releases = releasesOf(latest("status"), upload.target);
+  const isListed = releases.some(({ release, draft, current }) => release === outcome.release && (outcome.draft ? draft : current));
+  upload.wasListed ||= isListed;
+  return upload.wasListed && !isListed;
+}
 
 addEventListener("beforeunload", (event) => {
   if ([...uploads.values()].some(isRunning)) event.preventDefault();
@@ -177,15 +191,17 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
 
   /** @param {Upload} upload */
   const working = ({ source, progress, target, known }) => [
-    h("p", { class: "state-title" }, `Publishing ${source?.name ?? "your files"}`),
+    h("p", { class: "state-title" }, source ? `Publishing “${source.name}”` : "Publishing"),
     steps(progress, releasesOf(latest("status"), target).find((release) => !known.has(identity(release)))),
     // From the last step on, the nodes carry on by themselves.
     progress.step !== "copy" && button("Cancel", { onclick: reset }),
   ];
 
+  /** @returns {void} */
   function render() {
     frame = 0;
     const upload = uploads.get(key);
+    if (upload && isOutdated(upload)) return reset();
     const hadFocus = element.contains(document.activeElement);
     const [state, content] = !upload
       ? ["idle", invitation()]

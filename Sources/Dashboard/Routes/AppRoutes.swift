@@ -18,7 +18,10 @@ enum AppRoutes {
         ) { call in
             let (app, all) = try await find(call)
             if let conflict = app.portConflict(among: all) { throw APIError.refused(conflict) }
-            return try await call.publish(.program, to: call.programHost)
+            var report = try await call.publish(.program, to: call.programHost)
+            // They are about the pages of a site.
+            report.warnings = nil
+            return report
         },
         Route(
             .delete, "/api/apps/{app}/program", scope: .admin, summary: "Takes an app's program off all nodes.",

@@ -17,6 +17,8 @@ import { format, h, icon, meter } from "../ui/index.js";
  * @property {string[]} [full] the names of those without room for it
  */
 
+const maxSingleChips = 12;
+
 /**
  * The releases of an app, a host's site or the main site.
  * @param {import("../types.js").Status | undefined} status @param {{site?: string, app?: string}} target @returns {Release[]}
@@ -43,10 +45,10 @@ export function liveURL(site) {
 export const previewURL = (url) => siteURL(latest("status"), undefined, new URL(url).pathname);
 
 /**
- * A chip for each Pi.
- * @param {Release | undefined} release
+ * A chip for each Pi. In a large cluster, those that have the release share one.
+ * @param {Release | undefined} release @param {string} [awayText]
  */
-export function nodeChips(release) {
+export function nodeChips(release, awayText = "gets it when it's back") {
   /** @type {import("../types.js").Member[]} */
   const members = latest("status")?.cluster.members ?? [];
   /** @param {import("../types.js").Member} member */
@@ -54,14 +56,20 @@ export function nodeChips(release) {
     const [tone, mark, text] = release?.nodes.includes(name)
       ? ["good", icon("check"), "has it"]
       : state === "dead" || state === "left"
-        ? ["neutral", icon("power"), "gets it when it's back"]
+        ? ["neutral", icon("power"), awayText]
         : release?.full?.includes(name)
           ? ["bad", icon("card"), "has no room"]
           : ["accent", h("span", { class: "spinner" }), "is getting it"];
     return h("li", { class: ["node-chip", tone], key: id }, mark, h("span", null, h("strong", null, name), " ", text));
   }
   const sorted = [...members].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
-  return h("ul", { class: "plain-list row", "aria-label": "Pis", key: "chips" }, sorted.map(chip));
+  const grouped = members.length > maxSingleChips ? (release?.nodes ?? []) : [];
+  return h(
+    "ul",
+    { class: "plain-list row", "aria-label": "Pis", key: "chips" },
+    grouped.length > 0 && h("li", { class: "node-chip good", key: "group" }, icon("check"), `On ${format.count(grouped.length, "Pi")}`),
+    sorted.filter((member) => !grouped.includes(member.name)).map(chip),
+  );
 }
 
 /** @param {import("./transfer.js").Progress} progress @param {Release | undefined} release */

@@ -82,5 +82,5 @@ export async function fromDrop(transfer, isLeftOut, signal) {
   }
   for (const root of roots) await visit(root, roots.length === 1 ? "" : root.name);
   signal.throwIfAborted();
-  return { name: roots.length === 1 ? roots[0].name : "your files", entries };
+  return { name: roots.length === 1 ? roots[0].name : `${roots[0].name} and more`, entries };
 }

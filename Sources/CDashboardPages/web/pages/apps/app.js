@@ -89,7 +89,7 @@ const copyTable = (app, members) =>
       },
       !!app.releases && { title: "Runs", cell: (copy) => [copy.release ? nameOf(app, copy.release) : "–", " ", isChanging(copy, app) && badge("to be updated", "accent")] },
       { title: "Running now", kind: "number", cell: (copy) => format.number(copy.under_way) },
-      { title: "Last hour", kind: "number", cell: ({ hour }) => orDash(hour?.requests, format.number) },
+      { title: "Requests, last hour", kind: "number", cell: ({ hour }) => orDash(hour?.requests, format.number) },
       { title: "Errors", kind: "number", cell: ({ hour }) => orDash(hour && visibleErrors(hour), format.number) },
       { title: "Answers in", kind: "number", cell: ({ hour }) => orDash(hour?.median_ms, format.milliseconds) },
       session.isAdmin && { title: "Actions", kind: "actions", cell: (copy) => drainButton(app, copy, members) },

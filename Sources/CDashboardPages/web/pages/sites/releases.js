@@ -29,7 +29,14 @@ export function releaseTable(label, releases, actions, isProgram) {
             release.number && h("code", null, release.release.slice(0, 8)),
           ),
       },
-      { title: "Published", cell: ({ time, origin }) => lines(time ? h("span", { title: format.dateTime(time) }, format.since(time)) : "At an unknown time", origin) },
+      {
+        title: "Published",
+        // A Pi whose clock isn't set records no time.
+        cell: ({ time, origin }) => {
+          const source = origin || "the site folder on the card";
+          return time ? lines(h("span", { title: format.dateTime(time) }, format.since(time)), source) : source;
+        },
+      },
       { title: "Size", kind: "number", cell: ({ files, bytes }) => lines(format.bytes(bytes), !isProgram && format.count(files, "file")) },
       { title: "Pis", kind: "number", cell: ({ nodes, full }) => lines(h("span", { title: nodes.join(", ") }, `${nodes.length} of ${total}`), full && `${full.length} without room`) },
       actions && { title: "Actions", kind: "actions", cell: (release) => row(actions(release)) },
@@ -63,12 +70,12 @@ export function downloadButton(release, site) {
   return button("Download", { icon: "download", iconOnly: true, kind: "quiet", small: true, label: `Download ${releaseName(release)}`, onclick });
 }
 
-/** @param {Release} release @param {string} [site] */
-export function removeButton(release, site) {
+/** @param {Release} release @param {string | undefined} site @param {boolean} disabled */
+export function removeButton(release, site, disabled) {
   async function action() {
     toast(format.sentence((await api.delete(`/api/site/releases/${release.release}`, { query: { site } })).message));
   }
   const text = "Every Pi deletes the files that no other release has. You can't undo this.";
   const onclick = () => confirmDialog({ title: `Remove ${releaseName(release).toLowerCase()}?`, text, confirm: "Remove", danger: true, action });
-  return button("Remove", { icon: "trash", iconOnly: true, kind: "quiet", small: true, label: `Remove ${releaseName(release)}`, onclick });
+  return button("Remove", { icon: "trash", iconOnly: true, kind: "quiet", small: true, label: `Remove ${releaseName(release)}`, disabled, onclick });
 }

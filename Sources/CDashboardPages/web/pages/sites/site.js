@@ -21,13 +21,13 @@ function liveCard(site, live, main) {
     return card({ key: "live" }, emptyState({ icon: "globe", title: "Nothing is published yet", text }));
   }
   return card(
-    { key: "live", icon: "globe", title: live ? `${releaseName(live)} is live` : "Nothing is published yet", text: site ?? "Under all names that have no site of their own", actions: open },
+    { key: "live", icon: "globe", title: live ? `${releaseName(live)} is live` : "Nothing is published yet", text: `At ${site ?? location.hostname}`, actions: open },
     facts([
       !!live?.time && ["Published", format.since(live.time)],
       ["From", live?.origin || "the site folder on the card"],
       ["Size", `${format.count(pairs.files, "file")}, ${format.bytes(pairs.bytes)}`],
     ]),
-    live && nodeChips(live),
+    live && nodeChips(live, "is away"),
   );
 }
 
@@ -88,7 +88,7 @@ export function siteView(site, signal) {
         !isLive && makeLiveButton(release, { site }),
         other && button("What changed", { small: true, label, onclick: () => void showChanges(site, release, other, all) }),
         downloadButton(release, site),
-        !isLive && removeButton(release, site),
+        removeButton(release, site, isLive),
       ];
     }
 
