@@ -1,7 +1,7 @@
 // What the buttons of a node do. Actions that visitors may notice, or that can't be undone from here, ask first.
 import { api } from "../../api.js";
 import { latest } from "../../stream.js";
-import { confirmDialog, format, h, notice, stack, toast } from "../../ui/index.js";
+import { confirmDialog, h, notice, stack, toast } from "../../ui/index.js";
 import { hostOf, isServing } from "./members.js";
 
 /** @typedef {import("../../types.js").Member} Member */
@@ -25,7 +25,7 @@ const servesThisPage = (member) => [hostOf(member), member.name, `${member.name}
 /** @param {Member} member */
 export async function identify(member) {
   const { message } = await api.post(path(member, "identify"), undefined, { retry: true });
-  toast(format.sentence(message), message.includes("can't blink") ? "warn" : "good");
+  toast(`${message}.`, message.includes("can't blink") ? "warn" : "good");
 }
 
 /** @param {Member} member */
