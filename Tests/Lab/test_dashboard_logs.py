@@ -90,9 +90,10 @@ SECRETS = {
     "the account's HMAC key": "aG1hYy1rZXktb2YtdGhlLWFjY291bnQtMDEyMzQ1Njc",
     "a private page's hash": PLUM,
     "an alert's URL": "secret-topic-4f1c09aa",
+    "an alert's token": "tk_0123456789secret",
     "the heartbeat's URL": "secret-ping-73d25b1e",
 }
-# With a fixed public address, none is looked up. The servers are a closed port of the lab's client.
+# Without DNS names and with a fixed public address, nothing is looked up. All servers are the lab's client.
 SECTIONS = f"""{SETTINGS}env = {{ DATABASE = "{SECRETS["an app's variable"]}" }}
 {protection()}
 [[tunnel]]
@@ -102,6 +103,15 @@ command = "sleep 1000"
 token = "{SECRETS["a tunnel's token"]}"
 files = {{ "key.txt" = "{SECRETS["a tunnel's file"]}" }}
 
+[[alert]]
+name = "phone"
+kind = "ntfy"
+url = "http://10.77.0.200:1/{SECRETS["an alert's URL"]}"
+token = "{SECRETS["an alert's token"]}"
+
+[alerts]
+heartbeat = "http://10.77.0.200:1/{SECRETS["the heartbeat's URL"]}"
+
 [internet]
 address = "203.0.113.7"
 
@@ -110,7 +120,6 @@ provider = "dyndns2"
 server = "https://10.77.0.200:1"
 key_id = "ann"
 secret = "{SECRETS["the DNS token"]}"
-names = ["example.test"]
 
 [https]
 eab_key_id = "account"
@@ -143,7 +152,7 @@ def set_other_secrets(lab: Lab, node: Node) -> dict[str, str]:
 
 def test_the_support_file_has_all_nodes_and_no_secret(lab):
     with with_helpers(lab, SECTIONS) as helpers:
-        leader = lab.wait_settled()
+        leader = lab.wait_formed()
         second, third = lab.backups(leader)
         api = Client(leader)
         secrets = (
@@ -153,6 +162,7 @@ def test_the_support_file_has_all_nodes_and_no_secret(lab):
         # The history then has an old and a new secret.
         secrets["the new DNS token"] = "dns-9876543210-newer-token"
         output(leader, "config", "set", "dns.secret", "-", typed=secrets["the new DNS token"])
+        assert run(leader, "alert", "test").returncode == 1, "its error might repeat the URL"
         third.stop()
         lab.wait_until(lambda: second.status().members[third.name] == "left", "it has left")
 

@@ -128,7 +128,8 @@ def test_at_a_terminal_the_last_node_asks_first(single):
         single.wait_formed()
         for answer, status in (("n", 1), ("y", 0)):
             with Terminal(node.command("poweroff", "--config", node.config_path), columns=200) as terminal:
-                terminal.wait_for(r"last node that serves the site.*pull its plug(.|\s)*Switch it off\?")
+                single.wait_until(lambda: terminal.read() or "Switch it off?" in terminal.output, "it asks")
+                assert "last node that serves the site" in terminal.output and "pull its plug" in terminal.output
                 assert not helpers[node].commands
                 terminal.type(answer + "\n")
                 assert terminal.wait() == status

@@ -97,7 +97,7 @@ def test_a_new_pi_shows_its_fingerprint_and_is_admitted():
 
 def test_events_and_logs_follow_through_a_takeover_and_stay_text(lab):
     with with_helpers(lab, SETTINGS) as helpers:
-        leader = lab.wait_settled()
+        leader = lab.wait_formed()
         second = lab.backups(leader)[0]
         helpers[second].add_line("app guestbook", HOSTILE, priority=3)
         with open_dashboard(lab) as dashboard:
