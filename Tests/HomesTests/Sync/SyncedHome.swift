@@ -28,7 +28,7 @@ struct SyncedHome {
     }
 
     static func releaseID(_ number: Int) -> ReleaseID {
-        guard let id = ReleaseID(bytes: ObjectID(hashing: Array("\(number)".utf8)).bytes, scope: scope) else {
+        guard let id = ReleaseID(bytes: ObjectID(hashing: Array("\(number)".utf8)).bytes) else {
             fatalError("32 bytes")
         }
         return id
@@ -106,9 +106,8 @@ struct SyncedHome {
     }
 
     mutating func addToken(_ name: String, scope: TokenScope = .sites) {
-        guard let token = UploadToken(name: name, time: 0, digest: ObjectID(hashing: Array(name.utf8)).bytes) else {
-            return
-        }
+        let digest = ObjectID(hashing: Array(name.utf8)).bytes
+        guard let token = UploadToken(name: name, time: 0, digest: digest, scope: scope) else { return }
         let home = id.value
         change { $0.updateRecords(at: .zero) { _ = $0.add(token, home: home) } }
     }
