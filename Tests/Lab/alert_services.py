@@ -146,7 +146,7 @@ class _Handler(BaseHTTPRequestHandler):
             # Like many servers, it repeats the URL in its errors.
             self.wfile.write(f"Cannot {self.command} {self.path}".encode())
 
-    do_GET = do_POST = _answer  # noqa: N815
+    do_GET = do_POST = _answer
 
 
 @contextlib.contextmanager

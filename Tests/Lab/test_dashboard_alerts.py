@@ -14,7 +14,7 @@ from node import PROJECT, Node
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 
-from blocks import block  # noqa: E402
+from blocks import block
 
 pytestmark = pytest.mark.dashboard
 KINDS = ("gotify", "slack", "discord", "telegram", "home-assistant", "json")
