@@ -47,7 +47,6 @@ export const rules = [
   ["rollback", "sites", "Roll back"],
   ["checkout", "sites", "Download"],
   ["alert test", "alerts", "Send a test"],
-  ["alert add", "alerts", "Add alert"],
   ["alert", "alerts"],
   ["app", "apps"],
   ["config edit", "toml"],
