@@ -28,7 +28,7 @@ export function show({ root, query, signal }) {
       text: "What has happened on all nodes, in one list.",
       actions: session.isAdmin && button("Support file", { icon: "download", onclick: saveSupportFile }),
     }),
-    tabs("Events and logs", [
+    session.isAdmin && tabs("Events and logs", [
       { label: "Events", href: "#/events", current: !showsLogs },
       { label: "Logs", href: "#/events?tab=logs", current: showsLogs },
     ]),
