@@ -6,8 +6,8 @@
         expect(dashboard.toasts).to_contain_text("blinks")
 
 Leaving the `with` fails the test if a script threw or logged an error, the CSP was violated, or the API answered 500.
-With DASHBOARD_PAGES=FOLDER, the pages come from that folder instead of the program. With DASHBOARD_SCREENSHOTS=FOLDER,
-`check` saves screenshots there.
+With DASHBOARD_PAGES=FOLDER, all files but index.html come from that folder instead of the program. With
+DASHBOARD_SCREENSHOTS=FOLDER, `check` saves screenshots there.
 """
 
 from __future__ import annotations
@@ -176,8 +176,10 @@ class Dashboard:
 
 
 def _serve_pages(page: Page, origin: str, folder: Path, policy: str) -> None:
+    """The document still comes from the node: Chromium treats one from Playwright as public, without LAN access."""
+
     def fulfill(route: Route) -> None:
-        path = folder / (urlsplit(route.request.url).path[1:] or "index.html")
+        path = folder / urlsplit(route.request.url).path[1:]
         if path.is_file():
             route.fulfill(path=path, headers={"Content-Security-Policy": policy})
         else:

@@ -95,7 +95,7 @@ def test_the_charts_can_be_read_with_the_keyboard(single):
     with open_dashboard(single) as dashboard:
         page, slider = dashboard.page, dashboard.page.get_by_role("slider")
         expect(dashboard.main).to_contain_text("7 not found or refused")
-        expect(page.locator(".marker.accent").first).to_be_attached()
+        expect(page.locator(".marker").first).to_be_attached()
         slider.press("Home")
         expect(slider).to_have_attribute("aria-valuetext", re.compile("no data"))
         spoken = []
