@@ -29,7 +29,8 @@ def test_axe_finds_nothing_on_any_page(formed):
     failures = []
     with open_dashboard(lab) as dashboard:
         for fragment in walk(dashboard, dict.fromkeys(PAGES + advised)):
-            expect(dashboard.main).not_to_contain_text(re.compile("no such page|This didn't load"))
+            states = re.findall("There's no such (?:page|section)|This didn't load", dashboard.main.inner_text())
+            failures += [f"{fragment}: {state}" for state in states]
             failures += dashboard.findings(fragment)
     assert not failures, "\n".join(failures)
 
