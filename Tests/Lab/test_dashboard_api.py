@@ -9,7 +9,7 @@ import pytest
 from api_client import call, error_code, result
 from dashboard import PORT, READ_ONLY_PASSWORD, set_password, tool
 from dashboard_access import scoped_token, sign_in
-from lab import FLOATING, Lab
+from lab import Lab
 from node import PROJECT
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
@@ -59,6 +59,8 @@ def test_every_route_refuses_a_request_without_a_token_or_with_a_lesser_scope(la
 
 def test_schemathesis_finds_no_server_error_and_no_undescribed_response(lab, tmp_path):
     token = scoped_token(lab.nodes[0], "admin")
+    # Not the floating address, because one of the requests drains the node.
+    address = lab.nodes[0].address
     # 503 is the API's answer while something isn't available, such as another node.
     (tmp_path / "schemathesis.toml").write_text(
         f'headers = {{ Authorization = "Bearer {token}" }}\n'
@@ -67,7 +69,7 @@ def test_schemathesis_finds_no_server_error_and_no_undescribed_response(lab, tmp
     checks = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"
     command = [
         *("nsenter", f"--net=/run/netns/{lab.client}", "--", tool("schemathesis") / "bin/schemathesis", "run"),
-        *(f"http://{FLOATING}:{PORT}/api/openapi.json", "--checks", checks, "--exclude-path-regex", NOT_FUZZED),
+        *(f"http://{address}:{PORT}/api/openapi.json", "--checks", checks, "--exclude-path-regex", NOT_FUZZED),
         *("--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--request-timeout", "60"),
         *("--suppress-health-check", "all", "--no-color"),
     ]
@@ -77,7 +79,7 @@ def test_schemathesis_finds_no_server_error_and_no_undescribed_response(lab, tmp
     )
     assert done.returncode == 0, done.stdout + done.stderr
     # The token has lasted, so the requests have reached the handlers.
-    assert call(lab, "GET", "/api/status", token).status == 200
+    assert call(lab, "GET", "/api/status", token, address=address).status == 200
 
 
 def test_the_manuals_examples_work(lab, tmp_path):
