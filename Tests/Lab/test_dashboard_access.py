@@ -1,9 +1,11 @@
 """Passwords, sessions and the scopes of tokens, on real nodes."""
 
+import io
 import json
 import os
 import subprocess
 import sys
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -80,6 +82,9 @@ def test_passwords_are_no_settings_and_requests_write_nothing(single):
     token = sign_in(node)
     shown = [config(node, "show"), config(node, "history"), json.dumps(node.status().report), node.log(),
              json.dumps(call(node, "GET", "/api/events", token)[1])]
+    support = single.http("/api/support", node.address, "GET", {"Authorization": f"Bearer {token}"}, PORT, 120)
+    with zipfile.ZipFile(io.BytesIO(support.body)) as archive:
+        shown += [archive.read(name).decode() for name in archive.namelist()]
     assert not [secret for secret in ("$2b$", PASSWORD, READ_ONLY_PASSWORD, token) if secret in "".join(shown)]
 
     records = Path(node.data_path) / "shared"
