@@ -89,16 +89,10 @@ function view(passwords, reload) {
       ),
     ),
     card(
-      { title: "If you forget it", icon: "card", text: "You only need the card of one Pi." },
-      h(
-        "p",
-        null,
-        "Put the card into your computer, and write a new password into a text file ",
-        h("code", null, "admin-password.txt"),
-        " next to ",
-        h("code", null, "bramble.toml"),
-        ". When that Pi starts, it removes the file, and all your Pis get the password.",
-      ),
+      { title: "If you forget the admin password", icon: "card", text: "You only need the card of one Pi." },
+      h("p", null, "Put the card into your computer. Next to bramble.toml, write a new password into a text file with this name:"),
+      h("p", null, h("code", null, "admin-password.txt")),
+      h("p", null, "When that Pi starts, it removes the file, and all your Pis get the password."),
     ),
   );
 }
