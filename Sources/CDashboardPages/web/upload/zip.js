@@ -14,6 +14,7 @@
  */
 
 const maxDirectorySize = 64 << 20;
+const maxSpanSize = 16 << 20;
 const zip64Marker = 0xffffffff;
 
 /** @param {Blob} blob @param {number} start @param {number} [end] */
@@ -58,14 +59,27 @@ export async function listZip(blob) {
 }
 
 /**
- * Returns the content of an entry.
- * @param {Blob} blob @param {ZipEntry} entry @returns {Promise<ReadableStream<Uint8Array>>}
+ * Returns the function that gives the content of each of these entries of one zip, which are in the order of `listZip`.
+ * Small ones are read together, because each read of a Blob is a call to another process.
+ * @param {Blob} blob @param {ZipEntry[]} entries
+ * @returns {(entry: ZipEntry) => Promise<ReadableStream<Uint8Array>>}
  */
-export async function unzip(blob, { start, packedSize, isDeflated }) {
-  const header = await view(blob, start, start + 30);
-  const dataStart = start + 30 + header.getUint16(26, true) + header.getUint16(28, true);
-  const stream = blob.slice(dataStart, dataStart + packedSize).stream();
-  return isDeflated ? stream.pipeThrough(new /** @type {any} */ (globalThis).DecompressionStream("deflate-raw")) : stream;
+export function unzipper(blob, entries) {
+  const [first, end] = [entries[0].start, entries[entries.length - 1].end];
+  const span = end - first <= maxSpanSize ? view(blob, first, end) : undefined;
+  return async ({ start, packedSize, isDeflated }) => {
+    const header = span ? new DataView((await span).buffer, start - first) : await view(blob, start, start + 30);
+    const offset = 30 + header.getUint16(26, true) + header.getUint16(28, true);
+    const stream = span
+      ? new ReadableStream({
+          start(controller) {
+            controller.enqueue(new Uint8Array(header.buffer, header.byteOffset + offset, packedSize));
+            controller.close();
+          },
+        })
+      : blob.slice(start + offset, start + offset + packedSize).stream();
+    return isDeflated ? stream.pipeThrough(new /** @type {any} */ (globalThis).DecompressionStream("deflate-raw")) : stream;
+  };
 }
 
 /**
