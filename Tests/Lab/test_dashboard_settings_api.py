@@ -34,13 +34,12 @@ def client_of(lab: Lab) -> Client:
 @pytest.mark.short
 def test_several_edits_are_one_change_and_no_reply_has_a_secret(single):
     api, (node,) = client_of(single), single.nodes
-    before = len(history(node))
     changes = {"git.build": "hugo", "git.folder": "public", "app.book": APP, "dns.secret": SECRET}
     assert len(api.json("PATCH", "/api/settings", edits(changes, dry_run=True))["differences"]) == 4
-    assert len(history(node)) == before
+    assert "git.build" not in values(node)
     report = api.json("PATCH", "/api/settings", edits(changes))
     assert report["nodes"]["applied"] == [node.name] and "undo_after" not in report
-    assert len(history(node)) == before + 1 and get(node, "git.build") == "hugo"
+    assert len(history(node)[0]["differences"]) == 4 and get(node, "git.build") == "hugo"
 
     table = rows(api)
     assert table["app"]["value"] == {"book": APP | {"env": {"KEY": "<secret>"}}}
@@ -106,7 +105,7 @@ def test_a_lockout_is_undone_once_although_its_node_dies(lab):
     change = edits({"http.show_status_to": "nobody"})
     assert api.json("PATCH", "/api/settings", change | {"dry_run": True})["undo_after"] == 60
     report = api.json("PATCH", "/api/settings", change | {"undo_after": 30})
-    api.error("GET", "/api/settings", status=403)
+    assert api.request("GET", "/api/settings").status == 403
     count = len(history(leader))
     leader.kill()
     others = lab.backups(leader)
