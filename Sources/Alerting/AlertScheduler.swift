@@ -27,6 +27,8 @@ public struct AlertScheduler: Sendable {
         public let target: AlertTarget
         /// What to send, most severe first.
         public let alerts: [Alert]
+        /// Whether to send nothing, and only find out if the target's server answers.
+        public let isProbe: Bool
     }
 
     private let timing: AlertTiming
@@ -40,6 +42,9 @@ public struct AlertScheduler: Sendable {
     /// Creates a scheduler.
     /// - Parameter delay: How long a failure must last. All other intervals follow from it.
     public init(delay: Duration) { timing = AlertTiming(delay: delay) }
+
+    /// Forgets all observations. Call it instead of `update` while this node has no network.
+    public mutating func reset() { self = AlertScheduler(delay: timing.delay) }
 
     /// Whether no alert is raised, on this node or by an earlier sender, apart from those whose subjects work now.
     public func isAllWell(_ ledger: AlertLedger) -> Bool {
@@ -65,14 +70,15 @@ public struct AlertScheduler: Sendable {
                 ledger.failures[target.name] = nil
                 queues[target.name]?.failures = 0
             }
-            return queues[target.name]?.start(alerts, timing, at: now) == true
-                ? Delivery(target: target, alerts: alerts) : nil
+            guard queues[target.name]?.start(alerts, timing, at: now) == true else { return nil }
+            return Delivery(target: target, alerts: alerts, isProbe: queues[target.name]?.needsProbe == true)
         }
     }
 
     /// Records the result of the request to a target. `error` is nil if the target has taken it.
     public mutating func finish(_ target: String, error: DeliveryError?, ledger: inout AlertLedger, at now: Instant) {
         guard var queue = queues[target], let alerts = queue.inFlight else { return }
+        let wasProbe = queue.needsProbe
         queue.finish(error, timing, at: now)
         defer { queues[target] = queue }
         if let error {
@@ -80,6 +86,7 @@ public struct AlertScheduler: Sendable {
             if queue.failures.nonzeroBitCount == 1 { ledger.failures[target] = error.reason }
             return
         }
+        guard !wasProbe else { return }
         ledger.failures[target] = nil
         for alert in alerts {
             queue.missed[alert.subject] = nil

@@ -12,6 +12,8 @@ struct AlertTiming: Sendable {
     var flapWindow: Duration { delay * 120 }
     /// `recovery` for a flapping alert: 30 min.
     var flapRecovery: Duration { delay * 60 }
+    /// How long links to other homes get to come back after this home was offline: 2 min.
+    var linkRecovery: Duration { delay * 4 }
     /// How long a change waits for others to share its message: 5 s.
     var groupingWindow: Duration { min(delay / 6, .seconds(30)) }
     /// The min time between two messages to a target: 30 s.

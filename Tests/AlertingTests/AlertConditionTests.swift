@@ -17,27 +17,26 @@ struct AlertConditionTests {
     }
 
     private func states(
-        _ state: Member.State, records: SharedRecords = SharedRecords(), isForgotten: Bool = false,
-        isCutOff: Bool = false
+        _ state: Member.State, records: SharedRecords = SharedRecords(), isForgotten: Bool = false
     ) -> [AlertSubject.Kind: AlertCondition.State] {
         var info = MemberInfo(name: "oak")
         info.isForgotten = isForgotten
         let member = Member(
             session: Session(node: id, bootCounter: 1, salt: 0), address: nil, state: state,
             incarnation: Incarnation(bootCounter: 1, salt: 0, counter: 0), info: info, since: .zero)
-        let conditions = AlertCondition.nodes([member], unseen: [], records: records, isCutOff: isCutOff)
+        let conditions = AlertCondition.nodes([member], unseen: [], records: records)
         return Dictionary(uniqueKeysWithValues: conditions.map { ($0.subject.kind, $0.state) })
     }
 
     @Test(
-        "a dead node fails at once and a stopped one later, unless it is drained or forgotten, or this one is cut off")
+        "a dead node fails at once and a stopped one later, unless it is drained or forgotten")
     func nodes() {
         #expect(
             Member.State.allCases.map { states($0)[.nodeGone] } == [.ok, .unknown, .failing, .failing(delayFactor: 10)])
         var drained = SharedRecords()
         write(NodeDrain(isDrained: true), named: "drained \(id)", to: &drained)
         #expect([Member.State.dead, .left].allSatisfy { states($0, records: drained)[.nodeGone] == .unknown })
-        #expect(states(.left, isForgotten: true).isEmpty && states(.dead, isCutOff: true)[.nodeGone] == .unknown)
+        #expect(states(.left, isForgotten: true).isEmpty)
     }
 
     @Test("each hardware problem has its alert, while the node is alive", arguments: HardwareProblem.allCases)
@@ -58,7 +57,7 @@ struct AlertConditionTests {
                 ObservedHome(
                     id: "\($0)", name: "", isOwn: $0 == own, isReachable: isBack || $0 != gone, sendsAlerts: $0 != 1)
             }
-            return AlertCondition.homes(homes, isCutOff: false).contains {
+            return AlertCondition.homes(homes).contains {
                 $0.subject.id == "\(gone)" && !$0.isReportedElsewhere
             }
         }

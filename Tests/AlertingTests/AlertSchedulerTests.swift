@@ -96,6 +96,18 @@ struct AlertSchedulerTests {
         #expect(sender.run(600) == expected && sender.ledger == AlertLedger())
     }
 
+    @Test("a home that was offline reports another only if the link doesn't come back", arguments: [true, false])
+    func offline(linkReturns: Bool) {
+        var sender = Sender()
+        sender.errors["phone"] = DeliveryError("No.", isUnreachable: true)
+        sender.set("cabin", .failing, kind: .homeGone)
+        sender.run(45)
+        sender.errors = [:]
+        #expect(sender.run(60) == [])
+        if linkReturns { sender.set("cabin", .ok, kind: .homeGone) }
+        #expect(sender.run(600) == (linkReturns ? [] : ["phone: The home cabin can't be reached."]))
+    }
+
     @Test("a new sender repeats nothing, and sends what is left")
     func failover() {
         var sender = Sender()

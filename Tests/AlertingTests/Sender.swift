@@ -32,7 +32,7 @@ struct Sender {
                 let name = delivery.target.name
                 attempts[name, default: []].append(seconds)
                 scheduler.finish(name, error: errors[name], ledger: &ledger, at: now)
-                if errors[name] == nil {
+                if errors[name] == nil, !delivery.isProbe {
                     delivered.append("\(name): " + delivery.alerts.map(\.summary).joined(separator: " "))
                 }
             }

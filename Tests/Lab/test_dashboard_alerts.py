@@ -175,6 +175,8 @@ def test_a_sender_that_was_cut_off_does_not_report_the_others(lab, services, cut
     lab.start()
     lab.wait_settled()
     node = set_up(lab, services, "json")
+    # Longer than it takes to find the others again.
+    config(node, "set", "alerts.delay", "6s")
     cut(lab, node)
     wait_event(lab, services, "node_gone", node.name, "raised")
     lab.stays_true(lambda: len(services.events()) == 1, "it is reported once", QUIET)
@@ -218,7 +220,7 @@ def test_a_home_that_is_gone_is_reported_once_and_a_local_target_stays_in_its_ho
                 lambda home=home: all(each["reachable"] or "through" in each for each in home.json("home", "list")["homes"]),
                 "it hears of all homes",
             )
-            home.bramble("config", "set", "alerts.delay", "3s")
+            home.bramble("config", "set", "alerts.delay", "5s")
         assert [bool(each.get("elsewhere")) for each in cabin.json("alert", "list")] == [False, True]
 
         internet.cut(cabin)
@@ -226,5 +228,6 @@ def test_a_home_that_is_gone_is_reported_once_and_a_local_target_stays_in_its_ho
         internet.restore()
         internet.wait_until(lambda: min(len(public.events()), len(local.events())) >= 2, "and of its return", 180)
         expected = [("home_gone", "cabin", "raised"), ("home_gone", "cabin", "resolved")]
-        vps.stays_true(lambda: public.events() == local.events() == expected, "each hears of it once", 15)
+        vps.stays_true(lambda: len(public.events()) == 2, f"there is nothing after {public.events()}", 20)
+        assert public.events() == local.events() == expected
         assert [server.of("json")[0].body["home"] for server in (public, local)] == ["vps", "parents"]

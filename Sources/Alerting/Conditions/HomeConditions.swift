@@ -25,10 +25,10 @@ extension AlertCondition {
     /// Returns the conditions of the other homes. Each is reported by the first of the remaining homes that can be
     /// reached, so that a shared target gets one message.
     /// - Parameter homes: All homes, in an order on which they agree.
-    public static func homes(_ homes: [ObservedHome], isCutOff: Bool) -> [Self] {
+    public static func homes(_ homes: [ObservedHome]) -> [Self] {
         homes.filter { !$0.isOwn }.map { home in
             let reporter = homes.first { $0.id != home.id && ($0.isOwn || $0.isReachable && $0.sendsAlerts) }
-            let state: State = isCutOff ? .unknown : home.isReachable ? .ok : .failing(delayFactor: homeFactor)
+            let state: State = home.isReachable ? .ok : .failing(delayFactor: homeFactor)
             var condition = Self(AlertSubject(.homeGone, home.id), name: home.name, state)
             condition.isReportedElsewhere = reporter?.isOwn == false
             return condition

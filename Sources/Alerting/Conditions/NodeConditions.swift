@@ -7,11 +7,8 @@ extension AlertCondition {
     static let restartFactor = 10
 
     /// Returns the conditions of all nodes and of their hardware. Forgotten nodes have none.
-    /// - Parameters:
-    ///   - unseen: The peers of an earlier run that haven't been seen in this one.
-    ///   - isCutOff: Whether this node has no network, so that it knows nothing about the others.
-    public static func nodes(_ members: [Member], unseen: [KnownPeer], records: SharedRecords, isCutOff: Bool) -> [Self]
-    {
+    /// - Parameter unseen: The peers of an earlier run that haven't been seen in this one.
+    public static func nodes(_ members: [Member], unseen: [KnownPeer], records: SharedRecords) -> [Self] {
         let nodes: [(id: NodeID, name: String, state: Member.State)] =
             members.filter { !$0.info.isForgotten }.map { ($0.id, $0.info.name, $0.state) }
             + unseen.map { ($0.id, $0.name, .left) }
@@ -19,13 +16,13 @@ extension AlertCondition {
         let remaining = aliveCount == 1 ? "Only one node is left." : "\(aliveCount) nodes are left."
         return nodes.flatMap { id, givenName, state in
             let (key, name) = ("\(id)", givenName.isEmpty ? id.short : givenName)
-            let isExcused = isCutOff || records[.drain(of: id)]?.isDrained == true
+            let isDrained = records[.drain(of: id)]?.isDrained == true
             let presence: State =
                 switch state {
                 case .alive: .ok
                 case .suspect: .unknown
-                case .dead: isExcused ? .unknown : .failing(delayFactor: 1)
-                case .left: isExcused ? .unknown : .failing(delayFactor: restartFactor)
+                case .dead: isDrained ? .unknown : .failing(delayFactor: 1)
+                case .left: isDrained ? .unknown : .failing(delayFactor: restartFactor)
                 }
             let problems = records.hardwareProblems(of: id)
             let hardware = AlertSubject.Kind.allCases.compactMap { kind in

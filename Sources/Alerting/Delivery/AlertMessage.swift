@@ -54,7 +54,11 @@ public struct DeliveryError: Error, Hashable, Sendable {
     public let reason: String
     /// The pause that the target has asked for.
     public let retryAfter: Duration?
+    /// Whether there was no response at all.
+    public let isUnreachable: Bool
 
     /// Creates an error.
-    public init(_ reason: String, retryAfter: Duration? = nil) { (self.reason, self.retryAfter) = (reason, retryAfter) }
+    public init(_ reason: String, retryAfter: Duration? = nil, isUnreachable: Bool = false) {
+        (self.reason, self.retryAfter, self.isUnreachable) = (reason, retryAfter, isUnreachable)
+    }
 }

@@ -46,6 +46,9 @@ public struct AlertTarget: Hashable, Sendable, CustomStringConvertible {
     /// A summary without the secrets.
     public var description: String { "\(name): \(kind.rawValue)" }
 
+    /// The root of the target's server, which has no secret.
+    public var serverURL: String { (Self.origin(of: url)?.description ?? "https://api.telegram.org") + "/" }
+
     /// Whether the URL names a host in the local network, which is another machine in each home.
     public var isLocal: Bool {
         guard let host = Self.origin(of: url)?.host else { return false }

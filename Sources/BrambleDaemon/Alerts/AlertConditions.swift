@@ -15,12 +15,10 @@ enum AlertConditions {
     static func all(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, homes: LinkedHomes?, at now: Instant)
         -> [AlertCondition]
     {
-        let isCutOff =
-            node.health.reasons.contains(where: \.isLinkDown) || node.problems.contains { $0.problem == .isolated }
         var conditions = AlertCondition.nodes(
-            node.members, unseen: node.unseenPeers, records: node.records, isCutOff: isCutOff)
-        conditions += AlertCondition.homes(observed(homes, node.records), isCutOff: isCutOff)
-        let apps = isCutOff ? [] : AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? []
+            node.members, unseen: node.unseenPeers, records: node.records)
+        conditions += AlertCondition.homes(observed(homes, node.records))
+        let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? []
         for app in snapshot.configuration.apps { conditions += self.app(app.name, apps.first { $0.name == app.name }) }
         if snapshot.certificate != nil || snapshot.certificateProblem != nil {
             let state: AlertCondition.State =
@@ -30,6 +28,11 @@ enum AlertConditions {
                     AlertSubject(.certificate, ""), name: "", state, detail: snapshot.certificateProblem ?? ""))
         }
         return conditions
+    }
+
+    /// Whether this node has no network, so that what it knows about the others is wrong.
+    static func isCutOff(_ node: NodeSnapshot) -> Bool {
+        node.health.reasons.contains(where: \.isLinkDown) || node.problems.contains { $0.problem == .isolated }
     }
 
     /// Whether a node serves visitors, at every floating address.

@@ -14,6 +14,7 @@ struct AlertSender {
         case tick
         case delivered(AlertMessage, target: String, DeliveryError?)
         case pinged(DeliveryError?)
+        case probed(target: String, DeliveryError?)
     }
 
     private let client: AlertClient
@@ -64,6 +65,7 @@ struct AlertSender {
             let text = "Sent to \(target): " + message.alerts.map(\.summary).joined(separator: " ")
             logger.notice("an alert was sent to \(target): \(message.title)")
             daemonState.events.record(.alert, text, level: .info)
+        case .probed(let target, let error): scheduler.finish(target, error: error, ledger: &ledger, at: now)
         case .pinged(let error): heartbeat?.schedule.finish(error: error, ledger: &ledger, at: now)
         }
         return []
@@ -72,12 +74,20 @@ struct AlertSender {
     private mutating func dueRequests(_ ledger: inout AlertLedger, at now: Instant) -> [@Sendable () async -> Event] {
         let (snapshot, homes, client) = (daemonState.snapshot, daemonState.homeLinks.homes, client)
         guard let node = snapshot.node, !snapshot.isNodeStale(at: now) else { return [] }
+        guard !AlertConditions.isCutOff(node) else {
+            scheduler.reset()
+            return []
+        }
         let input = AlertScheduler.Input(
             conditions: AlertConditions.all(snapshot, node, homes: homes, at: now),
             targets: AlertTargets(snapshot).used,
             node: node.session.node)
         var requests: [@Sendable () async -> Event] = []
         for delivery in scheduler.update(input, ledger: &ledger, at: now) {
+            if delivery.isProbe {
+                requests.append { .probed(target: delivery.target.name, await client.probe(delivery.target)) }
+                continue
+            }
             let message = AlertMessage(delivery.alerts, home: homes?.alertName)
             requests.append {
                 .delivered(message, target: delivery.target.name, await client.send(message, to: delivery.target))

@@ -19,9 +19,15 @@ public struct AlertClient: Sendable {
     /// Pings a heartbeat URL, as healthchecks.io and Uptime Kuma expect it. Returns nil if the server has taken it.
     public func ping(_ url: String) async -> DeliveryError? { await execute(OutsideHTTPRequest(url: url)) }
 
+    /// Returns nil if the target's server answers at all. No message or secret is sent.
+    public func probe(_ target: AlertTarget) async -> DeliveryError? {
+        let error = await execute(OutsideHTTPRequest(method: "HEAD", url: target.serverURL))
+        return error?.isUnreachable == true ? error : nil
+    }
+
     private func execute(_ request: OutsideHTTPRequest) async -> DeliveryError? {
         do { return Self.error(in: try await http.send(request)) } catch {
-            return DeliveryError("It can't be reached: \(error).")
+            return DeliveryError("It can't be reached: \(error).", isUnreachable: true)
         }
     }
 
