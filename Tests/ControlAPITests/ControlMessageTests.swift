@@ -1,5 +1,6 @@
 import LinuxPlatform
 import Testing
+import Wire
 
 @testable import ControlAPI
 @testable import TestSupport
