@@ -59,8 +59,6 @@ struct SupportFileBuilder: Sendable {
             ("events.json", .telemetry(TelemetryRequest(.events, limit: TelemetryRequest.limits.upperBound))),
             ("vitals.json", .telemetry(TelemetryRequest(.vitals))),
             ("settings-history.json", .settings(.history)), ("certificate.json", .certificate),
-            ("vitals.json", .telemetry(TelemetryRequest(.vitals))),
-            ("events.json", .telemetry(TelemetryRequest(.events, limit: 500))),
         ]
         return await NodeRPC.map(requests) {
             File(path: $0.path, text: Self.json(await daemonState.control.execute($0.request, userID: nil)))
