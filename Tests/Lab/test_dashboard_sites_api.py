@@ -58,7 +58,8 @@ def test_a_token_publishes_its_own_site_and_nothing_else(admin):
     token, site = scoped_token(node, "site:blog.test"), zipped({"index.html": b"blog"})
     for path in ("/api/site/archive", "/api/site/archive?site=shop.test", "/api/apps/guestbook/program"):
         assert refusal(node, token, "POST", path, site) == (403, "forbidden")
-    draft = succeeds(node, token, "POST", "/api/site/archive?site=blog.test&draft=true", site)["outcome"]
+    assert refusal(node, token, "POST", "/api/site/archive?site=blog.test&draft=true", site) == (403, "forbidden")
+    draft = succeeds(node, session, "POST", "/api/site/archive?site=blog.test&draft=true", site)["outcome"]
     release = f"/api/site/releases/{draft['release']}"
     assert succeeds(node, token, "GET", f"{release}/preview?site=blog.test")["url"] == draft["draft"]
     shown = node.run_command(
@@ -67,8 +68,9 @@ def test_a_token_publishes_its_own_site_and_nothing_else(admin):
     assert shown.stdout.strip() == draft["draft"]
     succeeds(node, token, "POST", f"{release}/publish?site=blog.test")
     node.lab.wait_until(lambda: node.lab.http("/", headers={"Host": "blog.test"}).body == b"blog", "the draft is live")
+    succeeds(node, token, "POST", "/api/site/archive?site=blog.test", zipped({"index.html": b"blog 2"}))
     releases = succeeds(node, token, "GET", "/api/site/releases?site=blog.test")["releases"]
-    assert [entry["origin"] for entry in releases] == ["upload with the token site:blog.test"]
+    assert [entry["origin"] for entry in releases] == ["upload with the token site:blog.test", "upload in the dashboard"]
     for method, path in [
         ("GET", f"{release}/zip?site=blog.test"),
         ("DELETE", "/api/sites/blog.test"),

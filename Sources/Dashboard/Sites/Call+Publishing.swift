@@ -34,6 +34,10 @@ extension Call {
     /// Passes the request's body to the daemon. A program has no index page, so it skips the checks for sites.
     func upload(_ kind: Upload.Kind, to host: HostName?) async throws -> Upload.Result {
         guard let principal else { throw APIError.unauthorized() }
+        // A preview opens at any host, so a draft's scripts could act in the origins of the other sites.
+        if flag("draft"), !principal.isAdmin {
+            throw APIError.forbidden("This token can publish, but it can't upload a draft. Nothing was changed.")
+        }
         let options = PublishOptions(
             isForced: kind == .program || flag("force"), isDraft: flag("draft"),
             origin: principal.tokenName.map { "upload with the token \($0)" } ?? "upload in the dashboard", site: host)
