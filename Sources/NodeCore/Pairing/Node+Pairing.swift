@@ -96,7 +96,7 @@ extension Node {
             total: membershipView.peerCount, present: membershipView.presentPeers.count, at: now)
         if let pairingActions, !pairingActions.isEmpty { perform(pairingActions, at: now, into: &actions) }
         // Joining another group would discard the password, and let anyone set a new one.
-        if pairing?.mayJoinOpenGroup == true, records.isAdminPasswordChosen, let stored = pairing?.establish() {
+        if pairing?.mayGiveWay == true, records.isAdminPasswordChosen, let stored = pairing?.establish() {
             perform(stored, at: now, into: &actions)
         }
         // A record staged in `init` is written on the first event.

@@ -39,13 +39,17 @@ extension Pairing {
         return actions
     }
 
-    /// Whether the group may still give way to another one without an operator's approval.
-    var mayJoinOpenGroup: Bool { isOpen && !record.isEstablished }
+    /// Whether the group may still give way to another one without its own operator's approval.
+    var mayGiveWay: Bool { !record.isEstablished && (isOpen || record.state == .alone) }
 
-    /// Makes the group an existing cluster. The window stays open, and other open groups now join this one.
+    /// Makes the group an existing cluster. An open window stays open, and other open groups now join this one. A lone
+    /// node stops asking for admission.
     mutating func establish() -> [Action] {
         record.isEstablished = true
-        return [.store(record)]
+        guard record.state == .alone else { return [.store(record)] }
+        var actions: [Action] = []
+        close(into: &actions)
+        return actions
     }
 
     /// Reopens the pairing window.

@@ -85,6 +85,18 @@ struct NodePairingTests {
         #expect(bench.snapshot.pairing?.state == .open)
     }
 
+    @Test("a lone node stops asking for admission once a person has chosen the admin password")
+    func adminPasswordAfterWindow() throws {
+        var (bench, random) = (try Self.bench(isOpen: true, peers: []), SeededGenerator(seed: 1))
+        bench.run(for: .seconds(200))
+        #expect(bench.node.pairingRecord?.state == .alone)
+        let password = DashboardPassword(hash: "hash", using: &random)
+        bench.call { node, now in
+            node.updateRecords(at: now) { _ = $0.setPassword(password, for: .admin, source: .owner(time: 0)) }
+        }
+        #expect(bench.node.pairingRecord?.state == .closed)
+    }
+
     @Test("a member that still gathers is told that its cluster is complete, and a stranger is told nothing")
     func complete() throws {
         var bench = try Self.bench()
