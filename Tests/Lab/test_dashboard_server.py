@@ -62,6 +62,13 @@ def test_an_app_from_before_the_dashboard_keeps_its_port(single):
     assert "<h3>shop</h3><b>down</b>" in page and "<h3>n1</h3>" in page
 
 
+def test_no_app_gets_the_port_once_there_is_a_password(formed):
+    lab, node = formed
+    set_password(node)
+    assert "is the dashboard's" in refusal(node, "set", "app.shop", f'{{ path = "/shop", port = {PORT} }}')
+    assert call(lab, "GET", "/").status == 200
+
+
 def test_the_stream_has_changes_and_ends_with_the_session(formed):
     lab, leader = formed
     set_password(leader)

@@ -14,6 +14,10 @@ enum RootOnlyRule {
         }
         // The daemon's own user can read the secrets anyway.
         guard userID != geteuid() else { return nil }
+        if edits.contains(where: { $0.key.parts.first == "dashboard" }) {
+            return "Nothing was changed. Whoever has the dashboard's port gets its sessions, so only root may change "
+                + "[dashboard]. Use sudo."
+        }
         if edits.contains(where: \.key.isAlertTarget) {
             return
                 "Nothing was changed. An alert's url decides who gets its token, so only root may change it. Use sudo."

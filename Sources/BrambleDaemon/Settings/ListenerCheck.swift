@@ -32,6 +32,16 @@ enum ListenerCheck {
         return nil
     }
 
+    /// Says which of the dashboard's ports `new` would give to something else; nil if none.
+    static func dashboardConflict(changing old: Configuration, to new: Configuration) -> String? {
+        let ports = DashboardPorts(old)
+        for case let port? in [ports.http, ports.https] {
+            guard let use = new.nonDashboardUse(ofPort: port) else { continue }
+            return "port \(port) is the dashboard's, so it can't be the port for \(use). Choose another one"
+        }
+        return nil
+    }
+
     private static func addressProblem(_ configuration: Configuration) -> String? {
         let addresses = configuration.http.addresses
         for (index, ip) in addresses.enumerated() {

@@ -7,6 +7,8 @@ struct SettingsCheck {
     let file: Configuration.LoadResult
     let store: SettingsStore
     let running: Configuration
+    /// Whether browsers may hold sessions, which a program on the dashboard's port would get.
+    var keepsDashboardPorts = false
 
     /// Returns the configuration that the edits would lead to.
     func resolved(with edits: [SettingEdit]) -> ResolvedConfiguration {
@@ -29,7 +31,9 @@ struct SettingsCheck {
                 return new.reason
             }
         }
-        return ListenerCheck.problem(changing: running, to: running.withReloadableSettings(of: next.configuration))
+        let new = running.withReloadableSettings(of: next.configuration)
+        if let problem = ListenerCheck.problem(changing: running, to: new) { return problem }
+        return keepsDashboardPorts ? ListenerCheck.dashboardConflict(changing: running, to: new) : nil
     }
 
     /// Returns why the daemon couldn't start again with the node's own settings in a new file; nil if it could.

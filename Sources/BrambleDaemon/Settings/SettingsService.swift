@@ -117,7 +117,9 @@ actor SettingsService: Service {
     private func execute(_ task: SettingsTask) async {
         switch task {
         case .check(let edits, let id):
-            let problem = SettingsCheck(file: file, store: store, running: running).problem(with: edits)
+            var check = SettingsCheck(file: file, store: store, running: running)
+            check.keepsDashboardPorts = daemonState.snapshot.node?.records.hasEverHadPassword(.admin) == true
+            let problem = check.problem(with: edits)
             mailbox.post(.updateSettings { replica, _ in replica.checkCompleted(id, problem: problem) })
         case .commit(let newStore, let generation): await commit(newStore, generation: generation)
         case .finished(SettingsTask.startupProposalID, let outcome): setFileOutcome(outcome)
