@@ -14,7 +14,7 @@ struct SettingFieldTests {
         "names": "[\"www.example.org\"]", "fallback": "\"index.html\"", "routes": "[\"example.org/api\"]",
         "check": "\"/up\"", "check_host": "\"example.org\"", "backup": "[\"https://example.org\"]",
         "env": "{ TOKEN = \"x\" }", "token": "\"x\"", "files": "{ key = \"x\" }",
-        "trusted_headers": "[\"X-Real-IP\"]",
+        "trusted_headers": "[\"X-Real-IP\"]", "chat": "\"@name\"",
     ]
 
     private func parse(_ text: String) -> Configuration.LoadResult {
@@ -74,9 +74,11 @@ struct SettingFieldTests {
         for (row, header, fields) in sections {
             #expect(row.isSecret == fields.contains(where: \.isSecret), "\(header)")
             for field in fields {
-                let problems = parse("\(header)\n\(field.key) = -1").problems
+                // The IDs of Telegram's groups are negative numbers.
+                let invalid = field.key == "chat" ? "true" : "-1"
+                let problems = parse("\(header)\n\(field.key) = \(invalid)").problems
                 let problem = try #require(problems.first { $0.line == 2 }, "\(header) \(field.key)")
-                #expect(problem.value == (field.isSecret ? nil : "-1"), "\(header) \(field.key)")
+                #expect(problem.value == (field.isSecret ? nil : invalid), "\(header) \(field.key)")
             }
         }
     }
