@@ -228,7 +228,8 @@ public struct NodeFiles: Sendable {
         guard file >= 0 else { throw .fromErrno("write \(eventsPath)") }
         defer { close(file) }
         let written = Glibc.write(file, bytes, bytes.count)
-        guard written == bytes.count else { throw .system("write \(eventsPath)", written < 0 ? errno : ENOSPC) }
+        let code = written < 0 ? errno : ENOSPC
+        guard written == bytes.count else { throw .system("write \(eventsPath)", code) }
     }
 
     private func randomNodeID() -> NodeID {
