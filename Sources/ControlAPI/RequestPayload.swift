@@ -124,12 +124,7 @@ struct RequestPayload: Codable {
         default:
             let quoted = TOMLNode.quoted(command, limit: 32)
             throw ParseError(
-                description:
-                    "unknown command \(quoted). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
-                    + "draft_url, route53_setup, route53_remove, "
-                    + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
-                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair, home, logs, power, support, check_outside, config and reload"
-            )
+                description: "unknown command \(quoted). If you have just updated bramble, restart the daemon")
         }
     }
 
