@@ -77,7 +77,9 @@ def _kind(method: str, path: str, headers: Message, body: dict) -> tuple[str, bo
     if path == f"/api/webhooks/1/{SECRET}":
         return "discord", 0 < len(body.get("content", "")) <= 2000 and body.get("allowed_mentions") == {"parse": []}
     if path == f"/bot{BOT_TOKEN}/sendMessage":
-        return "telegram", body.get("chat_id") == CHAT and 0 < len(body.get("text", "")) <= 4096 and "parse_mode" not in body
+        return "telegram", body.get("chat_id") == CHAT and 0 < len(
+            body.get("text", "")
+        ) <= 4096 and "parse_mode" not in body
     if path == "/api/services/notify/notify":
         # Home Assistant refuses the keys that an action doesn't have.
         return "home-assistant", is_authorized and body.keys() == {"title", "message"}
@@ -136,7 +138,9 @@ class _Handler(BaseHTTPRequestHandler):
     def _answer(self) -> None:
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"] or 0)) or "{}")
         kind, is_valid = _kind(self.command, self.path, self.headers, body)
-        status, headers = self.server.failing.get(kind, (204 if kind == "discord" else 200, {})) if is_valid else (400, {})
+        status, headers = (
+            self.server.failing.get(kind, (204 if kind == "discord" else 200, {})) if is_valid else (400, {})
+        )
         self.server.requests.append(Request(kind, time.monotonic(), self.client_address[0], status, body))
         self.send_response(status)
         for name, value in headers.items():

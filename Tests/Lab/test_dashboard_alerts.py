@@ -80,7 +80,13 @@ def test_a_command_adds_an_alert_and_tests_it_without_showing_its_secrets(single
         assert (failed.returncode, problems) == (1, ["It answers with the status 404. Check the URL.", None])
 
         misplaced = run(node, "alert", "add", "hook", "--kind", "json", SECRET)
-        shown += [failed.stdout, misplaced.stderr, succeed(node, "alert", "list"), node.log(), str(node.status().report)]
+        shown += [
+            failed.stdout,
+            misplaced.stderr,
+            succeed(node, "alert", "list"),
+            node.log(),
+            str(node.status().report),
+        ]
         shown += [config(node, command) for command in ("show", "history", "diff")]
         assert misplaced.returncode == 64 and not [text for text in shown if SECRET in text]
 
@@ -121,7 +127,9 @@ def test_ntfy_gets_each_event_once_also_when_the_sender_dies(lab, services, ntfy
     lab.wait_until(lambda: f"{last.name} is gone." in ntfy.text(), "the second sender's death is reported")
     lab.start(first, last)
     lab.wait_until(lambda: ntfy.text().count(" is back.") >= 3, "all are back")
-    lab.stays_true(lambda: [ntfy.text().count(text) for text in (" is gone.", " is back.")] == [3, 3], "once each", QUIET)
+    lab.stays_true(
+        lambda: [ntfy.text().count(text) for text in (" is gone.", " is back.")] == [3, 3], "once each", QUIET
+    )
 
 
 def test_every_service_takes_its_format_and_a_failing_one_holds_up_no_other(lab, services):
@@ -198,7 +206,13 @@ def test_an_app_the_certificate_and_the_hardware_are_reported(lab, services):
     # The stand-ins are no issuer.
     config(node, "set", "https.issuer", services.base.replace("http:", "https:") + "/directory")
     config(node, "set", "https.names", "www.example.org")
-    expected = {("undervoltage", "n2"), ("heat", "n3"), ("card_failing", "n3"), ("app_down", "shop"), ("certificate", "")}
+    expected = {
+        ("undervoltage", "n2"),
+        ("heat", "n3"),
+        ("card_failing", "n3"),
+        ("app_down", "shop"),
+        ("certificate", ""),
+    }
     lab.wait_until(lambda: {event[:2] for event in services.events()} >= expected, "all are reported", 180)
     config(node, "unset", "https.names")
     wait_event(lab, services, "certificate", "", "resolved")
@@ -217,7 +231,9 @@ def test_a_home_that_is_gone_is_reported_once_and_a_local_target_stays_in_its_ho
         for home in internet.homes:
             home.wait_until(lambda home=home: len(home.json("alert", "list")) == 2, "the alerts have crossed")
             home.wait_until(
-                lambda home=home: all(each["reachable"] or "through" in each for each in home.json("home", "list")["homes"]),
+                lambda home=home: all(
+                    each["reachable"] or "through" in each for each in home.json("home", "list")["homes"]
+                ),
                 "it hears of all homes",
             )
             home.bramble("config", "set", "alerts.delay", "5s")

@@ -70,7 +70,10 @@ def test_a_token_publishes_its_own_site_and_nothing_else(admin):
     node.lab.wait_until(lambda: node.lab.http("/", headers={"Host": "blog.test"}).body == b"blog", "the draft is live")
     succeeds(node, token, "POST", "/api/site/archive?site=blog.test", zipped({"index.html": b"blog 2"}))
     releases = succeeds(node, token, "GET", "/api/site/releases?site=blog.test")["releases"]
-    assert [entry["origin"] for entry in releases] == ["upload with the token site:blog.test", "upload in the dashboard"]
+    assert [entry["origin"] for entry in releases] == [
+        "upload with the token site:blog.test",
+        "upload in the dashboard",
+    ]
     for method, path in [
         ("GET", f"{release}/zip?site=blog.test"),
         ("DELETE", "/api/sites/blog.test"),

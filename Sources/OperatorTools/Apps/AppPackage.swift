@@ -38,7 +38,8 @@ public struct AppPackage: Sendable {
             // thread, which lives as long as this process.
             let (status, output) = try await ExternalProgram.run(
                 ["/usr/bin/setpriv", "--pdeathsig", "KILL", "--"]
-                    + program.packCommand(to: "\(folder)/\(archiveName ?? AppSite.archiveName)"), environment: ["LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"])
+                    + program.packCommand(to: "\(folder)/\(archiveName ?? AppSite.archiveName)"),
+                environment: ["LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"])
             try status.requireSuccess(of: "/usr/bin/tar", output: output)
         } catch {
             throw Failure(description: "\(name) can't be packed: \(error)")
