@@ -43,7 +43,8 @@ struct SiteRoutesTests {
     func upload() async throws {
         let daemon = Daemon()
         let path = "/api/site/list?site=blog.test&draft=true"
-        #expect(try await daemon.api.send("POST", path, token: "site:blog.test", body: "list").status == 200)
+        #expect(try await daemon.api.send("POST", path, token: "site:blog.test", body: "list").status == 403)
+        #expect(try await daemon.api.send("POST", path, token: "admin", body: "list").status == 200)
         let expected = PublishOptions(isDraft: true, origin: "upload in the dashboard", site: HostName("blog.test"))
         #expect(daemon.uploads.withLock { $0 } == [expected])
         #expect(try await daemon.api.send("POST", path, body: "more than the limit").status == 413)
