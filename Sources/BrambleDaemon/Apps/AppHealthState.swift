@@ -1,0 +1,56 @@
+internal import Balancing
+internal import ReverseProxy
+internal import Settings
+internal import Wire
+
+/// What `AppHealthMonitor` knows about the apps: their checks, the results, and what other nodes report.
+struct AppHealthState {
+    var configuration: Configuration?
+    /// The most recent leased floating address. It outlasts the lease, so that a DHCP outage fails no check.
+    var leasedAddress: IPAddress?
+    var checks: [String: UpstreamHealthCheck] = [:]
+    var reports: [String: UpstreamReport] = [:]
+    /// The apps that have passed a health check at least once since the daemon started.
+    var everHealthy: Set<String> = []
+    /// The apps that an operator has drained on this node.
+    var drainedApps: Set<String> = []
+    /// All nodes' traffic to the apps in the last hour.
+    var traffic = AppStatistics()
+    /// For each app, the start of its current run of successful health checks.
+    var healthySince: [String: Instant] = [:]
+    /// The apps whose program is being replaced on this node.
+    var updatingApps: Set<String> = []
+    /// The programs that each node runs.
+    var programs: [NodeID: [ProgramReport]] = [:]
+    /// The ports that this node's programs were started with.
+    var programPorts: [String: UInt16] = [:]
+
+    /// The configured apps, each with the port that it has on this node.
+    var apps: [Configuration.App] {
+        (configuration?.apps ?? []).map { configured in
+            var app = configured
+            app.port = programPorts[app.name] ?? app.port
+            return app
+        }
+    }
+
+    /// Whether `other` has the same apps, and checks them with the same requests.
+    func hasSameChecks(as other: Configuration) -> Bool {
+        guard let configuration else { return false }
+        return configuration.apps == other.apps && configuration.https.redirectsHTTP == other.https.redirectsHTTP
+            && configuration.floating.usesDHCP == other.floating.usesDHCP
+            && configuration.healthCheckHosts(leasedAddress: nil) == other.healthCheckHosts(leasedAddress: nil)
+    }
+
+    /// Recreates the health checks, after their candidate hosts may have changed.
+    mutating func rebuildChecks() {
+        guard let configuration else { return }
+        checks = [:]
+        for app in apps {
+            checks[app.name] = UpstreamHealthCheck(
+                port: app.port, path: app.healthCheckPath,
+                hosts: configuration.healthCheckHosts(of: app, leasedAddress: leasedAddress),
+                isSecure: configuration.https.redirectsHTTP)
+        }
+    }
+}
