@@ -70,7 +70,9 @@ public struct AlertScheduler: Sendable {
                 ledger.failures[target.name] = nil
                 queues[target.name]?.failures = 0
             }
-            guard queues[target.name]?.start(alerts, timing, at: now) == true else { return nil }
+            let isHomeFailing = hasUnreportedHome(for: target, ledger)
+            let hasStarted = queues[target.name]?.start(alerts, isHomeFailing: isHomeFailing, timing, at: now)
+            guard hasStarted == true else { return nil }
             return Delivery(target: target, alerts: alerts, isProbe: queues[target.name]?.needsProbe == true)
         }
     }
@@ -117,10 +119,10 @@ public struct AlertScheduler: Sendable {
     }
 
     private mutating func noteMissed(_ condition: AlertCondition, by targets: Set<String>) {
+        // If neither the target nor the other home could be reached, this home was offline. The other reports that.
+        guard condition.subject.kind != .homeGone else { return }
         for name in targets {
             guard let queue = queues[name], !Self.isMuted(condition, for: queue.target) else { continue }
-            // If neither the target nor the other home could be reached, this home was offline. The other reports that.
-            if condition.subject.kind == .homeGone, queue.failures > 0 { continue }
             queues[name]?.missed[condition.subject] = Alert(condition, .missed)
         }
     }
@@ -132,7 +134,7 @@ public struct AlertScheduler: Sendable {
         for (subject, state) in states {
             let isKnown = ledger[subject].contains(target.name)
             // A retry leaves out what has just recovered: the cause of both may have been this node's connection.
-            let isHeld = isRetry && state.okSince != nil && !state.isFlapping
+            let isHeld = (isRetry || subject.kind == .homeGone) && state.okSince != nil && !state.isFlapping
             let isNew = state.isRaised && !isKnown && !isHeld
             guard isNew || isKnown && state.isHealthy else { continue }
             if Self.isMuted(state.condition, for: target) {
@@ -145,6 +147,14 @@ public struct AlertScheduler: Sendable {
             alerts[subject] = alert
         }
         return alerts.values.sorted { $0.subject < $1.subject }
+    }
+
+    /// Whether another home can't be reached, and this one would tell a target so.
+    private func hasUnreportedHome(for target: AlertTarget, _ ledger: AlertLedger) -> Bool {
+        states.contains { subject, state in
+            guard subject.kind == .homeGone, case .failing = state.condition.state else { return false }
+            return !ledger[subject].contains(target.name) && !Self.isMuted(state.condition, for: target)
+        }
     }
 
     /// Whether no alert for a target is about to be raised or resolved.

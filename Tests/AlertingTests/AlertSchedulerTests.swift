@@ -108,6 +108,28 @@ struct AlertSchedulerTests {
         #expect(sender.run(600) == (linkReturns ? [] : ["phone: The home cabin can't be reached."]))
     }
 
+    @Test("an outage that ends just before the alert about another home is not reported, and delays no other alert")
+    func shortOutage() {
+        var sender = Sender()
+        sender.errors["phone"] = DeliveryError("No.", isUnreachable: true)
+        sender.set("cabin", .failing(delayFactor: 4), kind: .homeGone)
+        sender.run(115)
+        sender.errors = [:]
+        #expect(sender.run(60) == [])
+        sender.set("cabin", .ok, kind: .homeGone)
+        sender.set("oak", .failing)
+        #expect(sender.run(40) == ["phone: oak is gone."])
+        #expect(sender.run(600) == [] && sender.ledger.failures.isEmpty)
+    }
+
+    @Test("a home that is online reports another one in time, after one probe")
+    func online() {
+        var sender = Sender()
+        sender.set("cabin", .failing(delayFactor: 4), kind: .homeGone)
+        #expect(sender.run(130) == ["phone: The home cabin can't be reached."])
+        #expect(sender.run(600) == [] && sender.attempts["phone"]?.count == 2)
+    }
+
     @Test("a new sender repeats nothing, and sends what is left")
     func failover() {
         var sender = Sender()

@@ -10,9 +10,15 @@ struct TargetQueue: Sendable {
     private(set) var inFlight: [Alert]?
     /// The number of consecutive failures.
     var failures = 0
-    /// Whether the next request is a probe. If neither another home nor the target can be reached, this home may be
-    /// offline. Its links then need time to come back before it reports the other home.
+    /// Whether the next request is a probe. One is sent when another home stops answering: if the target can't be
+    /// reached either, this home may be offline.
     private(set) var needsProbe = false
+    /// Whether the last request found that this home may be offline.
+    private var wasOffline = false
+    /// Until when links may come back after this home was offline, before it reports another home.
+    private var linkDeadline: Instant?
+    /// `isHomeFailing` of the last `start`.
+    private var wasHomeFailing = false
     /// The earliest time of the next request.
     private var notBefore: Instant?
     /// Since when alerts have been waiting.
@@ -25,36 +31,32 @@ struct TargetQueue: Sendable {
         if new != target { (target, notBefore, failures, needsProbe) = (new, nil, 0, false) }
     }
 
-    /// Starts a request for the pending alerts if one is due. Returns whether it has.
-    mutating func start(_ pending: [Alert], _ timing: AlertTiming, at now: Instant) -> Bool {
+    /// Starts a probe, or a request for the pending alerts, if one is due. Returns whether it has.
+    /// - Parameter isHomeFailing: Whether another home can't be reached, and the target has yet to hear of that.
+    mutating func start(_ pending: [Alert], isHomeFailing: Bool, _ timing: AlertTiming, at now: Instant) -> Bool {
         guard inFlight == nil else { return false }
-        needsProbe = needsProbe && Self.reportsHome(pending)
+        needsProbe = isHomeFailing && !target.isLocal && (needsProbe || !wasHomeFailing)
+        wasHomeFailing = isHomeFailing
+        if !isHomeFailing { (wasOffline, linkDeadline) = (false, nil) }
         pendingSince = pending.isEmpty ? nil : pendingSince ?? now
-        guard let pendingSince, failures > 0 || pendingSince.duration(to: now) >= timing.groupingWindow,
-            notBefore ?? now <= now
-        else { return false }
-        inFlight = pending
+        let isDue = pendingSince.map { failures > 0 || $0.duration(to: now) >= timing.groupingWindow } ?? false
+        guard needsProbe || isDue, notBefore ?? now <= now, linkDeadline ?? now <= now else { return false }
+        inFlight = needsProbe ? [] : pending
         return true
     }
 
     /// Ends the request in flight, and sets the time of the next one.
     mutating func finish(_ error: DeliveryError?, _ timing: AlertTiming, at now: Instant) {
         let wasProbe = needsProbe
-        needsProbe = error?.isUnreachable == true && !target.isLocal && Self.reportsHome(inFlight ?? [])
-        inFlight = nil
-        if wasProbe, error == nil {
-            notBefore = now.advanced(by: timing.linkRecovery)
-            return
-        }
+        if wasOffline, error == nil { linkDeadline = now.advanced(by: timing.linkRecovery) }
+        wasOffline = error?.isUnreachable == true && !target.isLocal && wasHomeFailing
+        (needsProbe, inFlight) = (wasOffline, nil)
+        if wasProbe, error == nil { return }
         guard let error else {
             (failures, pendingSince, notBefore) = (0, nil, now.advanced(by: timing.messageInterval))
             return
         }
         failures += 1
         notBefore = now.advanced(by: max(timing.backoff(afterFailures: failures), error.retryAfter ?? .zero))
-    }
-
-    private static func reportsHome(_ alerts: [Alert]) -> Bool {
-        alerts.contains { $0.subject.kind == .homeGone && $0.change == .raised }
     }
 }
