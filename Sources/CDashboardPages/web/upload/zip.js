@@ -44,8 +44,8 @@ export async function listZip(blob) {
     const path = decoder.decode(new Uint8Array(records.buffer, at + 46, short(28)));
     const isSpecial = ![0, 0o4, 0o10].includes(long(38) >>> 28) || (long(38) & 0x10 && !path.endsWith("/"));
     const isUnusual = short(8) & 1 || ![0, 8].includes(short(10)) || [long(20), long(24), long(42)].includes(zip64Marker);
-    if (long(0) !== 0x02014b50 || isSpecial || isUnusual || /[\\\0]|^$/.test(path)) return;
     const recordEnd = at + 46 + short(28) + short(30) + short(32);
+    if (long(0) !== 0x02014b50 || recordEnd > size || isSpecial || isUnusual || /[\\\0]|^$/.test(path)) return;
     const zip = { start: long(42), end: 0, packedSize: long(20), isDeflated: short(10) === 8, directory, recordStart: at, recordEnd };
     entries.push({ path, blob, size: long(24), zip });
     at = recordEnd;
@@ -65,11 +65,12 @@ export async function listZip(blob) {
  * @returns {(entry: ZipEntry) => Promise<ReadableStream<Uint8Array>>}
  */
 export function unzipper(blob, entries) {
-  const [first, end] = [entries[0].start, entries[entries.length - 1].end];
-  const span = end - first <= maxSpanSize ? view(blob, first, end) : undefined;
-  return async ({ start, packedSize, isDeflated }) => {
+  const [first, last] = [entries[0].start, entries[entries.length - 1].end];
+  const span = last - first <= maxSpanSize ? view(blob, first, last) : undefined;
+  return async ({ start, end, packedSize, isDeflated }) => {
     const header = span ? new DataView((await span).buffer, start - first) : await view(blob, start, start + 30);
     const offset = 30 + header.getUint16(26, true) + header.getUint16(28, true);
+    if (start + offset + packedSize > end) throw new RangeError("The entry overlaps the next one.");
     const stream = span
       ? new ReadableStream({
           start(controller) {
