@@ -35,8 +35,24 @@ struct AlertConditionTests {
             Member.State.allCases.map { states($0)[.nodeGone] } == [.ok, .unknown, .failing, .failing(delayFactor: 10)])
         var drained = SharedRecords()
         write(NodeDrain(isDrained: true), named: "drained \(id)", to: &drained)
-        #expect([Member.State.dead, .left].allSatisfy { states($0, records: drained)[.nodeGone] == .unknown })
+        #expect([Member.State.dead, .left].allSatisfy { states($0, records: drained).isEmpty })
         #expect(states(.left, isForgotten: true).isEmpty)
+    }
+
+    @Test("the heartbeat goes on when a node with a failing card is drained and taken away")
+    func takenAway() {
+        var (records, sender) = (SharedRecords(), Sender())
+        func run(_ state: Member.State) -> [String] {
+            sender.conditions = []
+            for (kind, condition) in states(state, records: records) { sender.set("oak", condition, kind: kind) }
+            return sender.run(60)
+        }
+        write(HardwareProblems([.cardFailing]), named: "hardware \(id)", to: &records)
+        #expect(run(.alive).count == 1)
+        #expect(!sender.scheduler.isAllWell(sender.ledger))
+        write(NodeDrain(isDrained: true), named: "drained \(id)", to: &records)
+        #expect(run(.left).isEmpty)
+        #expect(sender.scheduler.isAllWell(sender.ledger))
     }
 
     @Test("each hardware problem has its alert, while the node is alive", arguments: HardwareProblem.allCases)
