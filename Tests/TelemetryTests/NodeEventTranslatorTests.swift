@@ -12,16 +12,24 @@ struct NodeEventTranslatorTests {
     private struct Observer {
         let number: Int
         var translator = NodeEventTranslator()
-        var members = (0..<3).map { index in
-            Member(
-                session: Session(node: NodeID(high: 1, low: UInt64(index)), bootCounter: 1, salt: 5), address: nil,
-                state: .alive, incarnation: Incarnation(bootCounter: 1, salt: 5, counter: 0),
-                info: MemberInfo(name: "n\(index)"), since: .zero)
+        var isLinkDown = false
+        var members: [Member]
+
+        init(number: Int, count: Int = 3) {
+            self.number = number
+            members = (0..<count).map { index in
+                Member(
+                    session: Session(node: NodeID(high: 1, low: UInt64(index)), bootCounter: 1, salt: 5), address: nil,
+                    state: .alive, incarnation: Incarnation(bootCounter: 1, salt: 5, counter: 0),
+                    info: MemberInfo(name: "n\(index)"), since: .zero)
+            }
         }
 
         mutating func see(_ event: Event) -> LoggedEvent? {
             let (own, id) = (members[number], UInt64(number))
-            switch translator.translate(event, own: own.id, name: own.info.name, members: members, newID: id) {
+            let output = translator.translate(
+                event, own: own.id, name: own.info.name, members: members, isLinkDown: isLinkDown, newID: id)
+            switch output {
             case .own(let event), .observed(let event): return event
             case nil: return nil
             }
@@ -58,9 +66,35 @@ struct NodeEventTranslatorTests {
     @Test("a node that may be cut off doesn't blame the others")
     func cutOff() {
         var observer = Observer(number: 0)
-        _ = observer.see(2, become: .suspect)
+        _ = observer.see(2, become: .dead)
         #expect(observer.see(1, become: .dead)?.text == "n0 can't reach n1.")
         #expect(observer.see(1, become: .alive, counter: 1)?.text == "n0 reaches n1 again.")
+    }
+
+    @Test("a node that is unplugged logs one event, and one when it is back", arguments: [3, 50])
+    func unplugged(count: Int) {
+        var observer = Observer(number: 0, count: count)
+        observer.isLinkDown = true
+        var ids = Set<UInt64>()
+        for counter: UInt32 in [0, 1] {
+            _ = observer.see(2, become: .suspect, counter: counter)
+            let gone = Set((1..<count).compactMap { observer.see($0, become: .dead, counter: counter) })
+            #expect(gone.map(\.text) == ["n0 can't reach several nodes."])
+            let back = Set((1..<count).compactMap { observer.see($0, become: .alive, counter: counter + 1) })
+            #expect(back.map(\.text) == ["n0 reaches other nodes again."])
+            ids.formUnion(gone.union(back).map(\.id))
+        }
+        #expect(ids.count == 4)
+    }
+
+    @Test("nodes that die long after each other have an event each")
+    func separateDeaths() {
+        var observer = Observer(number: 0, count: 4)
+        let texts = (1...3).map { index in
+            observer.members[index].since = second(100 * index)
+            return observer.see(index, become: .dead)?.text
+        }
+        #expect(texts == ["n1 no longer answers.", "n0 can't reach n2.", "n0 can't reach n3."])
     }
 
     @Test("a takeover is a warning only if a leader has failed")

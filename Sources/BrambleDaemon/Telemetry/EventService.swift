@@ -107,8 +107,10 @@ final class EventService: Sendable {
                 resendRecentEvents(to: member.id)
             }
             let (own, members) = (snapshot.node?.session.node ?? NodeID(high: 0, low: 0), snapshot.node?.members ?? [])
+            let isLinkDown = snapshot.node?.health.reasons.contains(where: \.isLinkDown) == true
             let output = state.withLock {
-                $0.translator.translate(event, own: own, name: name, members: members, newID: id)
+                $0.translator.translate(
+                    event, own: own, name: name, members: members, isLinkDown: isLinkDown, newID: id)
             }
             switch output {
             case .own(let event): share(event, at: instant)

@@ -19,10 +19,17 @@ public struct NodeEventTranslator: Sendable {
     private struct Absence {
         /// Names the member and the incarnation in which it went away, on which all nodes agree.
         let key: String
-        /// Whether this node saw at most half of the members, so that it may be the one that is cut off.
+        /// Whether this node had no link or saw at most half of the members, so that it may be the one that is cut off.
         let isInDoubt: Bool
+        /// The key that it shares with other doubtful absences of the same time, which are one event.
+        var outage: String?
     }
 
+    /// How far apart the doubtful absences of one outage may begin.
+    private static let outageWindow = Duration.seconds(30)
+
+    /// The last doubtful absence: when it began, and its outage.
+    private var lastDoubt: (at: Instant, outage: String?)?
     private var absences: [NodeID: Absence] = [:]
     /// The last known holder of each floating address.
     private var holders: [IPAddress: NodeID] = [:]
@@ -31,12 +38,13 @@ public struct NodeEventTranslator: Sendable {
     public init() {}
 
     /// Translates an event of the node `own`. `newID` identifies it if nothing else does.
-    public mutating func translate(_ event: Event, own: NodeID, name: String, members: [Member], newID: UInt64)
-        -> Output?
-    {
+    public mutating func translate(
+        _ event: Event, own: NodeID, name: String, members: [Member], isLinkDown: Bool = false, newID: UInt64
+    ) -> Output? {
         switch event {
         case .memberChanged(let member, let before):
-            return translate(member, before: before, observer: name, members: members).map(Output.observed)
+            return translate(member, before: before, observer: name, members: members, isLinkDown: isLinkDown)
+                .map(Output.observed)
         case .holderChanged(let address, let holder?) where holder != own:
             holders[address.ip] = holder
             return nil
@@ -71,24 +79,41 @@ public struct NodeEventTranslator: Sendable {
         }
     }
 
-    private mutating func translate(_ member: Member, before: Member.State?, observer: String, members: [Member])
-        -> LoggedEvent?
-    {
+    private mutating func translate(
+        _ member: Member, before: Member.State?, observer: String, members: [Member], isLinkDown: Bool
+    ) -> LoggedEvent? {
         let name = member.info.name
         guard !member.state.isPresent else {
             guard let absence = absences.removeValue(forKey: member.id) else { return nil }
+            lastDoubt = nil
+            if let outage = absence.outage {
+                let text = "\(observer) reaches other nodes again."
+                return LoggedEvent(id: LoggedEvent.id(of: "back " + outage), .nodeBack, node: observer, text: text)
+            }
             let text = absence.isInDoubt ? "\(observer) reaches \(name) again." : "\(name) is back."
             return LoggedEvent(id: LoggedEvent.id(of: "back " + absence.key), .nodeBack, node: name, text: text)
         }
         defer { if member.info.isForgotten { absences[member.id] = nil } }
         guard absences[member.id] == nil else { return nil }
         let others = members.filter { $0.id != member.id }
-        let absence = Absence(
+        let isOutnumbered = others.count { $0.state == .alive } * 2 <= others.count + 1
+        var absence = Absence(
             key: "\(member.id) \(member.incarnation.salt) \(member.incarnation)",
-            isInDoubt: member.state == .dead && others.count { $0.state == .alive } * 2 <= others.count + 1)
+            isInDoubt: member.state == .dead && (isLinkDown || isOutnumbered))
+        if absence.isInDoubt, before?.isPresent == true {
+            let recent = lastDoubt.flatMap { $0.at.duration(to: member.since) < Self.outageWindow ? $0 : nil }
+            if recent != nil || others.contains(where: { $0.state == .suspect }) {
+                absence.outage = recent?.outage ?? "\(observer) \(absence.key)"
+            }
+            lastDoubt = (member.since, absence.outage)
+        }
         absences[member.id] = absence
         guard before?.isPresent == true else { return nil }
-        let id = LoggedEvent.id(of: "gone " + absence.key)
+        let id = LoggedEvent.id(of: "gone " + (absence.outage ?? absence.key))
+        if absence.outage != nil {
+            let text = "\(observer) can't reach several nodes."
+            return LoggedEvent(id: id, .nodeGone, level: .warning, node: observer, text: text)
+        }
         if member.state == .left { return LoggedEvent(id: id, .nodeGone, node: name, text: "\(name) has stopped.") }
         let text = absence.isInDoubt ? "\(observer) can't reach \(name)." : "\(name) no longer answers."
         return LoggedEvent(id: id, .nodeGone, level: .warning, node: name, text: text)
