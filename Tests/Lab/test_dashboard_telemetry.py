@@ -209,6 +209,23 @@ def test_the_traffic_of_all_nodes_is_added_up(lab):
         assert ask(leader, "traffic")["missing_nodes"] == [dead.name]
 
 
+def test_the_traffic_of_a_node_outlives_it(formed):
+    lab, leader = formed
+    node = lab.backups(leader)[0]
+
+    def is_counted():
+        return ask(leader, "traffic")["total"]["client_errors"] == 7
+
+    assert [lab.http("/none", node.address).status for _ in range(7)] == [404] * 7
+    # A node sends its backup every 10 s. Meanwhile and afterwards, each request counts once.
+    lab.stays_true(is_counted, "they count once", seconds=15)
+    node.kill()
+    lab.wait_until(is_counted, "its backup counts")
+    node.start()
+    lab.wait_settled()
+    assert is_counted()
+
+
 def test_events_are_merged_without_duplicates_and_outlive_their_node(formed):
     lab, leader = formed
     first, second = lab.backups(leader)

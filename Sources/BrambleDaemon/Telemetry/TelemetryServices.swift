@@ -19,7 +19,7 @@ final class TelemetryServices: Service {
         hardware = HardwareService(
             dataDirectory: files.directory, daemonState: daemonState, mailbox: mailbox, logger: logger)
         vitals = VitalsService(daemonState: daemonState, mailbox: mailbox)
-        traffic = TrafficService(daemonState: daemonState)
+        traffic = TrafficService(daemonState: daemonState, mailbox: mailbox)
         events = EventService(files: files, fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox)
         inbox = daemonState.telemetry
         let name = daemonState.snapshot.configuration.node.name
@@ -66,6 +66,8 @@ final class TelemetryServices: Service {
         case .watch(let seconds): vitals.addWatcher(sender, seconds: seconds)
         case .vitals(let sample): vitals.receive(sample, from: sender)
         case .event(let event, let age, let date): events.receive(event, ageMilliseconds: age, date: date)
+        case .traffic(let increase, let bootCounter, let salt):
+            traffic.receive(increase, from: Session(node: sender, bootCounter: bootCounter, salt: salt))
         case nil: break
         }
     }

@@ -1,31 +1,47 @@
 internal import ControlAPI
 internal import LinuxPlatform
+internal import Membership
 internal import NodeCore
 internal import Synchronization
 internal import Telemetry
 internal import WebServer
 internal import Wire
 
-/// Samples the web server's counters, and adds up the series of all nodes on demand.
+/// Samples the web server's counters, backs them up on a peer, and adds up the series of all nodes on demand.
 final class TrafficService: Sendable {
     /// In a cluster with more members than this, a report is reused for some time, which limits the cost of polling.
     private static let reuse = (minMembers: 10, time: Duration.seconds(30))
 
     private let daemonState: DaemonState
+    private let mailbox: Mailbox
+    private let backups = Mutex(TrafficBackups())
+    /// The counters up to which the peers have backups.
+    private let backedUp = Mutex<[UInt64]>([])
     private let history = Mutex(TrafficHistory(at: MonotonicClock.now()))
     private let reports = Mutex<[TrafficRange: (report: TrafficReport, at: Instant)]>([:])
 
-    init(daemonState: DaemonState) { self.daemonState = daemonState }
+    init(daemonState: DaemonState, mailbox: Mailbox) { (self.daemonState, self.mailbox) = (daemonState, mailbox) }
 
     /// Takes a sample if one is due. Call it about once a second.
     func tick(at now: Instant) {
         guard history.withLock({ $0.nextSampleAt }) <= now, let counters else { return }
         history.withLock { $0.record(counters, at: now) }
+        backups.withLock { $0.record(at: now) }
+        backUp(counters)
     }
 
-    /// Returns this node's series.
+    /// Adds an increase of a peer's counters to its backup.
+    func receive(_ increase: [UInt32], from session: Session) {
+        backups.withLock { $0.add(increase, from: session, at: MonotonicClock.now()) }
+    }
+
+    /// Returns this node's series, plus its backups of the peers that are gone or have restarted.
     func localSeries(_ range: TrafficRange) -> TrafficSeries {
-        history.withLock { $0 }.series(range, current: counters ?? [], at: MonotonicClock.now())
+        let now = MonotonicClock.now()
+        let present = daemonState.snapshot.node?.members.filter(\.state.isPresent).map(\.session) ?? []
+        var series = history.withLock { $0 }.series(range, current: counters ?? [], at: now)
+        for backup in backups.withLock({ $0 }).series(range, present: present, at: now) { series.add(backup) }
+        return series
     }
 
     /// Returns the traffic of all nodes.
@@ -42,6 +58,22 @@ final class TrafficService: Sendable {
         let isReused = peers.replies.count >= Self.reuse.minMembers
         reports.withLock { $0[range] = isReused ? (report, now) : nil }
         return report
+    }
+
+    /// Sends what the counters have gained to one peer. Without a peer it is dropped, because it would get a later time.
+    private func backUp(_ counters: [UInt64]) {
+        let before = backedUp.withLock { $0 }
+        backedUp.withLock { $0 = counters }
+        let increase = counters.indices.map { index in
+            UInt32(clamping: counters[index] - min(counters[index], index < before.count ? before[index] : 0))
+        }
+        guard increase.contains(where: { $0 > 0 }), let node = daemonState.snapshot.node else { return }
+        // Alerts and telemetry came with the same version.
+        let peers = node.members.filter { $0.state == .alive && $0.info.sendsAlerts }.map(\.id)
+        guard let keeper = TrafficBackups.keeper(for: node.session.node, among: peers) else { return }
+        let message = TelemetryMessage.traffic(
+            increase: increase, bootCounter: node.session.bootCounter, salt: node.session.salt)
+        mailbox.post(.telemetry(message.bytes, to: [keeper]))
     }
 
     /// The counters in the order of `TrafficSeries`; nil without a web server.

@@ -51,7 +51,7 @@ public struct TelemetryTables: Sendable {
             add(point.ageSeconds == 0 ? "now" : Self.ago(seconds: Int64(point.ageSeconds)), point, .plain)
         }
         add("last \(report.range.rawValue)", report.total, .bold)
-        return render(table, notes: Self.missing(report.missingNodes, "Their requests are missing."))
+        return render(table, notes: Self.missing(report.missingNodes, "Some of their requests may be missing."))
     }
 
     /// Renders the events, oldest first. Long texts continue on the next line.

@@ -44,7 +44,7 @@ struct Traffic: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Show the requests, errors and latency of all nodes in the last hour or day.",
         discussion: """
-            Each node counts in memory. Its part is missing while it is gone, and starts at zero after a restart.
+            Each node counts in memory. Another node has a copy, so its part is lost only when both have restarted.
 
             EXAMPLES
               bramble traffic

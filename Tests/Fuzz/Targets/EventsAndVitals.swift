@@ -14,6 +14,7 @@ extension FuzzTarget {
             memory: .init(totalBytes: 2, freeBytes: 1))
         let messages: [TelemetryMessage] = [
             .watch(seconds: 16), .vitals(sample), .event(sampleEvent, ageMilliseconds: 3, unixMilliseconds: 1 << 40),
+            .traffic(increase: [3, 0, 1, 3], bootCounter: 2, salt: 5),
         ]
         return messages.map(\.bytes)
     } check: { bytes throws(Violation) in

@@ -74,7 +74,7 @@ export function traffic(signal) {
     const { range, data, error } = state;
     showChart(state.cursor);
     const actions = segmented("Period", [["hour", "Last hour"], ["day", "Last day"]], range, setRange);
-    const missing = data?.missing.length ? ` Without ${format.list(data.missing)}.` : "";
+    const missing = data?.missing.length ? ` Some requests to ${format.list(data.missing)} may be missing.` : "";
     const text = data && (data.total.requests > 0 ? `All Pis together.${missing}` : `No visitors in the last ${range}.${missing}`);
     const content = data && [
       plotArea,

@@ -1,0 +1,65 @@
+public import ControlAPI
+public import Wire
+
+/// The traffic that peers have reported to this node. It replaces theirs when they are gone or have restarted.
+///
+/// A node reports each increase of its counters to only one peer, so the backups of all nodes can be added up.
+public struct TrafficBackups: Sendable {
+    private struct Backup {
+        let session: Session
+        var history: TrafficHistory
+        var counters: [UInt64] = []
+        var updatedAt: Instant
+    }
+
+    /// The max number of sessions. The one that has been silent for longest is dropped first.
+    static let maxCount = 8
+    private static let maxAge = Duration.seconds(TrafficRange.day.stepSeconds * TrafficRange.day.stepCount)
+
+    /// Ordered by `updatedAt`.
+    private var backups: [Backup] = []
+
+    /// Creates an empty set of backups.
+    public init() {}
+
+    /// Returns the peer that keeps a node's backup: the next one by ID.
+    public static func keeper(for node: NodeID, among peers: [NodeID]) -> NodeID? {
+        peers.filter { $0 > node }.min() ?? peers.filter { $0 < node }.min()
+    }
+
+    /// Adds an increase of a peer's counters.
+    public mutating func add(_ increase: [UInt32], from session: Session, at now: Instant) {
+        let index = backups.firstIndex { $0.session == session }
+        var backup =
+            index.map { backups.remove(at: $0) }
+            ?? Backup(session: session, history: TrafficHistory(at: now), updatedAt: now)
+        backup.counters += repeatElement(0, count: max(0, increase.count - backup.counters.count))
+        for (index, count) in increase.enumerated() { backup.counters[index] &+= UInt64(count) }
+        backup.updatedAt = now
+        backups = (backups + [backup]).suffix(Self.maxCount)
+    }
+
+    /// Takes the samples that are due, and drops the backups that are older than any chart.
+    public mutating func record(at now: Instant) {
+        backups.removeAll { $0.updatedAt.duration(to: now) > Self.maxAge }
+        for index in backups.indices {
+            let counters = backups[index].counters
+            backups[index].history.record(counters, at: now)
+        }
+    }
+
+    /// Returns the series of the sessions that aren't `present`, and so can't answer themselves.
+    public func series(_ range: TrafficRange, present: [Session], at now: Instant) -> [TrafficSeries] {
+        backups.filter { !present.contains($0.session) }.map { $0.history.series(range, current: $0.counters, at: now) }
+    }
+}
+
+extension TrafficSeries {
+    /// Adds the counts of another series of the same range.
+    public mutating func add(_ other: TrafficSeries) {
+        steps = zip(steps, other.steps).map { own, added in
+            (0..<max(own.count, added.count)).map { own[orZero: $0] &+ added[orZero: $0] }
+        }
+        coveredSeconds = max(coveredSeconds, other.coveredSeconds)
+    }
+}
