@@ -86,6 +86,9 @@ static const dashboard_file files[] = {
     BEGIN("pages/nodes/members.js")
 #embed "web/pages/nodes/members.js"
     END
+    BEGIN("pages/nodes/merge.js")
+#embed "web/pages/nodes/merge.js"
+    END
     BEGIN("pages/overview.css")
 #embed "web/pages/overview.css"
     END
@@ -121,6 +124,9 @@ static const dashboard_file files[] = {
     END
     BEGIN("pages/settings/certificates.js")
 #embed "web/pages/settings/certificates.js"
+    END
+    BEGIN("pages/settings/confirm.js")
+#embed "web/pages/settings/confirm.js"
     END
     BEGIN("pages/settings/control.js")
 #embed "web/pages/settings/control.js"

@@ -64,6 +64,8 @@ def test_each_button_that_advice_names_exists():
      "To get one, change [the setting https.names](#/settings/general?search=https.names)."),
     ("To see why, run `journalctl -u bramble` there", "To see why, open [the Logs page](#/events?tab=logs)"),
     ("Run `bramble status` there to see why.", "Open the Overview of the dashboard there to see why."),
+    ("If you meant it, run `bramble config confirm` on this node.", "If you meant it, use [“Confirm” on the Overview](#/)."),
+    ("run `bramble pair join 0123` there", "use “Join another cluster” on the Nodes page of the dashboard there"),
     ("Or run `sudo bramble key show` there.", "Or run <sudo bramble key show> there."),
     ("a mistake in `bramble.toml`, and a lone ` sign", "a mistake in <bramble.toml>, and a lone ` sign"),
 ])

@@ -2,9 +2,9 @@ internal import ControlAPI
 
 /// The actions on nodes, and pairing. `{node}` is a node's name, its ID, or at least four digits of the ID.
 enum NodeRoutes {
-    /// The body of `/api/pairing/admit`.
+    /// The body of `/api/pairing/admit` and `/api/pairing/join`.
     struct Admission: Codable, Sendable {
-        /// Five groups of four hexadecimal digits, as the new node shows them.
+        /// Five groups of four hexadecimal digits, as the other node shows them.
         var fingerprint: String
     }
 
@@ -38,6 +38,13 @@ enum NodeRoutes {
             body: Admission.self, returns: ActionResult.self
         ) { call, admission in
             ActionResult(try await call.send(.admit(fingerprint: admission.fingerprint)))
+        },
+        Route(
+            .post, "/api/pairing/join", scope: .admin,
+            summary: "Makes this cluster ask to join that of the node with this fingerprint, which has to admit it.",
+            body: Admission.self, returns: ActionResult.self
+        ) { call, admission in
+            ActionResult(try await call.send(.pair(.join(fingerprint: admission.fingerprint))))
         },
         action(.post, "/api/pairing/open", "Lets any node without a key join for three minutes.") { _ in .pair(.open) },
         action(.post, "/api/pairing/close", "Lets nodes join only if they are admitted.") { _ in .pair(.close) },

@@ -48,6 +48,13 @@ enum SettingsRoutes {
             try await call.change(.keep(change: body.change))
         },
         Route(
+            .post, "/api/settings/confirm", scope: .admin,
+            summary: "Confirms that what is missing from this node's bramble.toml, such as private pages, is to go.",
+            returns: SettingsChangeReport.self
+        ) { call in
+            try await call.change(.confirm)
+        },
+        Route(
             .get, "/api/settings/history", scope: .admin, summary: "Returns the latest changes, newest first.",
             returns: History.self
         ) { call in

@@ -2,6 +2,7 @@
 import { api } from "../../api.js";
 import { subscribe } from "../../stream.js";
 import { button, card, details, dialog, format, formDialog, h, icon, notice, row, toast, update } from "../../ui/index.js";
+import { mergeHelp } from "./merge.js";
 
 /** @typedef {import("../../types.js").Status} Status */
 /** @typedef {{name: string, address: string, fingerprint: string, has_private_pages?: boolean}} JoinRequest */
@@ -88,7 +89,7 @@ export function addPi() {
     subscribe("status", (/** @type {Status} */ { pairing }) => {
       known ??= pairing?.asking.length ?? 0;
       if (pairing?.asking.length > (known ?? 0)) close();
-      update(content, pairing ? steps() : notice("warn", "Pairing is switched off in this node's bramble.toml. Give the new Pi's card the cluster's key."));
+      update(content, pairing ? [steps(), mergeHelp(pairing.fingerprint, close)] : notice("warn", "Pairing is switched off in this node's bramble.toml. Give the new Pi's card the cluster's key."));
     }, signal);
     return content;
   });

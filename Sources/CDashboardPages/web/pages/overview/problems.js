@@ -2,6 +2,7 @@
 import { findAdvice } from "../../advice-rules.js";
 import { button, format } from "../../ui/index.js";
 import { drain, forget, identify, resume } from "../nodes/actions.js";
+import { confirmMissing } from "../settings/confirm.js";
 
 /** @typedef {import("../../types.js").Status} Status */
 /** @typedef {import("../../types.js").Member} Member */
@@ -41,7 +42,7 @@ function fromWarning(warning, tone, fix) {
   const [, title, text] = /^(.*?[.!?])(?:\s+(?=[A-Z`])(.*))?$/s.exec(format.sentence(warning)) ?? [];
   const advised = findAdvice(warning).find((part) => part.href && part.href !== "#/");
   const fallback = advised?.href ? link(advised.action, advised.href) : subjects.find(([pattern]) => pattern.test(warning))?.[1];
-  return { title, text: text ?? "", tone, fix: fix ?? fallback ?? showLogs };
+  return { title, text: text ?? "", tone, fix: warning.includes("config confirm`") ? confirmMissing : (fix ?? fallback ?? showLogs) };
 }
 
 /** @param {Member[]} members @param {string} one @param {string} many */
