@@ -25,8 +25,9 @@ public struct AppPackage: Sendable {
     /// Packs a directory, an archive, or (for `-`) an archive on standard input.
     ///
     /// The output is reproducible: the same files give the same package. `archiveName` is for a package that has
-    /// an archive for each processor.
-    public func pack(_ source: String, as archiveName: String? = nil) async throws(Failure) {
+    /// an archive for each processor. `killsTarOnExit` needs capset(2), which the daemon's sandbox forbids.
+    public func pack(_ source: String, as archiveName: String? = nil, killsTarOnExit: Bool = true) async throws(Failure)
+    {
         let name = source == "-" ? "the archive" : TerminalText.escape(source)
         // Child processes start in /, so the path must be absolute.
         let program =
@@ -37,7 +38,7 @@ public struct AppPackage: Sendable {
             // setpriv makes the kernel kill tar when the thread that spawned it exits. That is swift-subprocess's worker
             // thread, which lives as long as this process.
             let (status, output) = try await ExternalProgram.run(
-                ["/usr/bin/setpriv", "--pdeathsig", "KILL", "--"]
+                (killsTarOnExit ? ["/usr/bin/setpriv", "--pdeathsig", "KILL", "--"] : [])
                     + program.packCommand(to: "\(folder)/\(archiveName ?? AppSite.archiveName)"),
                 environment: ["LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"])
             try status.requireSuccess(of: "/usr/bin/tar", output: output)

@@ -69,7 +69,8 @@ public final class ConnectorPackage {
             try file.closeAfter { _ = try file.writeAll(program) }
             // The archive must be the same whatever the umask is.
             chmod(path, 0o755)
-            try await package.pack(scratch.path, as: processor?.archiveName)
+            // The daemon runs this for the dashboard. With one file of limited size, tar soon exits by itself.
+            try await package.pack(scratch.path, as: processor?.archiveName, killsTarOnExit: false)
         } catch {
             throw FileEditError("the program can't be packed: \(error). Name a folder with more room in TMPDIR.")
         }
