@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Dashboard
+internal import LinuxPlatform
 internal import Logging
 internal import Settings
 internal import WebServer
@@ -17,7 +18,10 @@ final class DashboardListeners: Sendable {
 
     init(_ server: DashboardServer, daemonState: DaemonState, logger: Logger) {
         (self.server, self.daemonState, self.logger) = (server, daemonState, logger)
-        desired = LatestValue(DashboardPorts(daemonState.snapshot.configuration))
+        let plan = DashboardPorts(daemonState.snapshot.configuration)
+        desired = LatestValue(plan)
+        // Before the daemon reports that it is ready, because apps start then.
+        reserve(plan)
     }
 
     /// Applies each plan until the task is cancelled.
@@ -37,6 +41,7 @@ final class DashboardListeners: Sendable {
 
     /// Returns whether all ports of the plan are bound.
     private func listen(_ plan: DashboardPorts) async -> Bool {
+        reserve(plan)
         let errors = await server.listen(on: plan.serverPorts)
         var result = plan
         for (port, error) in errors.sorted(by: { $0.key.number < $1.key.number }) {
@@ -49,6 +54,21 @@ final class DashboardListeners: Sendable {
         if let port = result.http, port != previous.http { logger.info("the dashboard is on port \(port)") }
         applied.publish(plan)
         return errors.isEmpty
+    }
+
+    /// Has systemd keep the plan's ports while the daemon isn't running. Otherwise an app could listen there, and browsers
+    /// would send it their passwords and sessions.
+    private func reserve(_ plan: DashboardPorts) {
+        guard Systemd.hasDescriptorStore else { return }
+        let addresses = daemonState.snapshot.configuration.http.addresses
+        // `listen` reports a port that can't be bound.
+        let sockets = plan.serverPorts.flatMap {
+            (try? ListeningSocket.open(addresses, port: $0.number, mode: .reservation)) ?? []
+        }
+        defer { for socket in sockets { socket.close() } }
+        if let error = Systemd.replaceStoredDescriptors(with: sockets.map(\.descriptor)) {
+            logger.warning("other programs can take the dashboard's ports while Bramble restarts: \(error)")
+        }
     }
 }
 

@@ -20,8 +20,8 @@ struct DashboardService: Service {
         access: AccessService, daemonState: DaemonState, logger: Logger
     ) {
         server = DashboardServer(
-            addresses: daemonState.snapshot.configuration.http.addresses, certificates: certificates.certificates,
-            logger: logger
+            addresses: daemonState.snapshot.configuration.http.addresses, usesReservedPorts: Systemd.hasDescriptorStore,
+            certificates: certificates.certificates, logger: logger
         ) { daemonState.snapshot.trustedClients.mayOpenDashboard($0) }
         listeners = DashboardListeners(server, daemonState: daemonState, logger: logger)
         var backend = Self.makeBackend(daemonState, authenticator: access.authenticator)

@@ -31,6 +31,7 @@ public final class DashboardServer: Sendable {
     private static let stopTimeout = Duration.seconds(1)
 
     private let addresses: [IPAddress]
+    private let mode: ListeningSocket.Mode
     private let certificates: ServerCertificateStore
     private let requestGuard: RequestGuard
     private let logger: Logger
@@ -41,12 +42,14 @@ public final class DashboardServer: Sendable {
     /// Creates a server without ports.
     /// - Parameters:
     ///   - addresses: The addresses to listen on; empty for all, in IPv4 and IPv6.
+    ///   - usesReservedPorts: Whether other sockets of this user may have the same ports, to reserve them.
     ///   - isTrusted: Whether a client may reach the dashboard. It is called on the event loop, and must not block.
     public init(
-        addresses: [IPAddress], certificates: ServerCertificateStore, logger: Logger,
+        addresses: [IPAddress], usesReservedPorts: Bool, certificates: ServerCertificateStore, logger: Logger,
         isTrusted: @escaping @Sendable (ClientInfo) -> Bool
     ) {
         (self.addresses, self.certificates, self.logger) = (addresses, certificates, logger)
+        mode = usesReservedPorts ? .reserved : .exclusive
         requestGuard = RequestGuard(isTrusted: isTrusted)
     }
 
@@ -102,7 +105,7 @@ public final class DashboardServer: Sendable {
     }
 
     private func bind(_ port: Port) async throws(BindError) -> [any Channel] {
-        let sockets = try ListeningSocket.open(addresses, port: port.number)
+        let sockets = try ListeningSocket.open(addresses, port: port.number, mode: mode)
         let bootstrap = ServerBootstrap(group: Self.eventLoops)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {

@@ -33,6 +33,27 @@ public enum Systemd {
     /// Whether a service manager accepts notifications from this process (NOTIFY_SOCKET is set).
     public static var hasNotifySocket: Bool { getenv("NOTIFY_SOCKET") != nil }
 
+    /// Whether the service manager can keep file descriptors for this service (FDSTORE is set; systemd 254 and later).
+    public static var hasDescriptorStore: Bool { getenv("FDSTORE") != nil }
+
+    /// Has the service manager keep duplicates of these descriptors instead of the earlier ones, also after this process
+    /// has exited. Returns nil on success, otherwise the error.
+    public static func replaceStoredDescriptors(with descriptors: [Int32]) -> SystemError? {
+        closeInheritedDescriptors
+        var result = sd_notify(0, "FDSTOREREMOVE=1\nFDNAME=stored")
+        if result >= 0, !descriptors.isEmpty {
+            // Without FDPOLL=0, systemd drops a socket that neither listens nor is connected.
+            result = sd_pid_notify_with_fds(
+                0, 0, "FDSTORE=1\nFDNAME=stored\nFDPOLL=0", descriptors, UInt32(descriptors.count))
+        }
+        return result < 0 ? SystemError(operation: "store descriptors in the service manager", code: -result) : nil
+    }
+
+    /// Closes, once, the duplicates of the stored descriptors that this process was started with.
+    private static let closeInheritedDescriptors: Void = {
+        for index in 0..<max(0, sd_listen_fds(0)) { close(SD_LISTEN_FDS_START + index) }
+    }()
+
     /// The watchdog timeout; nil if the watchdog is not enabled for this process. Ping at half this interval.
     public static func watchdogInterval() -> Duration? {
         var microseconds: UInt64 = 0
