@@ -96,6 +96,14 @@ def test_one_of_several_browsers_wins_and_later_pis_join_its_cluster():
         lab.wait_until(lambda: {role(node, token) for node in lab.nodes} == {"admin"}, "all know the session")
 
 
+def test_the_interval_on_cards_for_wifi_leaves_a_cluster_new():
+    with new_cluster(2) as lab:
+        for node in lab.nodes:
+            node.configuration["floating"] = {"interval": "200ms"}
+        gather(*lab.nodes)
+        wait_verdict(lab.nodes[0], "open")
+
+
 def test_what_makes_a_cluster_used_closes_it_on_every_node():
     with new_cluster(2) as lab:
         first, second = lab.nodes
