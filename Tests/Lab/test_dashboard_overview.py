@@ -7,6 +7,7 @@ import re
 import pytest
 from chromium import Chromium
 from dashboard import PASSWORD, PORT, expect, open_dashboard, set_password
+from hardware import Hardware
 from lab import FLOATING
 
 pytestmark = pytest.mark.dashboard
@@ -83,6 +84,35 @@ def test_a_takeover_is_shown_live_and_the_buttons_fix_what_is_wrong(formed):
         dashboard.button(f"Forget {leader.name}").click()
         dashboard.button("Forget").click()
         expect(verdict).to_have_text("All is well.")
+
+
+def test_each_pi_shows_its_sensors_and_a_failing_card_can_be_drained(lab):
+    sensors = [Hardware(node) for node in lab.nodes]
+    for node, hardware in zip(lab.nodes, sensors, strict=True):
+        node.start(through=hardware.through)
+    lab.wait_settled()
+    n1, n2, n3 = lab.nodes
+    with open_dashboard(lab) as dashboard:
+        expect(card(dashboard, n1)).to_contain_text(
+            re.compile(r"Temperature48\s°CVoltageGoodMemory768\sMB freeCard\d.* freeCard errorsNoneVersion\d"))
+        sensors[1].set(card_errors=2)
+        expect(card(dashboard, n2)).to_contain_text("Card errors2")
+        expect(dashboard.page.locator("#verdict")).to_contain_text(re.compile(f"card.*{n2.name}|{n2.name}.*card"))
+        sensors[0].set(temperature=84_000, throttled="60006")
+        sensors[2].set(voltage_alarm=1)
+        expect(card(dashboard, n1)).to_contain_text(re.compile(r"84\s°C"))
+        expect(card(dashboard, n3)).to_contain_text("Too low")
+        expect(card(dashboard, n3).get_by_role("img")).to_have_accessible_name(re.compile("red on"))
+        expect(dashboard.button(f"Identify {n1.name}")).to_be_visible()
+        expect(dashboard.main.get_by_text(f"{n3.name} gets too little power.")).to_have_count(1)
+        dashboard.check("overview-hardware")
+        dashboard.button(f"Drain {n2.name}").click()
+        expect(card(dashboard, n2)).to_contain_text("Drained")
+
+        dashboard.go("nodes")
+        expect(dashboard.main).to_contain_text(f"{n3.name} gets too little power.")
+        expect(dashboard.main.get_by_role("img", name="Lights: ")).to_have_count(3)
+        dashboard.check("nodes-hardware")
 
 
 def test_the_charts_can_be_read_with_the_keyboard(single):

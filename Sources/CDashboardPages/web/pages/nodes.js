@@ -5,10 +5,11 @@ import { badge, button, card, format, h, icon, loadingState, pageHeader, row, up
 import { drain, forget, identify, power, resume } from "./nodes/actions.js";
 import { addPi, joinRequests } from "./nodes/joining.js";
 import { hostOf, isRunning, isServing } from "./nodes/members.js";
+import { blink, board } from "./overview/lights.js";
 
 /** @typedef {import("../types.js").Member} Member */
 /** @typedef {import("../types.js").Status} Status */
-/** @typedef {{version?: string, uptime_seconds?: number, problems: {text: string}[]}} Vitals */
+/** @typedef {{version?: string, uptime_seconds?: number, problems: {text: string}[], lights?: import("./overview/lights.js").Lights}} Vitals */
 
 const nameOrder = new Intl.Collator("en", { numeric: true });
 
@@ -54,8 +55,8 @@ function nodeRow(member, status, vitals) {
     : [`last seen ${format.ago(member.since_seconds)}`];
   return h(
     "li",
-    { class: "node-row", key: member.id },
-    h("span", { class: ["tile", tone] }, icon("chip")),
+    { class: ["node-row", !isRunning(member) && "absent"], key: member.id },
+    board(isRunning(member) ? vitals?.lights : undefined),
     h(
       "div",
       { class: "grow" },
@@ -97,6 +98,7 @@ export function show({ root, signal }) {
       actions: session.isAdmin && button("Add a Pi", { icon: "plus", kind: "primary", onclick: () => void addPi() }),
     });
     update(root, header, status ? view(status, vitals) : loadingState());
+    blink(root);
   }
   render();
   subscribe("status", (value) => {
