@@ -1,4 +1,5 @@
 // The first five minutes after the password: publish a site, see it, and choose what comes next.
+import { latest } from "../stream.js";
 import { button, h, icon, keep, pageHeader, update } from "../ui/index.js";
 import { publisher } from "../upload.js";
 import { guideLinks } from "./guides/list.js";
@@ -18,6 +19,11 @@ const steps = (done) =>
     ),
   );
 
+const outlook = () =>
+  latest("status")?.cluster.members.length > 1
+    ? "With all Pis running, pull any plug. Your site stays up, and the overview shows who takes over."
+    : "Add a second Pi, and your site stays up when one of them fails.";
+
 const nextSteps = () => [h("h2", null, "What next?"), guideLinks(3)];
 
 /** @param {import("../router.js").Page} page */
@@ -26,9 +32,7 @@ export function show({ root, signal }) {
 
   /** @param {boolean} isPublished */
   function render(isPublished) {
-    const text = isPublished
-      ? "Now pull any plug. Your site stays up, and the overview shows who takes over."
-      : "Your site takes the place of the welcome page. All it needs is a file called index.html.";
+    const text = isPublished ? outlook() : "Your site takes the place of the welcome page. All it needs is a file called index.html.";
     update(
       root,
       pageHeader(isPublished ? "It's yours" : "Make it yours", { text }),
