@@ -14,7 +14,7 @@ const overlapSeconds = 12;
 /** @type {[string, string][]} */
 const levels = [["", "All levels"], ["notice", "Notices and worse"], ["warning", "Warnings and errors"], ["error", "Errors"]];
 /** @type {Record<string, string>} */
-const reasons = { down: "not running", unreachable: "no answer", older_version: "older version" };
+const reasons = { down: "gone or stopped", unreachable: "no answer", older_version: "older version" };
 
 /** @param {Line} line */
 const keyOf = (line) => `${line.node_id} ${line.id}`;
