@@ -8,6 +8,10 @@ from dashboard import PASSWORD, PORT, WEB, browser, expect, open_dashboard, set_
 pytestmark = pytest.mark.dashboard
 
 PAGES = ["overview", "sites", "apps", "nodes", "events", "settings", "guides", "start"]
+# The pages that request data. All others get theirs from the stream.
+FETCHING_PAGES = ["sites/visits", "overview", "events", "events?tab=logs", "guides/name", "guides/home"] + [
+    f"settings/{section}" for section in
+    ("general", "toml", "history", "passwords", "tokens", "private", "ssh", "alerts", "certificates", "dns", "homes")]
 # In the page: the fragments that its links lead to.
 LINKS = "links => links.map(link => link.getAttribute('href').slice(2))"
 
@@ -33,6 +37,46 @@ def test_axe_finds_nothing_on_any_page(formed):
             failures += [f"{fragment}: {state}" for state in states]
             failures += dashboard.findings(fragment)
     assert not failures, "\n".join(failures)
+
+
+def test_each_page_shows_that_it_loads_and_why_it_failed(single):
+    single.start()
+    single.wait_formed()
+    with open_dashboard(single) as dashboard:
+        page, main = dashboard.page, dashboard.main
+        requests, held = re.compile("/api/(?!stream)"), []
+
+        def fail(route):
+            route.fulfill(status=503, json={"error": {"code": "unavailable", "message": "The card is busy."}})
+
+        handler = fail
+        page.route(requests, lambda route: handler(route))
+        for fragment in FETCHING_PAGES:
+            dashboard.go("nodes")
+            handler = held.append
+            page.evaluate("fragment => { location.hash = `#/${fragment}`; }", fragment)
+            expect(main.locator(".skeleton").first).to_be_visible()
+            if fragment == "events":
+                dashboard.check("loading")
+            handler = fail
+            while held:
+                fail(held.pop())
+            expect(main.get_by_role("alert").first).to_contain_text("The card is busy.")
+            dashboard.wait_loaded()
+        dashboard.check("failed")
+        page.unroute(requests)
+        dashboard.button("Try again").click()
+        expect(main.get_by_role("alert")).to_have_count(0)
+
+        # Without the stream, the other pages stay in their loading state, below the reason.
+        dashboard.go("nodes")
+        page.route("**/api/stream*", lambda route: route.abort())
+        page.reload()
+        expect(page.locator(".banner")).to_contain_text("No Pi answers at this address.")
+        for fragment in ("nodes", "sites", "apps"):
+            page.get_by_role("navigation", name="Main").get_by_role("link", name=fragment).click()
+            expect(page.get_by_role("heading", level=1)).to_contain_text(fragment, ignore_case=True)
+            expect(main.locator(".skeleton")).to_be_visible()
 
 
 def test_signing_in_and_out(single):
@@ -65,6 +109,9 @@ def test_signing_in_and_out(single):
         page.keyboard.press("Enter")
         expect(dashboard.main).to_be_focused()
 
+        page.emulate_media(color_scheme="dark")
+        expect(dashboard.button("Light theme")).to_be_visible()
+        page.emulate_media(color_scheme="light")
         dashboard.button("Dark theme").click()
         page.reload()
         expect(page.locator("html")).to_have_css("color-scheme", "dark")
@@ -107,7 +154,9 @@ def test_a_page_at_a_nodes_own_address_says_when_that_node_is_gone(formed):
         expect(dashboard.page.locator("#connection")).to_have_text("Reconnecting")
         other = dashboard.page.get_by_role("link", name=f"Try {leader.name}")
         expect(other).to_have_attribute("href", f"http://{leader.address}:{PORT}/")
+        expect(dashboard.page.locator("#verdict")).to_be_hidden()
         dashboard.check("reconnecting")
         lab.replug(node)
         dashboard.wait_live(node)
         expect(other).to_have_count(0)
+        expect(dashboard.page.locator("#verdict")).to_be_visible()

@@ -3,7 +3,7 @@ import { api } from "./api.js";
 import { href, pages, startRouter } from "./router.js";
 import { session } from "./session.js";
 import { latest, subscribe } from "./stream.js";
-import { otherTheme, switchTheme } from "./theme.js";
+import { otherTheme, prefersDark, switchTheme } from "./theme.js";
 import { announce, badge, button, h, icon, keep, notice, toast, update } from "./ui/index.js";
 
 /** A takeover is over long before this, and needs no banner. */
@@ -92,6 +92,7 @@ export function showShell(parent, signal) {
   parent.replaceChildren(h("div", { class: "shell" }, header, h("div", { class: "content" }, banner, main)));
   subscribe("connection", onConnection, signal);
   subscribe("status", render, signal);
+  prefersDark.addEventListener("change", render, { signal });
   signal.addEventListener("abort", () => clearTimeout(timer));
   startRouter(
     main,

@@ -2,7 +2,8 @@
 import { store, stored } from "./session.js";
 
 const storageKey = "bramble.theme";
-const systemTheme = () => (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
+export const prefersDark = matchMedia("(prefers-color-scheme: dark)");
+const systemTheme = () => (prefersDark.matches ? "dark" : "light");
 const root = document.documentElement;
 
 root.dataset.theme = stored(storageKey) ?? "";
