@@ -4,13 +4,17 @@ import json
 import re
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 from api_client import call, error_code, result
+from cluster_settings import config
 from dashboard import PORT, READ_ONLY_PASSWORD, set_password, tool
 from dashboard_access import scoped_token, sign_in
+from dashboard_uploads import succeeds, zipped
 from lab import Lab
-from node import PROJECT
+from node import PROJECT, Node
+from system_helper import Helper
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
@@ -22,8 +26,8 @@ PUBLIC = {("GET", "/api/openapi.json"), ("GET", "/api/setup"), ("POST", "/api/se
 # The scopes of tokens that a route with a scope refuses. The requests are about the main site, or about x.test.
 OTHERS = ["sites", "site:other.test", "app:other"]
 LESSER = {"read": [*OTHERS, "site"], "publish": [*OTHERS, "read"], "admin": [*OTHERS, "site", "read"]}
-# The stream never ends, and the others would take the node away.
-NOT_FUZZED = "^/api/stream$|/(restart|poweroff)$"
+# The stream never ends, and the check asks public name servers.
+NOT_FUZZED = "^/api/(stream|outside-check)$"
 
 
 @pytest.fixture
@@ -57,29 +61,46 @@ def test_every_route_refuses_a_request_without_a_token_or_with_a_lesser_scope(la
         assert result(call(lab, "GET", "/api/status", token))["node"]["name"] == "n1"
 
 
-def test_schemathesis_finds_no_server_error_and_no_undescribed_response(lab, tmp_path):
-    token = scoped_token(lab.nodes[0], "admin")
-    # Not the floating address, because one of the requests drains the node.
-    address = lab.nodes[0].address
-    # 503 is the API's answer while something isn't available, such as another node.
-    (tmp_path / "schemathesis.toml").write_text(
-        f'headers = {{ Authorization = "Bearer {token}" }}\n'
-        '[checks]\nnot_a_server_error.expected-statuses = ["2xx", "4xx", "503"]\n'
-    )
-    checks = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"
-    command = [
-        *("nsenter", f"--net=/run/netns/{lab.client}", "--", tool("schemathesis") / "bin/schemathesis", "run"),
-        *(f"http://{address}:{PORT}/api/openapi.json", "--checks", checks, "--exclude-path-regex", NOT_FUZZED),
-        *("--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--request-timeout", "60"),
-        *("--suppress-health-check", "all", "--no-color"),
-    ]
-    done = subprocess.run(
-        command, cwd=tmp_path, env={"HOME": str(tmp_path), "PATH": "/usr/bin:/bin"}, capture_output=True, text=True,
-        check=False,
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
-    # The token has lasted, so the requests have reached the handlers.
-    assert call(lab, "GET", "/api/status", token, address=address).status == 200
+def unroutable_packets(node: Node) -> int:
+    """How often a node has tried to reach an address outside the lab, which includes this machine's name servers."""
+    names, values = (line.split() for line in Path(f"/proc/{node.pid}/net/snmp").read_text().splitlines()[:2])
+    ipv6 = dict(line.split() for line in Path(f"/proc/{node.pid}/net/snmp6").read_text().splitlines())
+    return int(values[names.index("OutNoRoutes")]) + int(ipv6["Ip6OutNoRoutes"])
+
+
+def test_schemathesis_finds_no_server_error_and_no_undescribed_response(tmp_path):
+    # A home that invites another one looks up its public address.
+    internet = {"stun_servers": ["10.77.0.200"], "echo_servers": ["https://10.77.0.200"]}
+    with Lab(1, {"internet": internet}) as lab, Helper(node := lab.nodes[0]) as helper:
+        helper.failure = "the test goes on"
+        helper.start_node()
+        set_password(lab.wait_formed())
+        sign_in(node)
+        token = scoped_token(node, "admin")
+        config(node, "set", "app.shop", '{ path = "/shop", port = 8000 }')
+        succeeds(node, token, "POST", "/api/site/archive", zipped({"index.html": b"one"}))
+        # 503 is the API's answer while something isn't available, such as another node.
+        (tmp_path / "schemathesis.toml").write_text(
+            f'headers = {{ Authorization = "Bearer {token}" }}\n'
+            '[checks]\nnot_a_server_error.expected-statuses = ["2xx", "4xx", "503"]\n'
+        )
+        checks = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"
+        command = [
+            *("nsenter", f"--net=/run/netns/{lab.client}", "--", tool("schemathesis") / "bin/schemathesis", "run"),
+            # Not the floating address, because one of the requests drains the node.
+            *(f"http://{node.address}:{PORT}/api/openapi.json", "--checks", checks, "--exclude-path-regex", NOT_FUZZED),
+            *("--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--request-timeout", "60"),
+            *("--suppress-health-check", "all", "--no-color"),
+        ]
+        hooks = Path(__file__).with_name("schemathesis_hooks.py")
+        environment = {"HOME": str(tmp_path), "PATH": "/usr/bin:/bin", "SCHEMATHESIS_HOOKS": str(hooks)}
+        environment["PYTHONDONTWRITEBYTECODE"] = "1"
+        before = unroutable_packets(node)
+        # Not captured, so that the output is also there after a timeout.
+        assert subprocess.run(command, cwd=tmp_path, env=environment, check=False).returncode == 0, node.describe()
+        assert unroutable_packets(node) == before
+        # The token has lasted, so the requests have reached the handlers.
+        assert call(lab, "GET", "/api/status", token, address=node.address).status == 200
 
 
 def test_the_manuals_examples_work(lab, tmp_path):
