@@ -1,19 +1,27 @@
 """The page Apps and services in a real browser."""
 
+import contextlib
 import re
 import shutil
 from pathlib import Path
 
 import pytest
 from dashboard import expect, open_dashboard
-from dashboard_uploads import choose, confirm, drop
+from dashboard_uploads import MARKUP, choose, confirm, drop
 from programs import ask
+from system_helper import Helper
 from test_programs import RUN, cluster, program  # noqa: F401
 
 pytestmark = pytest.mark.dashboard
 
 
-def test_a_program_is_published_drained_and_rolled_back_while_the_leader_is_unplugged(lab, program):  # noqa: F811
+@pytest.fixture
+def helpers(lab):
+    with contextlib.ExitStack() as stack:
+        yield {node: stack.enter_context(Helper(node)) for node in lab.nodes}
+
+
+def test_a_program_is_published_drained_and_rolled_back_through_a_takeover(lab, helpers, program):  # noqa: F811
     def version(name: str, run: str = RUN) -> Path:
         # Browsers don't pass links on.
         folder = Path(program(name, run))
@@ -23,7 +31,7 @@ def test_a_program_is_published_drained_and_rolled_back_while_the_leader_is_unpl
     def runs(release: int, count: int) -> None:
         expect(copies.filter(has_text=re.compile(f"Up for .*Release {release} \\d"))).to_have_count(count)
 
-    with cluster(lab) as leader, open_dashboard(lab) as dashboard:
+    with cluster(lab, helpers) as leader, open_dashboard(lab) as dashboard:
         page, main = dashboard.page, dashboard.main
         copies = main.get_by_role("table", name="Copies").get_by_role("row")
         assert (
@@ -65,8 +73,18 @@ def test_a_program_is_published_drained_and_rolled_back_while_the_leader_is_unpl
         expect(main).to_contain_text("The earlier one keeps running")
         expect(main).to_contain_text("Drop your program here")
         dashboard.check("apps-refused")
+        helpers[one].add_line("app guestbook", "Listening on port 8000")
+        helpers[other].add_line("app guestbook", f"Can't open {MARKUP}", 3)
         main.get_by_role("link", name="The log shows why.").click()
-        expect(main.get_by_label("Level")).to_be_visible()
+        expect(main.get_by_role("log")).to_contain_text(f"{other.name}error Can't open {MARKUP}")
+        expect(main).to_contain_text(f"No lines from {leader.name}")
+        dashboard.check("apps-log")
+        main.get_by_label("Level").select_option("error")
+        expect(main.get_by_role("log")).not_to_contain_text("Listening")
+        dashboard.button("Pause").click()
+        dashboard.button("Follow").click()
+        helpers[one].add_line("app guestbook", "Out of memory", 3)
+        expect(main.get_by_role("log")).to_contain_text("Out of memory")
 
         main.get_by_role("link", name="Statistics").click()
         missing = main.get_by_role("row", name="refused or not found").get_by_role("cell").first
@@ -74,9 +92,36 @@ def test_a_program_is_published_drained_and_rolled_back_while_the_leader_is_unpl
         lab.wait_until(lambda: lab.http("/guestbook/?status=404").status == 404, "the app answers")
         expect(missing).to_have_text("1")
         dashboard.check("apps-statistics")
-        dashboard.go("apps")
+        main.get_by_role("link", name="Apps", exact=True).click()
+        expect(main.get_by_role("table", name="Services")).to_be_visible()
         dashboard.check("apps-list")
 
+        assert other.run_command("drain", "--socket", other.socket_path).returncode == 0
+        dashboard.wait_live(one)
         page.get_by_role("link", name="guestbook").click()
+        main.get_by_role("link", name="The Pi is drained").click()
+        expect(main.get_by_role("heading", level=1)).to_have_text("Nodes")
+
+        dashboard.go("apps/guestbook")
         confirm(dashboard, "Remove the program", "Remove")
         lab.wait_until(lambda: lab.http("/guestbook/").status == 503, "it's gone")
+
+
+def test_an_app_is_added_and_edited(single):
+    single.start()
+    single.wait_formed()
+    with open_dashboard(single) as dashboard:
+        main, dialog = dashboard.main, dashboard.dialog
+        dashboard.go("apps/shop")
+        expect(main).to_contain_text("The settings have no such app")
+        main.get_by_role("link", name="Apps", exact=True).click()
+        dashboard.button("Add an app").click()
+        for name, text in {"name": "shop", "path": "/shop", "port": "8000"}.items():
+            dialog.locator(f"[name={name}]").fill(text)
+        dashboard.button("Save").click()
+        expect(main).to_contain_text("Drop your program here")
+        dashboard.button("Edit").click()
+        dialog.locator("[name=port]").fill("8001")
+        dashboard.button("Save").click()
+        expect(main).to_contain_text("At /shop, port 8001")
+        dashboard.check("apps-new")

@@ -7,7 +7,8 @@ import tarfile
 from urllib.parse import quote
 
 import pytest
-from dashboard import expect, open_dashboard
+from cluster_settings import config
+from dashboard import Dashboard, expect, open_dashboard
 from dashboard_uploads import MARKUP, choose, confirm, drop, make_folder, unzipped, zipped
 from large_site import memory
 
@@ -19,6 +20,15 @@ SITE = {f"sizes/{size}.bin": os.urandom(size) for size in (0, 55, 56, 63, 64, 65
     f"{MARKUP}.html": b"markup",
     "grüße/" + "long" * 40 + ".html": b"long",
 }
+
+
+def opened(dashboard: Dashboard, link: str) -> str:
+    """The text of the tab that a link opens."""
+    with dashboard.page.context.expect_page() as tab:
+        dashboard.page.get_by_role("link", name=link).click()
+    with tab.value as page:
+        page.wait_for_load_state()
+        return page.inner_text("body")
 
 
 def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplugged(formed, tmp_path):
@@ -34,6 +44,7 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
         assert all(
             lab.http("/" + quote(name)).body == content for name, content in SITE.items() if name != "index.html"
         )
+        assert opened(dashboard, "Open your site") == "one"
         with page.expect_download() as download:
             dashboard.button("Download Release 1").click()
         assert sorted(unzipped(download.value.path().read_bytes()).values()) == sorted((SITE | odd).values())
@@ -62,20 +73,19 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
         confirm(dashboard, "Roll back to release 1", "Roll back")
         expect(dashboard.main).to_contain_text("Release 3 is live")
         assert lab.http("/").body == b"one"
+        dashboard.button("What changed in Release 3").click()
+        expect(files).to_have_count(4)
+        dashboard.dialog.get_by_label("Compared with").select_option(label="Release 1")
+        expect(dashboard.dialog).to_contain_text("They have the same files")
+        dashboard.button("Close").click()
         confirm(dashboard, "Remove Release 2", "Remove")
         expect(dashboard.main.get_by_role("table")).not_to_contain_text("Release 2")
 
         page.get_by_label("As a draft").check()
         choose(dashboard, make_folder(tmp_path / "draft", {"index.html": b"draft"}))
         expect(box).to_contain_text("Your draft is ready")
-        with page.context.expect_page() as preview:
-            page.get_by_role("link", name="Preview Draft").click()
-        expect(preview.value.locator("body")).to_have_text("draft")
-        preview.value.close()
-        with page.context.expect_page() as live:
-            page.get_by_role("link", name="Open the main site").click()
-        expect(live.value.locator("body")).to_have_text("one")
-        live.value.close()
+        for link in ("Open the preview", "Preview Draft"):
+            assert (opened(dashboard, link), opened(dashboard, "Open the main site")) == ("draft", "one")
         dashboard.check("sites-draft")
         page.get_by_role("button", name="Make it live").click()
         dashboard.dialog.get_by_role("button", name="Make it live").click()
@@ -93,10 +103,13 @@ def test_an_upload_carries_on_through_a_takeover_and_on_other_pages(formed, tmp_
             [*shape, "add", "dev", "eth0", "root", "tbf", "rate", "400kbit", "burst", "8kb", "latency", "100ms"],
             check=True,
         )
+        sending = dashboard.main.get_by_role("progressbar", name="Send them")
+        drop(dashboard, make_folder(tmp_path / "cancelled", files | {"index.html": b"cancelled"}))
+        expect(sending).to_have_attribute("aria-valuenow", re.compile("^[1-9]"))
+        dashboard.button("Cancel").click()
+        expect(dashboard.main).to_contain_text("Drop your site here")
         drop(dashboard, make_folder(tmp_path / "site", files))
-        expect(dashboard.main.get_by_role("progressbar", name="Send them")).to_have_attribute(
-            "aria-valuenow", re.compile("^[1-9]")
-        )
+        expect(sending).to_have_attribute("aria-valuenow", re.compile("^[1-9]"))
         dashboard.check("sites-sending")
         dashboard.page.get_by_role("link", name="Visits").click()
         dashboard.page.get_by_role("link", name="Main site").click()
@@ -106,11 +119,12 @@ def test_an_upload_carries_on_through_a_takeover_and_on_other_pages(formed, tmp_
         expect(dashboard.main).to_contain_text("Your site is live")
         expect(dashboard.page.locator(".upload")).to_contain_text(f"{leader.name} gets it when it's back")
         assert lab.http("/large.bin").body == files["large.bin"]
+        expect(dashboard.main.get_by_role("row").filter(has_text="upload in the dashboard")).to_have_count(1)
 
 
 def test_a_host_gets_a_site_mistakes_are_caught_and_visits_stay_text(single, tmp_path):
     single.start()
-    single.wait_formed()
+    node = single.wait_formed()
     blog = {"Host": "blog.example.org"}
     with open_dashboard(single) as dashboard:
         page, box = dashboard.page, dashboard.page.locator(".upload")
@@ -126,10 +140,17 @@ def test_a_host_gets_a_site_mistakes_are_caught_and_visits_stay_text(single, tmp
 
         (tmp_path / "damaged.zip").write_bytes(zipped({"a.txt": b"content"}).replace(b"content", b"CONTENT"))
         drop(dashboard, tmp_path / "damaged.zip")
-        expect(box.get_by_role("alert")).to_contain_text("Nothing was published")
+        expect(box.get_by_role("alert")).to_contain_text("Pack it again. Nothing was published")
+        dashboard.check("sites-damaged")
+        dashboard.button("Choose other files").click()
+        expect(box).to_contain_text("Drop your site here")
         with tarfile.open(tmp_path / "site.tar.gz", "w:gz") as archive:
-            archive.add(make_folder(tmp_path / "site", {"post.html": b"post"}), "site")
+            archive.add(make_folder(tmp_path / "site", {"post.html": b"post", "photo": os.urandom(9000)}), "site")
+        config(node, "set", "http.max_upload", "2KB")
         drop(dashboard, tmp_path / "site.tar.gz")
+        expect(box).to_contain_text("This wasn't published")
+        config(node, "unset", "http.max_upload")
+        dashboard.button("Try again").click()
         expect(box.get_by_role("alert")).to_have_text(
             re.compile(r"^The new site has no index.html.*so it wasn't published\.$")
         )
@@ -138,13 +159,16 @@ def test_a_host_gets_a_site_mistakes_are_caught_and_visits_stay_text(single, tmp
         expect(box).to_contain_text("Your site is live")
         assert single.http("/post.html", headers=blog).body == b"post"
 
-        single.http("/" + quote(MARKUP))
+        for path in [quote(MARKUP)] * 2 + [f"old/{number}.html" for number in range(10)]:
+            single.http("/" + path)
         single.http("/", headers={"Referer": "https://example.org/<img/src=x/onerror=alert(1)>"})
         page.get_by_role("link", name="Visits").click()
         expect(dashboard.main).to_contain_text(MARKUP)
         expect(dashboard.main).to_contain_text("example.org/<img/src=x/onerror=alert(1)>")
         assert dashboard.main.locator("img").count() == 0
         dashboard.check("sites-visits")
+        page.get_by_text(re.compile(r"^\d+ more$")).click()
+        expect(dashboard.main.get_by_text("/old/").filter(visible=True)).to_have_count(10)
 
         page.get_by_role("link", name="blog.example.org").click()
         confirm(dashboard, "Remove this site", "Remove")
@@ -181,6 +205,8 @@ def test_a_site_of_100_000_files_stays_usable(single, tmp_path):
         expect(dashboard.dialog).to_contain_text("1 to 100 of 99,991")
         dashboard.button("Next").click()
         expect(dashboard.dialog).to_contain_text("101 to 200 of 99,991")
+        dashboard.button("Previous").click()
+        expect(dashboard.dialog).to_contain_text("1 to 100 of 99,991")
         assert dashboard.page.locator("*").count() < 1000
         dashboard.dialog.get_by_label("Search").fill("/54321.")
         expect(dashboard.dialog.get_by_role("listitem")).to_have_text(["added543/54321.bin"])

@@ -14,6 +14,7 @@ import pytest
 from lab import Lab
 from node import Node, toml
 from programs import Program, ask, well
+from system_helper import Helper
 from test_app_load import TURNS, crowd
 
 SETTINGS = TURNS + 'start_timeout = "10s"\nqueue_timeout = "25s"\n'
@@ -81,13 +82,14 @@ class System(threading.Thread):
 
 
 @contextlib.contextmanager
-def cluster(lab: Lab) -> Iterator[Node]:
+def cluster(lab: Lab, helpers: dict[Node, Helper] | None = None) -> Iterator[Node]:
     """Nodes whose settings have the app, and on which nothing runs yet."""
     systems = [System(node) for node in lab.nodes]
     try:
         for node, system in zip(lab.nodes, systems, strict=True):
             node.write_configuration(toml(node.configuration) + SETTINGS)
-            node.start(write=False, environment={"BRAMBLE_STARTED_APPS": system.started})
+            helper = {"BRAMBLE_HELPER": helpers[node].path} if helpers else {}
+            node.start(write=False, environment={"BRAMBLE_STARTED_APPS": system.started, **helper})
         yield lab.wait_formed()
     finally:
         for system in systems:

@@ -177,8 +177,10 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
   /** @param {Upload} upload */
   function failure({ error, source, target, sent }) {
     const isIncomplete = error instanceof APIError && error.code === "looks_incomplete";
-    // The last sentence of that message is advice for scripts.
-    const text = isIncomplete ? error.message.replace(/(?<=\.) (If it's|To publish these) .*$/, "") : errorMessage(error);
+    // These sentences are advice for scripts.
+    const text = isIncomplete
+      ? error.message.replace(/(?<=\.) (If it's|To publish these) .*$/, "")
+      : errorMessage(error).replace(/Check that the command[^.]*/, "Pack it again");
     const mayRetry = source && error instanceof APIError && error.status !== 422;
     const retry = () => void (source && run(key, { ...target, force: isIncomplete || target.force }, () => source, sent));
     return [

@@ -1,5 +1,5 @@
 // Apps and services: the list, or one app with its tabs.
-import { href } from "../router.js";
+import { href, navigate } from "../router.js";
 import { session } from "../session.js";
 import { subscribe } from "../stream.js";
 import { badge, button, card, emptyState, figures, format, grid, h, icon, loadingState, pageHeader, table, tabs, update } from "../ui/index.js";
@@ -7,9 +7,13 @@ import { appView } from "./apps/app.js";
 import { currentFigures, stateBadge } from "./apps/state.js";
 import { statistics } from "./apps/statistics.js";
 import { logViewer } from "./logs/viewer.js";
+import { editEntry } from "./settings/entries.js";
 
 /** @typedef {import("./apps/state.js").App} App */
 /** @typedef {import("../types.js").Status} Status */
+
+/** @type {import("./settings/entries.js").Options} */
+const entry = { section: "app", noun: "app", onsaved: (name) => navigate(href("apps", name)) };
 
 /** @param {App} app */
 const places = (app) => `At ${format.list(app.places)}, port ${app.port}`;
@@ -48,7 +52,7 @@ const serviceCard = (services) =>
 /** @param {Status} [status] */
 function overview(status) {
   const [apps, services] = [status?.apps ?? [], status?.services ?? []];
-  const add = session.isAdmin && button("Add an app", { icon: "plus", href: `${href("settings", "general")}?search=apps` });
+  const add = session.isAdmin && button("Add an app", { icon: "plus", onclick: () => editEntry(entry) });
   const text = "An app is a program of yours, such as a guestbook. Bramble runs it on each Pi, and sends visitors to those that answer.";
   return [
     pageHeader("Apps and services", { text: "Your own programs, behind the cluster's address.", actions: apps.length > 0 && add }),
@@ -81,7 +85,8 @@ export function show({ root, path: [name, tab], signal }) {
     const app = status.apps?.find((/** @type {App} */ item) => item.name === name);
     if (!app) return update(root, pageHeader(name, { back }), card({}, emptyState({ icon: "search", title: "The settings have no such app" })));
     const limit = app.limit ? `. Each Pi sends a copy at most ${format.count(app.limit, "request")} at once` : "";
-    update(root, pageHeader(name, { back, text: places(app) + limit, actions: stateBadge(app) }), tabs("Parts of the app", items), view(app, status.cluster.members));
+    const actions = [stateBadge(app), session.isAdmin && button("Edit", { small: true, onclick: () => editEntry(entry, name) })];
+    update(root, pageHeader(name, { back, text: places(app) + limit, actions }), tabs("Parts of the app", items), view(app, status.cluster.members));
   }
 
   update(root, pageHeader(name, { back }), loadingState());

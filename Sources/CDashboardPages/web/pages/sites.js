@@ -31,7 +31,7 @@ export function show({ root, path, signal }) {
   const content = isVisits ? visitsView(signal) : siteView(site, signal);
   const header = () =>
     pageHeader("Sites", {
-      text: "Each Pi has all files, so any of them can show your site.",
+      text: "Each Pi has a copy of all your files.",
       actions: session.isAdmin && button("Add a site", { icon: "plus", onclick: addSite }),
     });
 

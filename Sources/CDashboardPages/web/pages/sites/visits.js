@@ -66,7 +66,7 @@ function view(visits) {
     ),
     h(
       "div",
-      { class: "pair" },
+      { class: "pair rankings" },
       ranking("Pages", "No page was opened.", visits.pages, "accent"),
       ranking("Where they came from", "Nobody followed a link from another site.", visits.referrers, "good"),
       ranking("Missing pages", "Visitors found all that they asked for.", visits.missing, "warn"),
