@@ -8,7 +8,7 @@ const [module, seed, rounds, ...paths] = process.argv.slice(2);
 const { listZip, partOfZip, unzipper } = await import(`data:text/javascript;base64,${readFileSync(module, "base64")}`);
 // Inflating is the browser's work, so entries stay packed here.
 globalThis.DecompressionStream = class extends TransformStream {
-  constructor() {
+  constructor(_format) {
     super();
   }
 };
