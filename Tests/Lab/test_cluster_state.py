@@ -1,5 +1,6 @@
 """Shared records as commands use them: app drains that last, and replies that wait for the other nodes."""
 
+import json
 import time
 
 from lab import Lab
@@ -41,6 +42,11 @@ def test_an_app_drain_arrives_although_its_first_datagrams_are_lost():
         time.sleep(1)
         lab.unblackhole(other)
         wait_app(lab, other, "draining")
+        assert command(other, "resume", "--app", "guestbook", other.name).returncode == 0
+        wait_app(lab, other, "up")
+        events = json.loads(command(other, "events", "--kind", "drain", "--json").stdout)["events"]
+        expected = [f"The app guestbook is {state} service on {other.name}." for state in ("back in", "out of")]
+        assert [event["text"] for event in events] == expected
 
 
 def test_a_token_is_revoked_on_every_node_only_when_each_has_confirmed_it(formed):

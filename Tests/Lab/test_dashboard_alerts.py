@@ -247,3 +247,9 @@ def test_a_home_that_is_gone_is_reported_once_and_a_local_target_stays_in_its_ho
         vps.stays_true(lambda: len(public.events()) == 2, f"there is nothing after {public.events()}", 20)
         assert public.events() == local.events() == expected
         assert [server.of("json")[0].body["home"] for server in (public, local)] == ["vps", "parents"]
+
+        vps.bramble("home", "remove", "cabin")
+        link = 'The link to the home "cabin" is'
+        story = ['The home "cabin" has joined.', f"{link} up.", f"{link} down.", f"{link} up."]
+        texts = [event["text"] for event in vps.json("events", "--kind", "home")["events"] if "cabin" in event["text"]]
+        assert sorted(texts) == sorted([*story, 'The home "cabin" was removed.'])

@@ -81,6 +81,9 @@ def test_a_wildcard_needs_a_provider_and_no_open_port(internet):
         lambda: internet.dns.records("_acme-challenge.example.org", "TXT") == ["somebody else's"], "it cleans up"
     )
     assert "certificate" not in warnings(home.nodes[0]) and internet.dns.secret not in home.nodes[0].log()
+    newest, *_, oldest = home.json("events", "--kind", "certificate")["events"]
+    assert newest["text"].startswith("There is a new certificate for") and "*.example.org" in newest["text"]
+    assert (oldest["text"], oldest["level"]) == ("The order of a certificate has failed.", "warning")
 
 
 def test_another_node_continues_the_order_and_cleans_up(internet):
