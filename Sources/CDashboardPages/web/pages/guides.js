@@ -13,5 +13,5 @@ export async function show(page) {
   });
   if (page.signal.aborted) return;
   update(page.root, pageHeader(title, { text, back: { href: "#/guides", label: "Guides" } }), root);
-  await module.show({ ...page, root });
+  await module.show({ ...page, root, path: page.path.slice(1) });
 }

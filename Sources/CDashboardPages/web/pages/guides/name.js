@@ -2,7 +2,7 @@
 import { advice } from "../../advice.js";
 import { APIError, api, every } from "../../api.js";
 import { latest } from "../../stream.js";
-import { button, emptyState, field, form, format, h, row, update } from "../../ui/index.js";
+import { button, emptyState, field, form, h, row, update } from "../../ui/index.js";
 import { saveSettings } from "../settings/save.js";
 import { loadSettings, settingAt, settingsView } from "../settings/store.js";
 import { forwardPorts } from "./router.js";
@@ -20,7 +20,8 @@ function certificateResult(name, certificate, isOrdered) {
     return { tone: "good", text: `The cluster has a certificate for ${name}${certificate.source === "acme" ? ", and renews it by itself" : ""}.` };
   }
   const error = !certificate?.renewing && certificate?.last_error;
-  return isOrdered && (error ? { tone: "bad", text: advice(format.sentence(error)) } : { tone: "accent", text: "The cluster is asking for it. That can take a minute." });
+  const text = error && [h("p", null, h("strong", null, "There is no certificate yet. "), "Check the steps above, and ask again."), h("p", { class: "small" }, advice(error))];
+  return isOrdered && (text ? { tone: "bad", text } : { tone: "accent", text: "The cluster is asking for it. That can take a minute." });
 }
 
 /** @param {import("./steps.js").Report | null} report @param {boolean} isValidated @returns {import("./steps.js").Result | null} */
@@ -37,14 +38,16 @@ function portsResult(report, isValidated) {
 /** @param {import("../../router.js").Page} page */
 export function show({ root, signal }) {
   let tested = "";
+  let showsPorts = false;
   /** @type {Awaited<ReturnType<typeof checkOutside>> | null} */
   let report = null;
   /** @type {Certificate | null} */
   let certificate = null;
 
-  /** @param {string} name */
-  async function test(name) {
+  /** @param {string} name @param {boolean} [isForPorts] */
+  async function test(name, isForPorts = false) {
     report = await checkOutside(name, signal);
+    showsPorts ||= isForPorts;
     tested = name;
     view.render();
   }
@@ -58,9 +61,10 @@ export function show({ root, signal }) {
   /** @param {string} name */
   async function order(name) {
     const table = await loadSettings(signal);
-    const edits = [{ path: "https.enabled", value: true }, { path: "https.names", value: [...new Set([...publicNames(table), name])] }];
+    const edits = [{ path: "https.names", value: [...new Set([...publicNames(table), name])] }];
+    const enabling = settingAt(table, "https.enabled")?.value ? [] : [{ path: "https.enabled", value: true }];
     if (publicNames(table).includes(name) && certificate) await api.post("/api/certificate/renew");
-    else await saveSettings({ edits, revision: table.revision });
+    else await saveSettings({ edits: [...enabling, ...edits], revision: table.revision });
     await readCertificate();
   }
 
@@ -71,6 +75,7 @@ export function show({ root, signal }) {
     const address = report?.ipv4 ? h("strong", null, report.ipv4) : "your home's public address, which the test finds";
     // Without a DNS provider, the issuer has checked the name over port 80.
     const isValidated = secured && secured.tone === "good" && certificate?.source === "acme" && !latest("status")?.dns;
+    const ports = portsResult(report, isValidated);
     return steps(
       [
         {
@@ -83,8 +88,9 @@ export function show({ root, signal }) {
         },
         {
           title: "Let visitors in",
-          body: forwardPorts("the ports 80 and 443", button("Test the ports", { disabled: !name, onclick: () => test(name) })),
-          result: portsResult(report, isValidated),
+          body: forwardPorts("the ports 80 and 443", button("Test the ports", { disabled: !name, onclick: () => test(name, true) })),
+          // The name's test checks the ports too, before the user has had a chance to open them.
+          result: (showsPorts || ports?.tone === "good") && ports,
         },
         {
           title: "Get a certificate",

@@ -1,7 +1,7 @@
 // What the guides are made of: numbered steps with the result of their test, and the check from outside.
 import { advice } from "../../advice.js";
 import { api } from "../../api.js";
-import { format, h, icon, notice } from "../../ui/index.js";
+import { details, format, h, icon, notice } from "../../ui/index.js";
 
 /** @typedef {import("../../ui/dom.js").Child} Child */
 /** @typedef {import("../settings/outside.js").Report} Report */
@@ -42,10 +42,11 @@ export function findingsResult(report, subjects) {
   if (findings.length === 0) return null;
   const faults = findings.filter(({ mark }) => mark !== "good");
   const tone = faults.length === 0 ? "good" : faults.some(({ mark }) => mark === "problem") ? "bad" : "warn";
-  const lines = (faults.length > 0 ? faults : findings).map((finding) =>
-    h("p", null, h("strong", null, `${finding.subject[0].toUpperCase()}${finding.subject.slice(1)}: `), advice(`${finding.found}. ${finding.advice ?? ""}`)),
-  );
-  return { tone, text: lines };
+  /** @param {string} subject @param {string} text */
+  const line = (subject, text) => h("p", null, h("strong", null, `${subject[0].toUpperCase()}${subject.slice(1)}: `), advice(text));
+  const lines = (faults.length > 0 ? faults : findings).map((finding) => line(finding.subject, `${finding.found}. ${finding.advice ?? ""}`));
+  if (faults.length < 2) return { tone, text: lines };
+  return { tone, text: [faults.map(({ subject, found }) => line(subject, `${found.split(". ")[0]}.`)), details("What to do", lines)] };
 }
 
 /** @param {Report} report @returns {Result} the check's verdict, with what is wrong */
