@@ -3,17 +3,16 @@ import { advice } from "../../advice.js";
 import { api } from "../../api.js";
 import { subscribe } from "../../stream.js";
 import { badge, button, card, details, emptyState, h, notice, row, toast, update } from "../../ui/index.js";
-import { entryItems } from "./entries.js";
+import { serviceNames } from "./control.js";
+import { editEntry, entryItems } from "./entries.js";
 import { select, settingsEditor } from "./form.js";
 import { settingsView } from "./store.js";
 
 /** @typedef {{name: string, kind: string, problem?: string, elsewhere?: boolean}} Target */
 
-/** @type {Record<string, string>} */
-const services = { gotify: "Gotify", slack: "Slack", discord: "Discord", telegram: "Telegram", "home-assistant": "Home Assistant", json: "JSON to a URL" };
-
 /** @param {string} key @param {Record<string, any>} values */
 const shows = (key, { kind }) => (key === "chat" ? kind === "telegram" : key !== "token" || !["slack", "discord"].includes(kind));
+const entry = { section: "alert", noun: "alert", shows };
 
 /** @param {string} name */
 async function sendTest(name) {
@@ -40,10 +39,8 @@ export function show({ root, signal }) {
   const list = settingsView(signal, (table) => [
     targets.filter((target) => target.name !== "heartbeat").map(failure),
     entryItems(table, {
-      section: "alert",
-      noun: "alert",
-      shows,
-      summary: ({ kind = "json" }, name) => row(services[kind] ?? kind, find(name)?.elsewhere && badge("Used by another home")),
+      ...entry,
+      summary: ({ kind = "json" }, name) => row(serviceNames[kind] ?? kind, find(name)?.elsewhere && badge("Used by another home")),
       actions: (name) => testButton(find(name)),
       empty: emptyState({ icon: "bell", title: "Nobody is told yet", text: "The easiest is ntfy: subscribe to a topic in its app, and add the topic's URL here." }),
     }),
@@ -54,9 +51,10 @@ export function show({ root, signal }) {
   });
 
   function render() {
+    const actions = button("Add alert", { kind: "primary", icon: "plus", onclick: () => editEntry(entry) });
     update(
       root,
-      card({ title: "Alerts", icon: "bell", text: "A message when a Pi or a home is gone, an app is down, the certificate won't renew, or a Pi has trouble with its card, heat or power." }, list.element),
+      card({ title: "Alerts", icon: "bell", text: "A message when a Pi, a home, an app or the certificate is in trouble.", actions }, list.element),
       card({ title: "Heartbeat", icon: "clock", text: "When the last Pi dies, it can't tell you. Another service can, if it stops hearing from the cluster.", actions: testButton(find("heartbeat")) }, heartbeat.element),
     );
   }

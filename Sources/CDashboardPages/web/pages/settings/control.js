@@ -9,9 +9,26 @@ import { field, format, h } from "../../ui/index.js";
 /** What the API has in place of a secret. Sending it back keeps the secret. */
 export const mask = "<secret>";
 
+/**
+ * The choices that are names of services.
+ * @type {Record<string, string>}
+ */
+export const serviceNames = {
+  json: "JSON to a URL",
+  gotify: "Gotify",
+  slack: "Slack",
+  discord: "Discord",
+  telegram: "Telegram",
+  "home-assistant": "Home Assistant",
+  cloudflare: "Cloudflare",
+  route53: "Route 53",
+  rfc2136: "RFC 2136",
+  duckdns: "DuckDNS",
+};
+
 /** @param {string} key */
 export const labelOf = (key) =>
-  format.sentence(key.replaceAll("_", " ").replace(/\b(https?|m?dns|url|id|ttl|mac|eab|hmac|stun)\b/g, (word) => word.toUpperCase())).slice(0, -1);
+  format.sentence(key.replaceAll("_", " ").replace(/\b(https?|m?dns|url|id|ttl|mac|eab|hmac|stun)\b/g, (word) => word.toUpperCase())).slice(0, -1).replace("MDNS", "mDNS");
 
 /** @param {string} text @returns {string[]} */
 export const lines = (text) => text.split("\n").map((line) => line.trim()).filter(Boolean);
@@ -71,13 +88,15 @@ export function toValue(schema, text) {
 function controlProps(schema, text) {
   const { type, choices } = schema;
   if (type === "boolean") return { type: "checkbox", checked: text === "true" };
-  if (choices) return { value: text, options: choices.includes(text) ? choices : [text, ...choices] };
+  if (choices) return { value: text, options: (choices.includes(text) ? choices : [text, ...choices]).map((choice) => [choice, serviceNames[choice] ?? choice]) };
   const placeholder = (schema.default_text?.replaceAll("`", "") ?? toText(schema, schema.default)) || null;
   if (type === "table") return { value: text, rows: Math.min(6, lines(text).length + 1), placeholder: "name = value" };
   if (type.endsWith("list")) return { value: text, rows: Math.min(6, Math.max(2, lines(text).length)), placeholder };
   if (!schema.secret) return { value: text, placeholder, inputmode: type === "integer" && "numeric" };
   // Typing replaces the mask, and deleting it removes the secret.
   const onfocus = (/** @type {any} */ event) => event.currentTarget.value === mask && event.currentTarget.select();
+  // A URL is often typed by hand, so it's shown until it is saved.
+  if (["url", "heartbeat"].includes(schema.key)) return { value: text, inputmode: "url", onfocus };
   return { value: text, type: "password", autocomplete: "new-password", onfocus };
 }
 

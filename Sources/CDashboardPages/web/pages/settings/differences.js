@@ -1,6 +1,7 @@
 // Shows what a change of the settings does.
 import { advice } from "../../advice.js";
 import { badge, h, notice } from "../../ui/index.js";
+import { mask } from "./control.js";
 
 /** @typedef {{path: string, before: string, after: string, lost?: boolean}} Difference */
 /**
@@ -25,7 +26,7 @@ export const differenceList = (differences) =>
         h("del", { class: "bad mono" }, before),
         h("span", { class: "quiet" }, "to"),
         h("ins", { class: "good mono" }, after),
-        before === after && badge("Another secret"),
+        before === after && after.includes(mask) && badge("Another secret"),
         lost && badge("Lost against a simultaneous change", "warn"),
       ),
     ),

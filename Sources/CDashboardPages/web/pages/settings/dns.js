@@ -23,7 +23,8 @@ function route53Button(isOn) {
   const title = isOn ? "Remove Route 53's failover" : "Set up Route 53's failover";
   const text = isOn ? "Bramble then decides where the names point." : "Route 53 then decides between the first two homes. AWS charges for its health checks.";
   const [path, options] = ["/api/dns/route53-failover", { timeout: 300_000 }];
-  const action = async () => toast((await (isOn ? api.delete(path, options) : api.put(path, undefined, options))).message);
+  // The message lists each record, and ends with the outcome.
+  const action = async () => toast((await (isOn ? api.delete(path, options) : api.put(path, undefined, options))).message.split("\n").at(-1));
   return row(button(title, { onclick: () => confirmDialog({ title: `${title}?`, text, confirm: isOn ? "Remove" : "Set up", action }) }));
 }
 

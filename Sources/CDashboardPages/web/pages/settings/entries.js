@@ -3,7 +3,7 @@ import { APIError } from "../../api.js";
 import { button, details, dialog, form, h, keep, row, update, valuesOf } from "../../ui/index.js";
 import { control, showProblems, toText, toValue } from "./control.js";
 import { saveSettings } from "./save.js";
-import { loadSettings, settingAt, settingsView } from "./store.js";
+import { loadSettings, settingAt } from "./store.js";
 
 /** @typedef {import("./store.js").Field} Field */
 /** @typedef {import("../../ui/dom.js").Child} Child */
@@ -102,7 +102,7 @@ const defaultSummary = (entry) =>
  * @param {import("./store.js").Settings} table @param {Options} options
  */
 export function entryItems(table, options) {
-  const { section, noun, summary = defaultSummary, actions, empty } = options;
+  const { section, summary = defaultSummary, actions, empty } = options;
   const entries = Object.entries(settingAt(table, section)?.value ?? {}).sort(([a], [b]) => a.localeCompare(b));
   const items = entries.map(([name, entry]) => {
     const remove = () => saveSettings({ edits: [{ path: entryPath(section, name) }] }, { title: `Remove ${name}?`, submit: "Remove", danger: true });
@@ -111,17 +111,13 @@ export function entryItems(table, options) {
       { key: name },
       row(
         h("div", { class: "grow" }, h("strong", null, name), h("div", { class: "quiet small" }, summary(entry, name))),
-        actions?.(name, entry),
-        button("Edit", { small: true, label: `Edit ${name}`, onclick: () => editEntry(options, name) }),
-        button(`Remove ${name}`, { small: true, icon: "trash", iconOnly: true, kind: "quiet", onclick: remove }),
+        row(
+          actions?.(name, entry),
+          button("Edit", { small: true, label: `Edit ${name}`, onclick: () => editEntry(options, name) }),
+          button(`Remove ${name}`, { small: true, icon: "trash", iconOnly: true, kind: "quiet", onclick: remove }),
+        ),
       ),
     );
   });
-  return [items.length > 0 ? h("ul", { class: "plain-list items" }, items) : empty, button(`Add ${noun}`, { icon: "plus", onclick: () => editEntry(options) })];
+  return items.length > 0 ? h("ul", { class: "plain-list items" }, items) : empty;
 }
-
-/**
- * The list as an element that keeps itself current.
- * @param {Options & {signal: AbortSignal}} options
- */
-export const entryList = (options) => settingsView(options.signal, (table) => entryItems(table, options)).element;

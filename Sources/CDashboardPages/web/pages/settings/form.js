@@ -112,10 +112,3 @@ export function settingsEditor({ signal, layout, submit = "Save", isLong, onsave
   });
   return view;
 }
-
-/**
- * A form for some settings.
- * @param {{paths: string[]} & Omit<Parameters<typeof settingsEditor>[0], "layout">} options
- */
-export const settingsForm = ({ paths, ...options }) =>
-  settingsEditor({ ...options, layout: (table, controls) => controls(select(table, paths)) }).element;

@@ -1,7 +1,7 @@
 // All settings of the table as one form, with a search.
 import { button, card, emptyState, field, h, update } from "../../ui/index.js";
 import { helpText, labelOf } from "./control.js";
-import { entryItems } from "./entries.js";
+import { editEntry, entryItems } from "./entries.js";
 import { settingsEditor } from "./form.js";
 
 /** @typedef {import("./store.js").Setting} Setting */
@@ -51,8 +51,9 @@ export function show({ root, query, signal }) {
         const settings = shown.filter((setting) => sectionOf(setting) === section);
         const options = { title: titleOf(section), key: section };
         if (settings[0]?.type !== "sections") return settings.length > 0 && card(options, controls(settings));
-        const actions = ownPages[section] && button("Open", { href: `#/settings/${ownPages[section][0]}`, label: `Open ${options.title}` });
-        return card({ ...options, text: helpText(settings[0].help), actions }, !actions && entryItems(table, { section, noun: section.replace(/s$/, "") }));
+        const [page, entry] = [ownPages[section]?.[0], { section, noun: section.replace(/s$/, "") }];
+        const actions = page ? button("Open", { href: `#/settings/${page}`, label: `Open ${options.title}` }) : button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
+        return card({ ...options, text: helpText(settings[0].help), actions }, !page && entryItems(table, entry));
       });
       return shown.length > 0 ? cards : card({}, emptyState({ icon: "search", title: "No setting matches", text: "Try another word." }));
     },

@@ -105,8 +105,10 @@ function item(home, isLinked, reload) {
     { key: name },
     row(
       h("div", { class: "grow" }, row(h("strong", null, name), state, home.follow_only && badge("Only follows")), h("div", { class: "quiet small" }, facts.filter(Boolean).join(" · "))),
-      button("Edit", { small: true, label: `Edit ${name}`, onclick: () => edit(home).then(reload) }),
-      isLinked && !home.removed && removeButton(name, is_self ? "Leave" : "Remove", "That home keeps what it has, and serves on alone. To come back, it needs a new invitation.", reload),
+      row(
+        button("Edit", { small: true, label: `Edit ${name}`, onclick: () => edit(home).then(reload) }),
+        isLinked && !home.removed && removeButton(name, is_self ? "Leave" : "Remove", "That home keeps what it has, and serves on alone. To come back, it needs a new invitation.", reload),
+      ),
     ),
     home.problem && notice("warn", advice(home.problem)),
   );

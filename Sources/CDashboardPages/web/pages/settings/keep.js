@@ -55,7 +55,7 @@ export function provisionalBanner(signal) {
  */
 export function newAddress({ differences }) {
   /** @param {string} path */
-  const changed = (path) => differences.filter((item) => item.path === path).map((item) => [JSON.parse(item.before), JSON.parse(item.after)])[0];
+  const changed = (path) => differences.filter((item) => item.path === path && item.before !== item.after).map((item) => [JSON.parse(item.before), JSON.parse(item.after)])[0];
   const status = latest("status");
   const url = new URL("/#/settings/keep", location.href);
   const host = url.hostname.replace(/[[\]]/g, "");

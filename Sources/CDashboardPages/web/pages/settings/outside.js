@@ -15,8 +15,12 @@ function step(finding) {
   return h(
     "li",
     null,
-    h("strong", { class: ["toned", tone] }, icon(toneIcons[tone]), h("span", { class: "visually-hidden" }, `${finding.mark}:`), ` ${finding.subject}`),
-    h("p", null, advice(format.sentence(finding.found))),
+    h(
+      "p",
+      null,
+      h("strong", { class: ["toned", tone] }, icon(toneIcons[tone]), h("span", { class: "visually-hidden" }, `${finding.mark}:`), ` ${format.sentence(finding.subject).slice(0, -1)}: `),
+      advice(`${finding.found}.`),
+    ),
     finding.unaffected && h("p", { class: "quiet" }, `Still works: ${finding.unaffected}`),
     finding.advice && h("p", { class: "quiet" }, advice(finding.advice)),
   );
@@ -26,7 +30,7 @@ function step(finding) {
  * The verdict, and each step on a visitor's way.
  * @param {Report} report
  */
-export const outsideReport = ({ verdict, summary, findings }) => [
+const outsideReport = ({ verdict, summary, findings }) => [
   notice(tones[verdict], h("strong", null, format.sentence(summary))),
   h("ol", { class: "plain-list items" }, findings.map(step)),
 ];

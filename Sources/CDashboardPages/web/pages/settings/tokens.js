@@ -40,7 +40,7 @@ export function show({ root, signal }) {
   const content = h("div");
   /** @param {Token} token */
   async function revoke({ name }) {
-    const action = async () => toast((await api.delete(`/api/tokens/${encodeURIComponent(name)}`)).message);
+    const action = async () => toast(format.sentence((await api.delete(`/api/tokens/${encodeURIComponent(name)}`)).message));
     await confirmDialog({ title: `Revoke ${name}?`, text: "It stops working on all nodes. This can't be undone.", confirm: "Revoke", danger: true, action });
     await reload();
   }
@@ -50,7 +50,7 @@ export function show({ root, signal }) {
       rows: tokens,
       columns: [
         { title: "Name", cell: (token) => token.name },
-        { title: "May", cell: (token) => describe(token.scope) },
+        { title: "Rights", cell: (token) => describe(token.scope) },
         { title: "Created", cell: (token) => (token.time ? format.date(token.time) : "") },
         { title: "Actions", kind: "actions", cell: (token) => button("Revoke", { small: true, label: `Revoke ${token.name}`, onclick: () => revoke(token) }) },
       ],
