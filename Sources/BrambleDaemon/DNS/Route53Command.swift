@@ -48,7 +48,7 @@ struct Route53Command {
                 isOn ? "Route 53 decides where the names point." : "Bramble's own failover resumes within a minute."
             return .success((lines + [outcome]).joined(separator: "\n"))
         } catch {
-            let reason = (error as? Refusal)?.reason ?? "It failed: \(error). Fix that, and run the command again."
+            let reason = (error as? Refusal)?.reason ?? "It failed: \(error). Fix that, and try again."
             return .failure((lines + [reason]).joined(separator: " "))
         }
     }
