@@ -229,7 +229,13 @@ def test_the_passwords_are_changed_in_the_browser(single):
         dashboard.dialog.get_by_label("New password again").fill(READ_ONLY_PASSWORD)
         dashboard.button("Set password").click()
         expect(dashboard.dialog).to_have_count(0)
-        reader = sign_in(node, READ_ONLY_PASSWORD)
+        assert try_password(node, READ_ONLY_PASSWORD) == 200
+        dashboard.button("Replace").click()
+        for label in ("New password", "New password again"):
+            dashboard.dialog.get_by_label(label, exact=True).fill("only for looking")
+        dashboard.button("Set password").click()
+        expect(dashboard.dialog).to_have_count(0)
+        reader = sign_in(node, "only for looking")
         dashboard.button("Remove").click()
         dashboard.button("Remove").click()
         expect(dashboard.main).to_contain_text("Not set")

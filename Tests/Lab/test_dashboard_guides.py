@@ -16,7 +16,7 @@ def expect_done(dashboard: Dashboard, *numbers: int) -> None:
         expect(steps.nth(index).get_by_role("img", name="Done:")).to_have_count(int(index + 1 in numbers))
 
 
-def test_an_alert_is_added_tested_and_removed(single):
+def test_an_alert_is_added_tested_edited_and_removed(single):
     single.start()
     single.wait_formed()
     with stand_ins(single.client) as services, open_dashboard(single) as dashboard:
@@ -44,6 +44,17 @@ def test_an_alert_is_added_tested_and_removed(single):
         expect(dashboard.main).to_contain_text("Nothing arrives at heartbeat. It answers with the status 404.")
         assert SECRET not in dashboard.page.content()
         dashboard.check("alerts")
+        services.failing = {}
+        dashboard.button("Send a test to heartbeat").click()
+        expect(dashboard.toasts).to_contain_text("The test for heartbeat was delivered.")
+
+        dashboard.button("Edit team").click()
+        dashboard.dialog.locator("[name=kind]").select_option("discord")
+        dashboard.dialog.locator("[name=url]").fill(services.fields("discord")["url"])
+        dashboard.button("Save").click()
+        expect(dashboard.dialog).to_have_count(0)
+        dashboard.button("Send a test to team").click()
+        single.wait_until(lambda: services.texts("discord"), "the test arrives at the other service")
         dashboard.button("Remove team").click()
         expect(dashboard.dialog).to_be_visible()
         dashboard.button("Remove").click()
@@ -54,6 +65,7 @@ def test_the_guide_to_a_name_tests_the_record_the_ports_and_the_certificate(inte
     internet.start_stun()
     internet.start_pebble()
     home = internet.add_home("home", configuration={"https": {"issuer": Pebble.directory}}, forward=())
+    home.router.start_upnp()
     internet.start()
     with open_dashboard(home) as dashboard:
         dashboard.go("guides")
@@ -70,11 +82,22 @@ def test_the_guide_to_a_name_tests_the_record_the_ports_and_the_certificate(inte
         internet.dns.flush_cache()
         dashboard.button("Test the name").click()
         expect_done(dashboard, 1)
-        home.router.forward(80, 443, hairpin=True)
-        dashboard.button("Test the ports").click()
-        expect_done(dashboard, 1, 2)
         dashboard.button("Get the certificate").click()
-        expect(dashboard.main).to_contain_text("Your site has its own name")
+        expect(dashboard.button("Ask again")).to_be_enabled()
+        expect_done(dashboard, 1)
+
+        dashboard.button("Ask my router").click()
+        home.wait_until(lambda: home.router.mappings().keys() == {80, 443}, "the router forwards the ports", 120)
+        # Like many routers, this one forwards only from outside. So it's the issuer that proves the port.
+        with dashboard.page.expect_response("**/api/outside-check"):
+            dashboard.button("Test the ports").click()
+        expect(dashboard.main).to_contain_text("Port 80: it isn't known whether it is open.")
+        dashboard.check("guide-name-refused")
+        dashboard.main.get_by_text("What to do").click()
+        expect(dashboard.main.get_by_text("Switch off the Wi-Fi on your phone").first).to_be_visible()
+        dashboard.button("Ask again").click()
+        expect(dashboard.main.get_by_role("link", name=f"Open {SITE}")).to_have_attribute("href", f"https://{SITE}/")
+        expect_done(dashboard, 1, 2, 3)
         dashboard.check("guide-name-done")
         assert internet.visitor.get(f"https://{SITE}/").served_by == "n1"
 
@@ -87,6 +110,12 @@ def test_the_guide_to_a_tunnel_tests_the_connectors_and_the_name(internet):
         dashboard.go("guides/tunnel")
         dashboard.check("guide-tunnel")
         dashboard.button("Paste the token").click()
+        dashboard.dialog.get_by_label("Token").fill(token("revoked"))
+        dashboard.button("Add").click()
+        expect(dashboard.main.locator(".notice.bad")).to_contain_text("he tunnel cloudflare")
+        expect_done(dashboard, 1)
+        dashboard.check("guide-tunnel-refused")
+        dashboard.button("Replace the token").click()
         dashboard.dialog.get_by_label("Token").fill(f"sudo cloudflared service install {token()}")
         dashboard.button("Add").click()
         expect(dashboard.main).to_contain_text("The tunnel is connected on 2 nodes.")
@@ -118,7 +147,8 @@ def test_the_guide_to_a_second_home_tests_the_port_the_link_and_the_copy(interne
         expect(dashboard.main).to_contain_text("Waiting for parents to join.")
         dashboard.check("guide-home")
     with open_dashboard(parents) as dashboard:
-        dashboard.go("guides/home/join")
+        dashboard.go("guides/home")
+        dashboard.main.get_by_role("link", name="This is the second").click()
         dashboard.button("Paste the code").click()
         dashboard.dialog.get_by_label("Invitation code").fill(code)
         dashboard.button("Continue").click()

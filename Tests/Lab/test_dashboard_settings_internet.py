@@ -1,10 +1,11 @@
 """The sections of Settings that need the Internet, in Chromium: DNS, ACME, the outside check, tunnels and homes."""
 
 import pytest
-from cluster_settings import values
+from cluster_settings import get, values, wait_value
 from dashboard import expect, open_dashboard
 from dashboard_nodes import Client
-from dns_failover import NAME, at_knot
+from dns_failover import NAME, at_fake, at_knot, two_homes
+from dns_providers import FakeProvider
 from internet_servers import Pebble
 from links import entries, wait_linked
 from test_dashboard_settings import fill, submit, unplug_leader
@@ -41,6 +42,26 @@ def test_a_name_gets_its_record_and_its_certificate_and_is_checked(internet):
         dashboard.button("Check").click()
         expect(dashboard.main).to_contain_text(f"Visitors can reach {NAME}.")
         dashboard.check("settings-outside")
+        fill(dashboard, {"internet.address": home.public_address})
+        dashboard.button("Save").click()
+        wait_value(home, "internet.address", f'"{home.public_address}"')
+
+
+def test_route_53s_failover_is_set_up_and_removed(internet):
+    with FakeProvider.on(internet, "route53") as fake:
+        home, _ = two_homes(internet, at_fake(fake, names=[NAME]))
+        with open_dashboard(home) as dashboard:
+            dashboard.go("settings/dns")
+            dashboard.button("Set up Route 53's failover").click()
+            submit(dashboard, "Set up")
+            expect(dashboard.toasts).to_have_text("Route 53 decides where the names point.")
+            assert {record.get("Failover") for record in fake.details(NAME)} >= {"PRIMARY", "SECONDARY"}
+            expect(dashboard.button("Remove Route 53's failover")).to_be_visible()
+            dashboard.check("settings-route53")
+            dashboard.button("Remove Route 53's failover").click()
+            submit(dashboard, "Remove")
+            assert not fake.health_checks()
+            expect(dashboard.button("Set up Route 53's failover")).to_be_visible()
 
 
 def test_a_tunnel_is_added_updated_and_removed(internet):
@@ -70,6 +91,19 @@ def test_a_tunnel_is_added_updated_and_removed(internet):
         submit(dashboard, "Remove")
         expect(dashboard.main).to_contain_text("No tunnel")
         home.wait_until(lambda: not cloudflare.connectors(), "the connectors have ended")
+
+        dashboard.button("Add another kind").click()
+        fill(dashboard, {"name": "own", "command": "sleep 1000"})
+        dashboard.check("settings-tunnel-own")
+        submit(dashboard, "Save")
+        expect(dashboard.main.get_by_text("running", exact=True)).to_have_count(2)
+        dashboard.button("Edit own").click()
+        fill(dashboard, {"port": "7400"})
+        submit(dashboard, "Save")
+        expect(dashboard.main).to_contain_text("http://localhost:7400")
+        assert get(node, "tunnel.own")["port"] == 7400
+        dashboard.main.get_by_role("link", name="Log of own").click()
+        expect(dashboard.main.locator("option:checked", has_text="own")).to_have_count(1)
 
 
 def test_a_home_is_invited_joins_is_renamed_and_removed(internet):
@@ -107,3 +141,15 @@ def test_a_home_is_invited_joins_is_renamed_and_removed(internet):
         dashboard.button("Remove: cottage").click()
         submit(dashboard, "Remove")
         expect(dashboard.main).not_to_contain_text("cottage")
+
+
+def test_a_home_leaves(internet):
+    home, parents = internet.add_home("home"), internet.add_home("parents")
+    internet.start()
+    internet.link(home, parents)
+    with open_dashboard(parents) as dashboard:
+        dashboard.go("settings/homes")
+        dashboard.button("Leave: parents").click()
+        submit(dashboard, "Leave")
+        expect(dashboard.button("Leave: parents")).to_have_count(0)
+        home.wait_until(lambda: "parents" not in entries(home.nodes[0]), "the other home knows it", 120)
