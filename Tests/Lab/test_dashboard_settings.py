@@ -13,6 +13,16 @@ from test_shared_files import new_certificate, wait_served, wait_source
 pytestmark = pytest.mark.dashboard
 NEW_ADDRESS = "10.77.0.251"
 MARKUP = "<img src=x onerror=alert(1)>"
+# The next change of the settings is made, but its reply never reaches the page.
+LOSE_REPLY = """() => {
+  const send = fetch;
+  window.fetch = async (url, options) => {
+    const response = await send(url, options);
+    if (options.method !== "PATCH" || options.body.includes("dry_run")) return response;
+    window.fetch = send;
+    return new Promise(() => {});
+  };
+}"""
 
 
 def fill(dashboard: Dashboard, texts: dict[str, str]) -> None:
@@ -132,6 +142,20 @@ def test_a_new_address_is_kept_at_that_address_and_a_lockout_ends_by_itself(form
     lab, node = formed
     with open_dashboard(lab) as dashboard:
         dashboard.go("settings")
+        fill(dashboard, {"http.status_names": "pi.example.org"})
+        dashboard.button("Save").click()
+        dashboard.dialog.get_by_role("button", name="Save").click()
+        submit(dashboard, "Undo now")
+        wait_value(lab, "http.status_names", None)
+        fill(dashboard, {"http.status_names": "kept.example.org"})
+        dashboard.page.evaluate(LOSE_REPLY)
+        dashboard.button("Save").click()
+        dashboard.dialog.get_by_role("button", name="Save").click()
+        submit(dashboard, "Keep the change")
+        config(node, "set", "http.status_names", "other.example.org", "--undo-after", "60s")
+        dashboard.button("Undo now").click()
+        wait_value(lab, "http.status_names", '["kept.example.org"]')
+
         fill(dashboard, {"floating.addresses": NEW_ADDRESS})
         dashboard.button("Save").click()
         expect(dashboard.dialog).to_contain_text(f"you sign in again at {NEW_ADDRESS}:{PORT}")
@@ -150,19 +174,6 @@ def test_a_new_address_is_kept_at_that_address_and_a_lockout_ends_by_itself(form
         expect(dashboard.button("Keep the change")).to_have_count(0)
 
         dashboard.go("settings")
-        fill(dashboard, {"http.status_names": "pi.example.org"})
-        dashboard.button("Save").click()
-        dashboard.dialog.get_by_role("button", name="Save").click()
-        submit(dashboard, "Undo now")
-        wait_value(lab, "http.status_names", None)
-        fill(dashboard, {"http.status_names": "kept.example.org"})
-        dashboard.button("Save").click()
-        dashboard.dialog.get_by_role("button", name="Save").click()
-        submit(dashboard, "Keep the change")
-        config(node, "set", "http.status_names", "other.example.org", "--undo-after", "60s")
-        dashboard.button("Undo now").click()
-        wait_value(lab, "http.status_names", '["kept.example.org"]')
-
         fill(dashboard, {"http.show_status_to": "nobody"})
         dashboard.button("Save").click()
         dashboard.dialog.get_by_role("button", name="Save").click()

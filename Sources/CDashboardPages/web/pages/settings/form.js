@@ -1,4 +1,5 @@
 // A form for settings of the table. All its edits are saved as one change.
+import { advice } from "../../advice.js";
 import { APIError } from "../../api.js";
 import { badge, button, form, format, h } from "../../ui/index.js";
 import { control, showProblems, toText, toValue } from "./control.js";
@@ -91,7 +92,7 @@ export function settingsEditor({ signal, layout, submit = "Save", isLong, onsave
       setting.per_node && badge(`In bramble.toml on ${table.node}`),
       setting.needs_restart && badge("Needs a restart"),
       setting.can_lock_out && badge("Asks you to keep it", "neutral", "clock"),
-      setting.not_in_force && [badge("Not in force", "bad"), setting.not_in_force],
+      setting.not_in_force && [badge("Not in force", "bad"), h("span", null, advice(setting.not_in_force))],
       !setting.per_node && text !== standard && h("button", { type: "button", class: "link", "aria-label": `Reset ${path}`, onclick: reset }, "Reset"),
     ];
     return control(setting, { name: path, text, key: `${path} ${resets[path]} ${saved}`, edited: edits.has(path), disabled: setting.per_node, marks, ontext });

@@ -1,8 +1,8 @@
 // Asks whether to keep a change that could lock the owner out. The nodes undo it; this only shows the time.
-import { api, every } from "../../api.js";
+import { api, every, sleep } from "../../api.js";
 import { latest } from "../../stream.js";
 import { button, dialog, format, h, keep, notice, row, toast, update } from "../../ui/index.js";
-import { refreshSettings, watchSettings } from "./store.js";
+import { loadSettings, refreshSettings, watchSettings } from "./store.js";
 
 /** @typedef {import("./differences.js").ChangeReport} ChangeReport */
 
@@ -97,7 +97,12 @@ export async function keepDialog(preview, address, request) {
     tick();
     every(250, signal, tick);
     request.then((reply) => Object.assign(report, reply), (error) => error.status !== 0 && close(error));
-    const id = () => request.then((reply) => reply.id);
+    async function id() {
+      const reply = await Promise.race([request, sleep(2000)]).catch(() => null);
+      const change = reply?.id ?? (await loadSettings()).provisional?.id;
+      if (!change) throw new Error("No change waits to be kept. The history shows whether it was made.");
+      return change;
+    }
     return [
       countdown,
       h("p", { class: "quiet" }, address ? "Open the new address, sign in there, and keep the change." : "Check that everything still works.", " If you do nothing, the nodes undo it."),
