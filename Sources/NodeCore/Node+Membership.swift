@@ -24,6 +24,7 @@ extension Node {
             let before = membershipView.presentMembers
             membershipView = MembershipView(of: session.node, among: membership.members)
             if membershipView.presentMembers != before { settingsSync.areMembersStale = true }
+            membershipRevision &+= 1
             keyChanges.isStale = true
             siteGossip.isStale = true
             rebalancer.resetTimer()

@@ -34,6 +34,8 @@ public struct Node: Sendable {
     var membership: SWIM
     /// A cached summary of `membership`, for the election and the lights.
     var membershipView: MembershipView
+    /// Changes whenever a member's state or info does. Comparing it is cheaper than taking a ``snapshot``.
+    public internal(set) var membershipRevision: UInt32 = 0
     /// Set while another running node is known to have this node's ID.
     var duplicateIdentity: DuplicateIdentity?
 

@@ -241,9 +241,8 @@ final class NodeLoop {
         controlSocket.notifySystemd(
             watchdog.feed(with: health.lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))
         drain.reportCounts(at: now)
-        if previousPublish == publisher.publishedAt, publisher.publishedAt.advanced(by: Self.minPublishInterval) <= now
-        {
-            publishState(at: now)
-        }
+        let isPublishDue =
+            previousPublish == publisher.publishedAt && previousPublish.advanced(by: Self.minPublishInterval) <= now
+        if isPublishDue || publisher.areMembersStale { publishState(at: now) }
     }
 }

@@ -17,6 +17,7 @@ final class StatePublisher {
     private let daemonState: DaemonState
     private let mdns: MDNSService
     private(set) var publishedAt = Instant.zero
+    private var publishedMembershipRevision: UInt32 = 0
     /// The key from which the salt for visitor hashes was derived.
     private var visitorSaltKey: ClusterKey?
     /// The events since the last publication. The event log describes them with the help of the new state.
@@ -31,11 +32,15 @@ final class StatePublisher {
         (daemonState, mdns) = (setup.daemonState, setup.mdns)
     }
 
+    /// Whether a member has changed since the last publication. A peer's drain, for example, causes no action here.
+    var areMembersStale: Bool { driver.withNode { $0.membershipRevision } != publishedMembershipRevision }
+
     /// Passes an event to the event log with the next publication.
     func enqueue(_ event: Event) { events.append(event) }
 
     func publish(at now: Instant) {
         publishedAt = now
+        publishedMembershipRevision = driver.withNode { $0.membershipRevision }
         let snapshot = driver.withNode { $0.snapshot }
         let droppedDatagrams = (gossipTransport.duplicateCount, gossip.loopedBackCount, gossip.kernelDropCount)
         let lifelines = lifelines.stats
