@@ -35,6 +35,8 @@ def pull_the_leader(terminal: Terminal) -> None:
     leader = re.search(r"▶n(\d) .* leader +(\d+)", screen)
     if leader and int(leader.group(2)) > 45 and screen.count(" running ") == 3:
         terminal.type(leader.group(1))
+        # The same key would plug it in again.
+        terminal.wait_for(r"^ .n\d .* cable pulled")
 
 
 def as_page(frame: str) -> str:
@@ -47,19 +49,26 @@ def as_page(frame: str) -> str:
     return SCREEN + text.rstrip() + "</pre>"
 
 
-def main() -> None:
-    """Runs three nodes, and takes both pictures."""
+def take_pictures() -> bool:
+    """Runs three nodes, and takes both pictures. They show a takeover only if the leader got the browser's requests."""
     PICTURES.mkdir(exist_ok=True)
     with Terminal(["make", "run"], columns=92, lines=24, directory=str(PROJECT)) as terminal:
         address = terminal.wait_for(r"(http://127\.0\.0\.1:\d+/).*held by n\d", seconds=600).group(1)
         terminal.wait_for(r"n1 .*alive.*alive\s*\n.*n2 .*alive.*alive\s*\n.*n3 .*alive.*alive")
-        photograph(terminal, address, "page.png", 760, 860)
+        terminal.wait_for(r"password [0-9a-f]{12}")
+        photograph(terminal, address, "page.png", 760, 920)
         with tempfile.NamedTemporaryFile("w", suffix=".html", encoding="utf-8") as page:
             page.write(as_page(terminal.frame()))
             page.flush()
-            photograph(terminal, f"file://{page.name}", "run.png", 800, 365)
+            photograph(terminal, f"file://{page.name}", "run.png", 800, 385)
+        shows_takeover = "cable pulled" in terminal.frame()
         terminal.type("q")
         terminal.wait()
+    return shows_takeover
+
+
+def main() -> None:
+    assert any(take_pictures() for _ in range(20)), "no picture shows a takeover"
 
 
 if __name__ == "__main__":
