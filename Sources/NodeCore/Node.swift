@@ -63,6 +63,8 @@ public struct Node: Sendable {
     var removalLimiters: [IPAddress: AddressRemovalLimiter] = [:]
     /// The number of sealed advertisements sent.
     var advertisementCount: UInt64 = 0
+    /// Until when every sealed advertisement is multicast, because a node that isn't a present member has advertised.
+    var multicastUntil = Instant.zero
 
     // MARK: Settings, site and apps
 

@@ -12,6 +12,8 @@ extension Node {
     private static let deadMemberStride: UInt64 = 50
     /// While all members are present, every 10th advertisement (five per second by default) is also multicast.
     private static let multicastStride: UInt64 = 10
+    /// How long a node that has advertised may take to become a member.
+    private static let joinTimeout = Duration.seconds(5)
     /// A VRID that no router can have (RFC 9568 §5.2.3).
     private static let unassignedRouterID: UInt8 = 0
 
@@ -30,7 +32,8 @@ extension Node {
         var destinations = membershipView.presentAddresses.map { Destination.address($0) }
         // A node with another membership protocol version is not a member, but must not compete with a reachable
         // holder.
-        let mayHaveUnknownPeers = membershipView.hasDeadPeers || diagnosis.hasProblem(\.isVersionMismatch)
+        let mayHaveUnknownPeers =
+            membershipView.hasDeadPeers || now < multicastUntil || diagnosis.hasProblem(\.isVersionMismatch)
         if destinations.isEmpty || mayHaveUnknownPeers || advertisementCount % Self.multicastStride == 0 {
             destinations.append(.multicast)
         }
@@ -64,6 +67,10 @@ extension Node {
     ) {
         guard let advertisement = try? Advertisement.decode(sealed: payload.dropFirst()) else {
             return ignored.increment("malformed advertisement")
+        }
+        // The sender, such as a forgotten node that is back, gets no unicast copies and would take over again and again.
+        if !membershipView.presentPeers.contains(where: { $0.node == sender.node }) {
+            multicastUntil = now.advanced(by: Self.joinTimeout)
         }
         var isKnown = false
         for index in routers.indices {

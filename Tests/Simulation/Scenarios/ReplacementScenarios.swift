@@ -66,6 +66,26 @@ struct ReplacementScenarios {
         #expect(try Self.identity(of: gone, in: network) == identity)
     }
 
+    @Test("a forgotten node that comes back gives up the address once at most", arguments: Seeds.firstHalf)
+    func returnsWithoutFlapping(_ seed: UInt64) throws {
+        var network = NodeNetwork.ofNodes(3, seed: seed)
+        let gone = try network.leader()
+        let (identity, rest) = (try Self.identity(of: gone, in: network), network.hosts.filter { $0 != gone })
+        network.apply(.partition([rest, [gone]]))
+        network.run(for: .seconds(10))
+        network.withHost(rest[0]) { host, now in host.forget(identity, at: now) }
+        network.run(for: .seconds(10))
+        func transitions() -> Int {
+            network.hosts.compactMap { network.snapshot(of: $0)?.floatingAddresses.first?.transitionCount }
+                .reduce(0) { $0 + Int($1) }
+        }
+        let before = transitions()
+        network.apply(.heal)
+        network.runUntilSettled()
+        network.expectOneCluster()
+        #expect(transitions() == before + 1, network.report)
+    }
+
     @Test("a node that only one side of a split has forgotten was never gone", arguments: Seeds.firstHalf)
     func beyondSplit(_ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(4, seed: seed)
