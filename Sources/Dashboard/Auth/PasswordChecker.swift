@@ -38,6 +38,18 @@ final class PasswordChecker: Sendable {
         return result
     }
 
+    /// Throws if a new password is the other role's.
+    func requireDifferent(_ password: String, from other: DashboardPassword?) async throws(APIError) {
+        guard let hash = other?.hash else { return }
+        guard let isSame = await queue.run({ [backend] in backend.matches(password, hash: hash) }) else {
+            throw Self.busy
+        }
+        guard isSame else { return }
+        throw APIError(
+            status: 422, code: "invalid_password",
+            message: "The admin password and the read-only password must be different. Nothing was changed.")
+    }
+
     /// Returns the first of the roles that has this password; nil if none has.
     func role(of password: String, among roles: [DashboardRole], in state: AccessState, from client: IPAddress)
         async throws(APIError) -> DashboardRole?

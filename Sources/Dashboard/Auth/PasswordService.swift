@@ -50,7 +50,8 @@ public struct PasswordService: Sendable {
         guard DashboardRole.allCases.contains(where: { state.records.password($0) != nil }) else {
             throw APIError(status: 409, code: "no_password", message: "This cluster has no password yet.")
         }
-        guard let role = try await checker.role(of: password, among: [.admin, .read], in: state, from: client),
+        // A command sends only a salted hash, so it can set both passwords to the same text. The lesser role wins then.
+        guard let role = try await checker.role(of: password, among: [.read, .admin], in: state, from: client),
             let stored = state.records.password(role)
         else { throw APIError(status: 401, code: "wrong_password", message: "That password is wrong.") }
         let name = role == .admin ? "admin" : "read-only"
@@ -75,6 +76,7 @@ public struct PasswordService: Sendable {
             throw APIError(
                 status: 403, code: "wrong_password", message: "The current password is wrong. Nothing was changed.")
         }
+        try await checker.requireDifferent(password, from: settledState().records.password(.read))
         _ = try await execute(.setPassword(role: .admin, hash: hash))
         let state = try await settledState()
         guard let stored = state.records.password(.admin), stored.hash == hash else {
@@ -86,7 +88,9 @@ public struct PasswordService: Sendable {
     /// Sets the read-only password, or removes it for nil.
     func setReadOnlyPassword(_ password: String?) async throws(APIError) -> ActionResult {
         guard let password else { return try await execute(.setPassword(role: .read, hash: nil)) }
-        return try await execute(.setPassword(role: .read, hash: checker.hash(password)))
+        let hash = try await checker.hash(password)
+        try await checker.requireDifferent(password, from: settledState().records.password(.admin))
+        return try await execute(.setPassword(role: .read, hash: hash))
     }
 
     /// Validates and hashes the password of a private page's user.

@@ -96,6 +96,18 @@ struct SessionTests {
         #expect(await [bench.scope(of: new), bench.scope(of: reader)] == [.admin, nil])
     }
 
+    @Test("the read-only password never gives the admin's rights")
+    func samePassword() async throws {
+        let service = bench.service
+        #expect(await bench.errorCode { try await service.setReadOnlyPassword("admin password") } == "invalid_password")
+        let refusal = await bench.errorCode {
+            try await service.changeAdminPassword(from: "admin password", to: "read password", client: AccessBench.client)
+        }
+        #expect(refusal == "invalid_password")
+        let same = AccessBench(FakeAccessBackend([.admin: "one password", .read: "one password"]))
+        #expect(await same.scope(of: try same.signIn("one password")) == .read)
+    }
+
     @Test("a password that only starts like the right one is wrong")
     func longPassword() async throws {
         let password = String(repeating: "x", count: 72)
