@@ -24,6 +24,7 @@ def test_an_alert_is_added_tested_edited_and_removed(single):
         expect(dashboard.main).to_contain_text("Nobody is told yet")
         dashboard.button("Add alert").click()
         dashboard.dialog.locator("[name=name]").fill("team")
+        expect(dashboard.dialog.locator("[name=kind]")).to_have_value("ntfy")
         dashboard.dialog.locator("[name=kind]").select_option("slack")
         expect(dashboard.dialog.locator("[name=token]")).to_have_count(0)
         dashboard.dialog.locator("[name=url]").fill(services.fields("slack")["url"])

@@ -12,7 +12,7 @@ import { settingsView } from "./store.js";
 
 /** @param {string} key @param {Record<string, any>} values */
 const shows = (key, { kind }) => (key === "chat" ? kind === "telegram" : key !== "token" || !["slack", "discord"].includes(kind));
-const entry = { section: "alert", noun: "alert", shows };
+const entry = { section: "alert", noun: "alert", shows, initial: { kind: "ntfy" } };
 
 /** @param {string} name */
 async function sendTest(name) {

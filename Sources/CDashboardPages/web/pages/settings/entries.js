@@ -16,6 +16,7 @@ import { loadSettings, settingAt } from "./store.js";
  * @property {(entry: Entry, name: string) => Child} [summary]
  * @property {(name: string, entry: Entry) => Child} [actions] more buttons
  * @property {Child} [empty]
+ * @property {Entry} [initial] what a new entry starts with, instead of the defaults
  * @property {(name: string) => unknown} [onsaved]
  */
 
@@ -40,12 +41,12 @@ function emptyValue(field, old) {
  * Opens the dialog for an entry, or for a new one without `name`.
  * @param {Options} options @param {string} [name]
  */
-export async function editEntry({ section, noun, shows = () => true, onsaved }, name) {
+export async function editEntry({ section, noun, shows = () => true, initial = {}, onsaved }, name) {
   const table = await loadSettings();
   const setting = settingAt(table, section);
   const [fields, identity, entries] = [setting?.fields ?? [], setting?.identity ?? hostField.key, setting?.value ?? {}];
   const all = fields.some((field) => field.key === identity) ? fields : [hostField, ...fields];
-  const entry = name ? { ...entries[name], [identity]: name } : {};
+  const entry = name ? { ...entries[name], [identity]: name } : initial;
   /** @type {Record<string, string>} */
   const texts = Object.fromEntries(all.map((field) => [field.key, toText(field, entry[field.key] ?? field.default)]));
   /** @type {number | undefined} */
