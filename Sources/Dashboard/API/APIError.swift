@@ -24,7 +24,7 @@ public struct APIError: Error, Hashable, Sendable {
     }
 
     /// 401: the token is missing or no longer valid.
-    public static func unauthorized(_ message: String = "Sign in first.") -> APIError {
+    public static func unauthorized(_ message: String = "Sign in first, or send a token.") -> APIError {
         APIError(status: 401, code: "unauthorized", message: message)
     }
 
