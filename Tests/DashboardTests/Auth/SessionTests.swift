@@ -101,7 +101,8 @@ struct SessionTests {
         let service = bench.service
         #expect(await bench.errorCode { try await service.setReadOnlyPassword("admin password") } == "invalid_password")
         let refusal = await bench.errorCode {
-            try await service.changeAdminPassword(from: "admin password", to: "read password", client: AccessBench.client)
+            try await service.changeAdminPassword(
+                from: "admin password", to: "read password", client: AccessBench.client)
         }
         #expect(refusal == "invalid_password")
         let same = AccessBench(FakeAccessBackend([.admin: "one password", .read: "one password"]))
