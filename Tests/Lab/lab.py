@@ -245,7 +245,10 @@ class Lab:
             if len(holders) != 1 or holders[0] not in expected:
                 return None
             answer = self.http("/")
-            return holders[0] if answer.status == 200 and answer.served_by == holders[0].name else None
+            # With load sharing, the client's address decides which node answers.
+            sharing = holders[0].status().report.get("sharing") or {"nodes": []}
+            servers = {holders[0].name} | {entry["name"] for entry in sharing["nodes"] if entry["share"] > 0}
+            return holders[0] if answer.status == 200 and answer.served_by in servers else None
 
         return self.wait_until(formed, f"{', '.join(names)} are one cluster that serves the page", timeout)
 
