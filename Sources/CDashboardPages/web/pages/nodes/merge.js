@@ -1,11 +1,18 @@
 // Making one cluster out of two: one asks, and the other admits it.
 import { api } from "../../api.js";
-import { button, copyable, details, dialog, field, formDialog, h, notice } from "../../ui/index.js";
+import { button, copyable, details, dialog, field, format, formDialog, h, notice } from "../../ui/index.js";
+
+/** @param {import("../../ui/form.js").Values} values */
+const onsubmit = ({ fingerprint }) =>
+  api.post("/api/pairing/join", { fingerprint: fingerprint.trim() }).catch((error) => {
+    // The Overview doesn't show the fingerprint. The field's hint says where it is.
+    throw new Error(format.sentence(error.message.replace(/: `bramble status` there shows it$/, "")));
+  });
 
 /** @param {string} own this node's fingerprint */
 async function join(own) {
   const isAsking = await formDialog(
-    { title: "Join another cluster?", submit: "Ask to join", danger: true, onsubmit: ({ fingerprint }) => api.post("/api/pairing/join", { fingerprint: fingerprint.trim() }) },
+    { title: "Join another cluster?", submit: "Ask to join", danger: true, onsubmit },
     field("Fingerprint", { name: "fingerprint", required: true, hint: "The other cluster's dashboard shows it under Add a Pi." }),
     notice("warn", "All Pis of this cluster take the other's settings and passwords. They bring their site along, and its private pages become public, unless the same paths are private there."),
   );
