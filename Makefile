@@ -162,10 +162,12 @@ image-base: setup-image
 IS_IMAGE = [ -n "$(IMAGE)" ] || [ -e ".build/arm64/bramble-$$(image/version . | tr '~' -)-arm64.img" ]
 
 card-test: setup-qemu build ## the image, on computers that QEMU plays (SHORT=1; ARGS="-k panic": some of the tests)
+	@.ci/setup-dashboard browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@SWIFT="$(SWIFT)" SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" Tests/run cards
 
 system-test: setup-system setup-qemu build ## the package on machines with systemd, and the image in QEMU, hours (SHORT=1: a quarter of an hour)
+	@.ci/setup-dashboard browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@PATH="$(TOOLCHAIN):$$PATH" SWIFT="$(SWIFT)" ARCH=amd64 SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" \
 	    Tests/run $(if $(SHORT),here machines-here system-here cards,cross package machines system cards)

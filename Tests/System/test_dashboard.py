@@ -1,4 +1,4 @@
-"""What the dashboard needs from systemd: its ports stay reserved, and its child processes work in the unit's sandbox."""
+"""What the dashboard needs from systemd: its ports stay reserved, and its child processes work in the sandbox."""
 
 import io
 import os
@@ -56,10 +56,11 @@ def session(machine: Machine) -> str:
 
 
 def packed_program(padding: int = 0) -> bytes:
-    """An archive with the program of test_apps.py, and a file of so many zeros."""
+    """An archive with the program of test_apps.py, which also logs a greeting, and a file of so many zeros."""
+    program = PROGRAM.replace("$| = 1;", '$| = 1; print "Hello from ", `hostname`;')
     output = io.BytesIO()
     with tarfile.open(fileobj=output, mode="w:gz") as archive:
-        for name, content in {"run": PROGRAM.encode(), "padding": bytes(padding)}.items():
+        for name, content in {"run": program.encode(), "padding": bytes(padding)}.items():
             entry = tarfile.TarInfo(name)
             entry.size, entry.mode = len(content), 0o755
             archive.addfile(entry, io.BytesIO(content))
@@ -121,7 +122,8 @@ def test_within_the_sandbox_cloudflared_is_downloaded(installed: Machine) -> Non
     name = "cloudflared-linux-" + installed.run("dpkg", "--print-architecture").stdout.strip()
     Path(installed.path("/srv"), name).write_bytes(program)
     installed.run("systemd-run", *"python3 -m http.server --bind 127.0.0.1 --directory /srv 8080".split(), check=True)
-    installed.lab.wait_until(lambda: installed.run("bash", "-c", "</dev/tcp/127.0.0.1/8080").returncode == 0, "it listens")
+    connect = ("bash", "-c", "</dev/tcp/127.0.0.1/8080")
+    installed.lab.wait_until(lambda: installed.run(*connect).returncode == 0, "the mirror listens")
     body = {"token": token(), "from": "http://127.0.0.1:8080"}
     status, answer = call(installed, "PUT", "/api/tunnels/cloudflare", session(installed), body)
     assert status == 200, answer
