@@ -97,7 +97,7 @@ def test_at_boot_apps_start_after_the_ports_are_reserved(installed: Machine) -> 
     slow.parent.mkdir(parents=True, exist_ok=True)
     slow.write_text("[Service]\nExecStartPre=sleep 5\n", encoding="ascii")
     installed.systemctl("daemon-reload")
-    installed.systemctl("start", "--no-block", "bramble-apps.service", "bramble.service")
+    installed.systemctl("start", "--no-block", "multi-user.target")
     installed.lab.wait_until(lambda: app.run("echo up") == "up", "the app runs")
     assert try_ports(app, PORT, HTTPS_PORT) == {TAKEN}
 
