@@ -54,6 +54,7 @@ def connect(lab: Lab, address: str = FLOATING, port: int = PORT) -> socket.socke
 
 def connect_tls(lab: Lab, address: str = FLOATING) -> ssl.SSLSocket:
     """Opens a connection to the HTTPS port as a browser does that trusts the cluster's CA."""
+    lab.wait_until(lambda: lab.http("/.bramble/authority", address).status == 200, "the cluster has made its CA")
     authority = lab.http("/.bramble/authority", address).body
     context = ssl.create_default_context(cadata=authority.decode() if authority.startswith(b"-") else authority)
     context.set_alpn_protocols(["h2", "http/1.1"])

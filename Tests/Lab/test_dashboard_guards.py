@@ -102,7 +102,7 @@ def test_malformed_and_oversized_requests_end_only_their_connection(lab):
         GET + b"A: b\r\n" * 200 + b"\r\n",
         b"\x16\x03\x01" + bytes(200),
         *(b"GET " + target + b" HTTP/1.1\r\nHost: n1\r\nConnection: close\r\n\r\n"
-          for target in (b"*", b"/%", b"/\xff\xfe?\xc3", b"http://[:", b"/api/?&=&", b"/" + b"a" * 9000)),
+          for target in (b"*", b"/%", b"/\xff\xfe?\xc3", b"http://[:/%", b"/api/?&=&", b"/" + b"a" * 9000)),
         b"POST /api/session HTTP/1.1\r\nHost: n1\r\nContent-Type: application/json\r\nContent-Length: 9999999\r\n\r\n{",
         b"POST /api/tokens HTTP/1.1\r\nHost: n1\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n",
     ]
