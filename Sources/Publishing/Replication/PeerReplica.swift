@@ -110,11 +110,13 @@ extension SiteReplication {
     }
 
     /// The peers that have sent a status and whose records stem from the same cluster, sorted by node ID.
-    var compatiblePeers: [(node: NodeID, peer: PeerReplica, status: ReplicaStatus)] {
-        peers.compactMap { node, peer in
-            guard let status = peer.status, replica.isCompatible(with: status.records.lineage) else { return nil }
-            return (node, peer, status)
-        }.sorted { $0.node < $1.node }
+    var compatiblePeers: [(node: NodeID, isAlive: Bool, status: ReplicaStatus)] {
+        // This runs several times for each message. Sorting only the keys avoids moving the large values.
+        peers.keys.sorted().compactMap { node in
+            guard let peer = peers[node], let status = peer.status, replica.isCompatible(with: status.records.lineage)
+            else { return nil }
+            return (node, peer.member.isAlive, status)
+        }
     }
 
     // MARK: - This node's status
@@ -152,8 +154,9 @@ extension SiteReplication {
             statusSequence += 1
             for node in peers.keys { peers[node]?.scheduleStatus(at: now) }
         }
-        for (node, peer) in peers.sorted(by: { $0.key < $1.key }) {
-            guard let due = peer.statusDueAt, due <= now else { continue }
+        let dueNodes = peers.compactMap { node, peer in peer.statusDueAt.flatMap { $0 <= now ? node : nil } }
+        for node in dueNodes.sorted() {
+            guard let peer = peers[node] else { continue }
             let isAcked = peer.ackedSequence >= statusSequence
             let message = SiteMessage.status(
                 current, sequence: statusSequence, ack: peer.receivedSequence, wantsAck: !isAcked)

@@ -40,8 +40,8 @@ extension SiteReplication {
         prefetch.failures = prefetch.failures.filter { failure in
             missing.contains { $0.edition.release == failure.key }
         }
-        guard prefetch.hasDiskInventory, isIdle else { return }
-        let others = compatiblePeers.filter(\.peer.member.isAlive)
+        guard prefetch.hasDiskInventory, isIdle, !missing.isEmpty else { return }
+        let others = compatiblePeers.filter(\.isAlive)
         guard !others.contains(where: \.status.isFetching) else { return }
         for release in missing {
             let id = release.edition.release

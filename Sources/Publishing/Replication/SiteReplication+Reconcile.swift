@@ -106,7 +106,7 @@ extension SiteReplication {
         }
         guard let target, case .fetching = targetState, activeFetch != target.edition else { return }
         // The daemon handles failures of single sources, and reports back only when all have failed.
-        let others = compatiblePeers.filter(\.peer.member.isAlive)
+        let others = compatiblePeers.filter(\.isAlive)
         let sources = others.filter {
             $0.status.canServe(target.edition) || $0.status.hasOnDisk(target.edition.release)
         }.map(\.node)
@@ -121,7 +121,7 @@ extension SiteReplication {
         guard served == nil, target == nil, let localSite, !localSite.isPackaged else {
             return localSitesDifferSince = nil
         }
-        let peerSites = compatiblePeers.filter(\.peer.member.isAlive).map { (node: $0.node, site: $0.status.localSite) }
+        let peerSites = compatiblePeers.filter(\.isAlive).map { (node: $0.node, site: $0.status.localSite) }
         let release = localSite.release.edition.release
         guard peerSites.contains(where: { $0.site?.release.edition.release != release }) else {
             return localSitesDifferSince = nil
@@ -182,7 +182,7 @@ extension SiteReplication {
     /// Whether a live peer can serve neither this edition nor a later one.
     private func isMissingOnPeer(_ edition: Edition) -> Bool {
         compatiblePeers.contains { other in
-            other.peer.member.isAlive && !other.status.canServe(edition)
+            other.isAlive && !other.status.canServe(edition)
                 && other.status.served.map { $0 < edition } ?? true
         }
     }
