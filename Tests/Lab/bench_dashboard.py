@@ -28,6 +28,8 @@ OUTPUT = os.path.join(PROJECT, ".build", "bench", "dashboard.json")
 TARGET_MILLISECONDS, TARGET_PERCENT, TARGET_MEGABYTES = 200, 2, 5
 # A node gives back the memory of its startup code after 15 seconds.
 SETTLING_SECONDS = 20
+# All nodes share this machine's processors. More nodes would saturate them with advertisements and load sharing rules.
+MAX_NODES_WITH_DEFAULTS = 10
 
 # Sets `window.changed` to a promise of the time of the frame after the text has appeared or gone.
 WATCH = """([text, appears]) => { window.changed = new Promise(done => {
@@ -43,11 +45,15 @@ WATCH = """([text, appears]) => { window.changed = new Promise(done => {
 
 @contextlib.contextmanager
 def idle_cluster(nodes: int, program: str) -> Iterator[tuple[Lab, Node]]:
-    """A cluster with the default intervals that has settled, and its leader."""
-    with Lab(nodes, {"floating": {"interval": None, "share": None}}) as lab:
+    """A cluster that has settled, and its leader."""
+    floating = {"interval": None, "share": None} if nodes <= MAX_NODES_WITH_DEFAULTS else {"interval": "1s", "share": False}
+    with Lab(nodes, {"floating": floating}) as lab:
+        lab.poll_interval = 1
         for node in lab.nodes:
             node.program = program
-        lab.start()
+            node.start()
+            time.sleep(1)
+            lab.wait_until(lambda node=node: node.status().signal not in ("starting", "joining"), f"{node.name} has joined")
         lab.wait_formed(timeout=300)
         time.sleep(SETTLING_SECONDS)
         yield lab, lab.wait_formed()
