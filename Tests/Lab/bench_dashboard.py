@@ -46,14 +46,15 @@ WATCH = """([text, appears]) => { window.changed = new Promise(done => {
 @contextlib.contextmanager
 def idle_cluster(nodes: int, program: str) -> Iterator[tuple[Lab, Node]]:
     """A cluster that has settled, and its leader."""
-    floating = {"interval": None, "share": None} if nodes <= MAX_NODES_WITH_DEFAULTS else {"interval": "1s", "share": False}
+    is_small = nodes <= MAX_NODES_WITH_DEFAULTS
+    floating = {"interval": None, "share": None} if is_small else {"interval": "1s", "share": False}
     with Lab(nodes, {"floating": floating}) as lab:
         lab.poll_interval = 1
         for node in lab.nodes:
             node.program = program
             node.start()
             time.sleep(1)
-            lab.wait_until(lambda node=node: node.status().signal not in ("starting", "joining"), f"{node.name} has joined")
+            lab.wait_until(lambda node=node: node.status().signal not in ("starting", "joining"), "the node has joined")
         lab.wait_formed(timeout=300)
         time.sleep(SETTLING_SECONDS)
         yield lab, lab.wait_formed()
