@@ -13,7 +13,8 @@ extension ReleaseManager {
         var isIntact = true
         for hosted in hosts {
             guard let hostSite = site.virtualHostSite(of: hosted.host) else { continue }
-            hostSite.setSuspensionReason(hosted.isStale ? SiteAccess.behind.unavailableMessage : nil)
+            // After the activation, or the outdated release would be served in between.
+            defer { hostSite.setSuspensionReason(hosted.isStale ? SiteAccess.behind.unavailableMessage : nil) }
             guard let release = hosted.release?.edition.release, hostSite.release != release else { continue }
             do throws(StoreError) {
                 let manifest = try store.manifest(release)

@@ -68,6 +68,10 @@ extension NodeLoop: ActionExecutor {
     private func serveHosts(_ hosts: [HostedSite]) {
         let sites = hosts.filter { AppSite.app(of: $0.host) == nil }
         setup.site.setVirtualHosts(sites.map(\.host))
+        // Not left to the activator's thread, because the next action may open the node to visitors.
+        for site in sites where site.isStale {
+            setup.site.virtualHostSite(of: site.host)?.setSuspensionReason(SiteAccess.behind.unavailableMessage)
+        }
         setup.activator.serveHosts(sites)
         setup.programs.setPrograms(hosts.filter { AppSite.app(of: $0.host) != nil })
         setup.tunnels.setPrograms(hosts)
