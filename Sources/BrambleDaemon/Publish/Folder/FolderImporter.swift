@@ -65,6 +65,8 @@ struct FolderImporter {
         } catch .cancelled {
             return nil
         } catch {
+            // The cluster's release may have arrived during the import. Then nobody needs the folder.
+            guard isUserRequest || !releaseManager.isPublished else { return nil }
             reportFailure(error)
             failure = error
         }
