@@ -2,7 +2,7 @@ internal import CLinux
 internal import Glibc
 
 /// A blocking byte stream to a service on a Unix domain socket.
-public struct UnixStream: ~Copyable {
+public struct UnixStream: ~Copyable, Sendable {
     private let socket: Descriptor
 
     private static let chunkSize = 1 << 16
