@@ -4,6 +4,9 @@ internal import Wire
 
 /// Signs requests to AWS with Signature Version 4.
 struct SigV4Signer: Sendable {
+    /// The header in which S3 wants the SHA-256 of the body.
+    static let digestHeader = "X-Amz-Content-SHA256"
+
     let accessKeyID: String
     let secretAccessKey: String
     let region: String
@@ -11,7 +14,7 @@ struct SigV4Signer: Sendable {
 
     /// `request` with the headers `Host`, `X-Amz-Date` and `Authorization`. All of its headers are signed.
     ///
-    /// Its path and query must be encoded with `URLEncoding`. S3 also wants `X-Amz-Content-SHA256` among the headers.
+    /// Its path and query must be encoded with `URLEncoding`. The body is hashed unless `digestHeader` is set.
     func sign(_ request: OutsideHTTPRequest, at date: Date) -> OutsideHTTPRequest {
         let timestamp = Date.ISO8601FormatStyle(dateSeparator: .omitted, timeSeparator: .omitted).format(date)
         let (authority, path) = URLEncoding.authorityAndPath(of: String(request.url.prefix { $0 != "?" }))
@@ -23,7 +26,8 @@ struct SigV4Signer: Sendable {
         let headerNames = headers.map(\.0).joined(separator: ";")
         let canonicalRequest: [String] = [
             request.method, canonicalPath(path), Self.canonicalQuery(request.url.drop { $0 != "?" }.dropFirst()),
-            headers.map { "\($0):\($1)\n" }.joined(), headerNames, Self.hexDigest(request.body ?? []),
+            headers.map { "\($0):\($1)\n" }.joined(), headerNames,
+            request.headers[Self.digestHeader] ?? Self.hexDigest(request.body ?? []),
         ]
         let scopeParts = [String(timestamp.prefix(8)), region, service, "aws4_request"]
         let scope = scopeParts.joined(separator: "/")

@@ -10,7 +10,11 @@ internal import Synchronization
 ///
 /// Its connections end when it is released.
 public final class OutsideHTTPClient: OutsideHTTPTransport {
+    /// The max number of connections to one server. They are kept alive, and further requests wait.
+    static let maxConnectionsPerHost = 16
+
     private let userAgent: String
+    private let idleTimeout: Duration?
     private let trustRootsFile: String?
     private let started = Mutex<HTTPClient?>(nil)
 
@@ -18,7 +22,9 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
     /// - Parameters:
     ///   - userAgent: The program's name and version.
     ///   - trustRootsFile: A file of root certificates for verifying servers; nil for the system's.
-    public init(userAgent: String = "bramble", trustRootsFile: String? = nil) {
+    ///   - idleTimeout: How long a request may make no progress; nil for only the request's own timeout.
+    public init(userAgent: String = "bramble", trustRootsFile: String? = nil, idleTimeout: Duration? = nil) {
+        self.idleTimeout = idleTimeout
         self.userAgent = userAgent
         self.trustRootsFile = trustRootsFile
     }
@@ -45,6 +51,9 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
             var configuration = HTTPClient.Configuration()
             configuration.redirectConfiguration = .disallow
             configuration.timeout = .init(connect: .seconds(8))
+            configuration.timeout.read = idleTimeout.map { TimeAmount($0) }
+            configuration.timeout.write = configuration.timeout.read
+            configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = Self.maxConnectionsPerHost
             configuration.httpVersion = .http1Only
             configuration.connectionPool.retryConnectionEstablishment = false
             if let trustRootsFile {
@@ -66,13 +75,27 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
         message.method = HTTPMethod(rawValue: request.method)
         message.headers.add(name: "User-Agent", value: userAgent)
         for (name, value) in request.headers { message.headers.replaceOrAdd(name: name, value: value) }
-        if let body = request.body { message.body = .bytes(ByteBuffer(bytes: body)) }
+        if let body = request.body { message.body = Self.body(ByteBuffer(bytes: body)) }
         let response = try await client.execute(message, deadline: .distantFuture)
         let body = try await response.body.collect(upTo: request.maxResponseSize)
         return OutsideHTTPResponse(
             status: Int(response.status.code),
             headers: Dictionary(response.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first },
             body: Array(body.readableBytesView))
+    }
+
+    /// A large body is written in slices, so that the idle timeout sees the progress of a slow upload.
+    private static func body(_ bytes: ByteBuffer) -> HTTPClientRequest.Body {
+        let sliceSize = 64 << 10
+        guard bytes.readableBytes > sliceSize else { return .bytes(bytes) }
+        let slices = AsyncStream<ByteBuffer> { stream in
+            var rest = bytes
+            while rest.readableBytes > 0, let slice = rest.readSlice(length: min(sliceSize, rest.readableBytes)) {
+                stream.yield(slice)
+            }
+            stream.finish()
+        }
+        return .stream(slices, length: .known(Int64(bytes.readableBytes)))
     }
 
     /// Describes an error without its associated values, which can hold the URL or a header.

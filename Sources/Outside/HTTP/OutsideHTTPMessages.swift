@@ -1,3 +1,5 @@
+internal import FoundationEssentials
+
 /// An HTTP request to a server outside the cluster.
 public struct OutsideHTTPRequest: Sendable {
     /// Such as `GET`.
@@ -49,6 +51,15 @@ public struct OutsideHTTPResponse: Sendable {
     /// The delay that `Retry-After` asks for, from a second to an hour; nil unless it is a number of seconds.
     public var retryAfter: Duration? {
         headers["retry-after"].flatMap { Int($0) }.map { .seconds(min(max($0, 1), 3600)) }
+    }
+
+    /// The server's time, from a `Date` such as `Sun, 06 Nov 1994 08:49:37 GMT`.
+    var date: Date? {
+        let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
+        guard let text = headers["date"], text.utf8.count == 29 else { return nil }
+        let words = text.split(separator: " ")
+        guard words.count == 6, let month = months.firstIndex(of: words[2]) else { return nil }
+        return try? Date.ISO8601FormatStyle().parse("\(words[3])-\("0\(month + 1)".suffix(2))-\(words[1])T\(words[4])Z")
     }
 }
 

@@ -1,13 +1,30 @@
 /// Percent-encoding for URLs (RFC 3986 §2).
 public enum URLEncoding {
-    /// Encodes every byte but the unreserved characters.
-    public static func encode(_ text: String) -> String {
+    /// Encodes every byte but the unreserved characters, and optionally the slashes of a path.
+    public static func encode(_ text: String, keepingSlashes: Bool = false) -> String {
         text.utf8.map { byte in
             switch Unicode.Scalar(byte) {
             case "a"..."z", "A"..."Z", "0"..."9", "-", ".", "_", "~": String(Unicode.Scalar(byte))
+            case "/" where keepingSlashes: "/"
             default: (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
             }
         }.joined()
+    }
+
+    /// Decodes text in which `+` stands for a space; nil if it is malformed or isn't UTF-8.
+    static func decodeForm(_ text: String) -> String? {
+        var (bytes, rest) = ([UInt8](), Array(text.utf8)[...])
+        while let byte = rest.popFirst() {
+            guard byte == UInt8(ascii: "%") else {
+                bytes.append(byte == UInt8(ascii: "+") ? 0x20 : byte)
+                continue
+            }
+            let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
+            guard digits.count == 2 else { return nil }
+            bytes.append(UInt8(digits[0] * 16 + digits[1]))
+            rest = rest.dropFirst(2)
+        }
+        return String(validating: bytes, as: UTF8.self)
     }
 
     /// A query string with its leading `?`; empty without parameters.

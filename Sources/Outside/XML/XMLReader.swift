@@ -2,7 +2,7 @@ internal import CExpat
 
 /// Parses untrusted XML with libexpat. A document type declaration is an error, so no entity is ever expanded.
 public enum XMLReader {
-    /// The max size of a document, in bytes.
+    /// The default max size of a document, in bytes.
     public static let maxSize = 1 << 20
     /// The max nesting of elements.
     public static let maxDepth = 32
@@ -10,7 +10,7 @@ public enum XMLReader {
     public static let maxElements = 50_000
 
     /// The root element; nil if the document is malformed, has a document type declaration, or exceeds a limit.
-    public static func parse(_ bytes: [UInt8]) -> XMLTree? {
+    public static func parse(_ bytes: [UInt8], maxSize: Int = maxSize) -> XMLTree? {
         guard bytes.count <= maxSize, let parser = XML_ParserCreate(nil) else { return nil }
         defer { XML_ParserFree(parser) }
         let builder = TreeBuilder(parser)

@@ -41,7 +41,7 @@ final class Route53Connection: Sendable {
             case .failure(let error): throw error
             case .badSignature(let error):
                 // AWS accepts five minutes of skew.
-                guard let serverDate = response.headers["date"].flatMap(Self.date(fromHeader:)),
+                guard let serverDate = response.date,
                     abs(serverDate.timeIntervalSince(date)) > 240, attempt < Self.maxAttempts
                 else { throw error }
                 clockOffset.withLock { $0 = serverDate.timeIntervalSince(Date()) }
@@ -52,13 +52,5 @@ final class Route53Connection: Sendable {
             }
         }
         throw await pacer.pause(for: .seconds(5))
-    }
-
-    /// Parses a date such as `Sun, 06 Nov 1994 08:49:37 GMT`.
-    private static func date(fromHeader text: String) -> Date? {
-        let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
-        let words = text.split(separator: " ")
-        guard words.count == 6, text.utf8.count == 29, let month = months.firstIndex(of: words[2]) else { return nil }
-        return try? Date.ISO8601FormatStyle().parse("\(words[3])-\("0\(month + 1)".suffix(2))-\(words[1])T\(words[4])Z")
     }
 }
