@@ -271,6 +271,8 @@ public struct Configuration: Hashable, Sendable {
     public var services: [Service] = []
     /// Each `[[tunnel]]`
     public var tunnels: [Tunnel] = []
+    /// Each `[[mirror]]`
+    public var mirrors: [Mirror] = []
     /// `[git]`
     public var git = Git()
     /// `[http]`

@@ -33,6 +33,7 @@ extension Configuration {
             } else if old == new,
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
                     || setting.path == "tunnel" && tunnels != newer.tunnels
+                    || setting.path == "mirror" && mirrors != newer.mirrors
                     || setting.path == "alert" && alerts.targets != newer.alerts.targets
             {
                 (old, new) = ("old settings", "new settings")

@@ -7,6 +7,7 @@ enum DocumentMerge {
     private static let repeated: [String: (identity: String, secrets: Table)] = [
         "app": ("name", ["env": .table([:])]), "service": ("port", [:]), "protect": ("path", ["users": .table([:])]),
         "tunnel": ("name", ["token": .string(""), "files": .table([:])]),
+        "mirror": ("name", ["secret": .string("")]),
         "alert": ("name", ["url": .string(""), "token": .string("")]),
     ]
 

@@ -85,6 +85,7 @@ extension Configuration {
         services = Self.ordered(services, like: file.services) { $0.port }
         tunnels = Self.ordered(tunnels, like: file.tunnels) { $0.name }
         alerts.targets = Self.ordered(alerts.targets, like: file.alerts.targets) { $0.name }
+        mirrors = Self.ordered(mirrors, like: file.mirrors) { $0.name }
         hosts = Self.ordered(hosts, like: file.hosts) { $0.host }
         protect = Self.ordered(protect, like: file.protect) { $0.path.lowercased() }
     }
