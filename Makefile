@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover fuzz \
-        lab conformance test-slow test-homes test-dashboard test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -73,7 +73,7 @@ test: setup-here ## every suite but the slow ones (SUITES="unit lab lab-alone": 
 
 pictures: setup-lab ## the pictures in the README, of `make run`, its page and the dashboard; 15 minutes
 	@.ci/setup pictures
-	@.ci/setup-dashboard browser
+	@.ci/setup-tools browser
 	@$(PYTHON) -B Tests/Manual/pictures.py
 	@exec $(LAB) $(PYTHON) Tests/Lab/dashboard_picture.py
 
@@ -109,8 +109,11 @@ test-homes: setup-lab ## linked homes, DNS, tunnels and routers in a small Inter
 	@SWIFT="$(SWIFT)" Tests/run build lab-homes
 
 test-dashboard: setup-lab ## the dashboard in Chromium, its API under schemathesis, and alerts
-	@.ci/setup-dashboard browser schemathesis
+	@.ci/setup-tools browser schemathesis
 	@SWIFT="$(SWIFT)" Tests/run build lab-dashboard
+
+test-deploy: setup-lab ## sources, webhooks, mirrors, backups and restores, with Gitea and Garage
+	@SWIFT="$(SWIFT)" Tests/run build lab-deploy
 
 # The oldest version that today's must work with. It is built once.
 OLD_COMMIT := 9aff1511
@@ -162,12 +165,12 @@ image-base: setup-image
 IS_IMAGE = [ -n "$(IMAGE)" ] || [ -e ".build/arm64/bramble-$$(image/version . | tr '~' -)-arm64.img" ]
 
 card-test: setup-qemu build ## the image, on computers that QEMU plays (SHORT=1; ARGS="-k panic": some of the tests)
-	@.ci/setup-dashboard browser
+	@.ci/setup-tools browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@SWIFT="$(SWIFT)" SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" Tests/run cards
 
 system-test: setup-system setup-qemu build ## the package on machines with systemd, and the image in QEMU, hours (SHORT=1: a quarter of an hour)
-	@.ci/setup-dashboard browser
+	@.ci/setup-tools browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@PATH="$(TOOLCHAIN):$$PATH" SWIFT="$(SWIFT)" ARCH=amd64 SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" \
 	    Tests/run $(if $(SHORT),here machines-here system-here cards,cross package machines system cards)

@@ -45,8 +45,8 @@ HANDLED_FAILURE = re.compile(r"Failed to load resource: (net::|the server respon
 
 
 def tool(name: str) -> Path:
-    """Installs a tool of .ci/setup-dashboard if needed, and returns its folder. Skips the test without micromamba."""
-    done = subprocess.run([PROJECT / ".ci/setup-dashboard", name], capture_output=True, text=True, check=False)
+    """Installs a tool of .ci/setup-tools if needed, and returns its folder. Skips the test without micromamba."""
+    done = subprocess.run([PROJECT / ".ci/setup-tools", name], capture_output=True, text=True, check=False)
     if done.returncode == 3:
         pytest.skip(done.stderr.strip())
     assert done.returncode == 0, done.stderr
