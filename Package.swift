@@ -52,7 +52,7 @@ let layers: [Target] = [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals,
+            signals, "Backups", "Deploying",
         ],
         swiftSettings: strict),
     .target(
@@ -133,6 +133,13 @@ let layers: [Target] = [
         dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system],
         swiftSettings: strict),
     .target(
+        name: "Backups", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire", crypto],
+        swiftSettings: strict),
+    .target(
+        name: "Deploying",
+        dependencies: ["Homes", "Publishing", "Releases", "SiteRules", "ClusterState", "Wire", crypto],
+        swiftSettings: strict),
+    .target(
         name: "Homes", dependencies: ["Publishing", "Releases", "ClusterState", "Wire", crypto],
         swiftSettings: simulated),
     .target(name: "Alerting", dependencies: ["Membership", "ClusterState", "Wire"], swiftSettings: simulated),
@@ -170,6 +177,11 @@ let tests: [Target] = [
     .testTarget(
         name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
         swiftSettings: tested),
+    .testTarget(
+        name: "DeployingTests", dependencies: ["Deploying", "Homes", "Releases", "ClusterState", "Wire"],
+        swiftSettings: tested),
+    .testTarget(
+        name: "BackupsTests", dependencies: ["Backups", "Releases", "ClusterState", "Wire"], swiftSettings: tested),
     .testTarget(name: "DNSSimulationTests", dependencies: ["Homes", "Wire"], swiftSettings: simulated),
     .testTarget(
         name: "HomeLinkTests",
@@ -284,7 +296,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "Telemetry",
+    "Telemetry", "Backups", "Deploying",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",

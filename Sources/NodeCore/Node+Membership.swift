@@ -103,6 +103,7 @@ extension Node {
         info.canBeWorker = true
         info.sendsAlerts = true
         info.protectedPathsHash = privatePagesFingerprint
+        info.runsJobs = true
         info.cannotFetchReleases = siteGossip.areReleaseSourcesUnreachable
         siteGossip.lastGossipedIsServing = siteAccess == .open
         keyChanges.lastGossiped = keys.summary

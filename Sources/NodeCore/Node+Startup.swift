@@ -57,6 +57,7 @@ extension Node {
         info.sendsAlerts = true
         privatePagesFingerprint = configuration.privatePagesFingerprint
         info.protectedPathsHash = privatePagesFingerprint
+        info.runsJobs = true
         settings = SettingsReplica(
             session, name: configuration.name, store: configuration.settings,
             keyFingerprints: keys.ring.fingerprintValues, discoveryEndsAt: now.advanced(by: configuration.startupDelay),

@@ -18,6 +18,10 @@ public struct WorkerStatus: Hashable, Sendable {
     public var mayTakeOver = false
     /// Whether this node sends the alerts, and is ready. That is the worker, unless it has an older version.
     public var sendsAlerts = false
+    /// The node that runs the jobs. That is the worker, unless it has an older version.
+    public var jobWorker: NodeID?
+    /// Whether this node runs the jobs, and is ready.
+    public var runsJobs = false
 
     /// Creates the status of a node that has just started.
     public init() {}
@@ -32,9 +36,13 @@ public struct WorkerStatus: Hashable, Sendable {
         peerAddress = isWorker ? nil : (incumbent ?? first)?.address
         isClaimed = incumbent != nil
         mayTakeOver = incumbent?.info.isServing == false && first?.id == node && first?.info.isServing == true
-        let isCapable = (incumbent ?? first)?.info.sendsAlerts == true
-        let sender = isCapable ? worker : Member.ranked(members, among: \.sendsAlerts).first?.id
-        sendsAlerts = node != nil && sender == node
+        func pick(among isCapable: (MemberInfo) -> Bool) -> NodeID? {
+            if let worker = incumbent ?? first, isCapable(worker.info) { return worker.id }
+            return Member.ranked(members, among: isCapable).first?.id
+        }
+        sendsAlerts = node != nil && pick(among: \.sendsAlerts) == node
+        jobWorker = pick(among: \.runsJobs)
+        runsJobs = node != nil && jobWorker == node
     }
 }
 

@@ -127,7 +127,7 @@ struct CodingTests {
             address: SocketAddress("[2001:db8::1]:7373", defaultPort: 0), name: String(repeating: "ü", count: 200))
         record.info.keys = MemberKeyState(
             generation: 1, newestHint: 2, oldestHint: 3, lastDropGeneration: 4, sealsWithNewest: true)
-        (record.info.extendedFlags, record.info.protectedPathsHash) = (3, 9)
+        (record.info.extendedFlags, record.info.protectedPathsHash, record.info.runsJobs) = (3, 9, true)
         record.info.unknownFields = Array(repeating: 7, count: 32)
         var packet = PacketBuilder(
             .pingRequest(sequence: 1, target: Self.node, timeoutMilliseconds: 1), version: 1, maxSize: 320)
@@ -142,7 +142,7 @@ struct CodingTests {
         let read = message.records[0].info
         #expect(
             read.keys == record.info.keys && read.extendedFlags == 3 && read.protectedPathsHash == 9
-                && read.unknownFields.count == 32)
+                && read.runsJobs && read.unknownFields.count == 32)
     }
 
     @Test("what a member says of its keys stands behind what older versions know, and they hand it on")

@@ -14,6 +14,12 @@ public struct AlertSubject: Hashable, Comparable, Sendable {
         case appDegraded = "app_degraded"
         /// The certificate can't be renewed or used.
         case certificate
+        /// A source can't be fetched, built or published.
+        case source
+        /// A mirror can't be brought up to date.
+        case mirror
+        /// The nightly backup fails.
+        case backup
         /// A node gets too little power.
         case undervoltage
         /// A node is too hot.
@@ -28,7 +34,7 @@ public struct AlertSubject: Hashable, Comparable, Sendable {
 
     /// The way in which it fails.
     public let kind: Kind
-    /// The ID of the node or home, or the name of the app; empty for the certificate.
+    /// The ID of the node or home, or the name of the app, source or mirror; empty for the certificate and the backup.
     public let id: String
 
     /// Creates a subject.

@@ -73,6 +73,9 @@ public struct Alert: Hashable, Sendable {
                 "The app \(name) fails on some nodes.", "The others answer for it. Its log may show why.",
                 "The app \(name) runs on all nodes again."
             )
+        case .source: ("The source \(name) can't be deployed.", "", "The source \(name) works again.")
+        case .mirror: ("The mirror \(name) is out of date.", "", "The mirror \(name) is up to date again.")
+        case .backup: ("The nightly backup has failed.", "", "The nightly backup works again.")
         default: ("The certificate needs attention.", "", "The certificate is fine again.")
         }
     }

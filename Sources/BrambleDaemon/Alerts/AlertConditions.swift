@@ -27,7 +27,7 @@ enum AlertConditions {
                 AlertCondition(
                     AlertSubject(.certificate, ""), name: "", state, detail: snapshot.certificateProblem ?? ""))
         }
-        return conditions
+        return conditions + snapshot.jobs.flatMap { $0.alertConditions(snapshot, at: now) }
     }
 
     /// Whether this node has no network, so that what it knows about the others is wrong.

@@ -150,6 +150,7 @@ private final class ControlSocketWorker {
         {
             return send(.failure(refusal), to: connection)
         }
+        if setup.jobs.enqueue(.init(request: request, userID: userID, respond: respond)) { return nil }
         switch request {
         case .route53Failover(let isOn): setup.dns.setRoute53Failover(isOn: isOn, respond: respond)
         case .telemetry(let request): setup.daemonState.telemetry.enqueue(request, respond: respond)

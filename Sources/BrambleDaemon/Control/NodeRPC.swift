@@ -86,7 +86,10 @@ struct NodeRPC: Sendable {
 
     /// A peer has the cluster's key, which is worth as much as root on this node.
     private func execute(_ request: ControlRequest) async -> ControlReply {
-        await daemonState.control.execute(request, userID: 0)
+        if let job = daemonState.snapshot.jobs.first(where: { $0.handles(request) }) {
+            return await job.respond(to: request, from: .node)
+        }
+        return await daemonState.control.execute(request, userID: 0)
     }
 
     private func send(_ request: ControlRequest, to member: Member, timeout: Duration) async -> Result<

@@ -102,6 +102,8 @@ final class DaemonState: Sendable {
         var hardware = HardwareState()
         /// This node's hardware problems.
         var hardwareProblems = HardwareProblems()
+        /// The jobs, which add their parts to the status, the metrics and the alerts.
+        var jobs: [any Job] = []
         /// The state of the apps.
         var apps = AppsSnapshot()
         /// The state of the tunnels' connectors.

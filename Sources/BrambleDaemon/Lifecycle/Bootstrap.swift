@@ -147,6 +147,7 @@ struct Bootstrap {
         let restart = RestartTrigger(shutdown) { [folderPublisher] in
             reloader.isReloading.load(ordering: .sequentiallyConsistent) || folderPublisher.isPublishing
         }
+        let jobSettings = LateSubscriber()
         let settingsService = SettingsService(
             settings,
             subscribers: [
@@ -154,10 +155,15 @@ struct Bootstrap {
                 dashboard,
                 privatePages, daemonState, threshold, internet, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
-                certificates, accessLog, web, tunnels, dns, alerts,
+                certificates, accessLog, web, tunnels, dns, alerts, jobSettings,
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
+        let jobs = Jobs(
+            JobContext(
+                daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
+                publisher: folderPublisher, site: site, files: files, logger: logger))
+        jobSettings.set(jobs)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)
         let reload = ReloadService(
             reloader: reloader, file: file, files: files, settings: settingsService, mailbox: mailbox,
@@ -186,7 +192,7 @@ struct Bootstrap {
                 mdns: mdns, internet: internet, drain: drain, site: site,
                 activator: activator,
                 fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns, alerts: alerts,
-                maintenance: maintenance,
+                maintenance: maintenance, jobs: jobs,
                 shutdown: shutdown,
                 logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
@@ -228,6 +234,8 @@ struct Bootstrap {
             .init(service: homeLinks),
             .init(service: settingsService),
             .init(service: nodeThread),
+            // Stops while the node and the settings still work, because a job may be waiting for them.
+            .init(service: KeptAliveService(jobs)),
             // Stops first, while the node still answers the connectors' last requests.
             .init(service: KeptAliveService(tunnels)),
             .init(service: restart, successTerminationBehavior: .gracefullyShutdownGroup),

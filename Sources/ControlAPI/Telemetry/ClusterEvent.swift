@@ -24,6 +24,12 @@ public struct ClusterEvent: Codable, Hashable, Sendable {
         case home
         /// A hardware problem has begun or ended.
         case hardware
+        /// A source was deployed, or has failed.
+        case source
+        /// A mirror was brought up to date, or has failed.
+        case mirror
+        /// A backup was made or restored, or has failed.
+        case backup
         /// An alert was sent, or couldn't be sent.
         case alert
         /// Someone has signed in, or has failed to.

@@ -17,6 +17,8 @@ public struct MemberInfo: Sendable, Hashable {
     /// A hash of the member's password-protected paths and their users, equal on nodes with the same settings. Both 0
     /// and nil mean none. Any field added after it requires it to be present.
     public var protectedPathsHash: UInt32?
+    /// Bit 0 is `runsJobs`. Nil in records from older versions.
+    var capabilities: UInt8?
     /// Fields from a newer version, forwarded unchanged.
     var unknownFields: [UInt8] = []
 
@@ -116,6 +118,15 @@ public struct MemberInfo: Sendable, Hashable {
     public var sendsAlerts: Bool {
         get { contains(extendedFlag: 128) }
         set { set(extendedFlag: 128, newValue) }
+    }
+
+    /// Whether the member can run jobs, such as sources, mirrors and backups. Set it after `protectedPathsHash`.
+    public var runsJobs: Bool {
+        get { (capabilities ?? 0) & 1 != 0 }
+        set {
+            capabilities = (capabilities ?? 0) & ~1 | (newValue ? 1 : 0)
+            protectedPathsHash = protectedPathsHash ?? 0
+        }
     }
 
     private func contains(extendedFlag: UInt8) -> Bool { (extendedFlags ?? 0) & extendedFlag != 0 }

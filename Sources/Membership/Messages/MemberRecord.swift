@@ -52,7 +52,10 @@ extension MemberRecord {
         writer.writeString(info.wireName)
         if let keys = info.keys { writer.writeKeyState(keys) }
         if info.extendedFlags != nil || info.protectedPathsHash != nil { writer.writeInteger(info.extendedFlags ?? 0) }
-        if let hash = info.protectedPathsHash { writer.writeInteger(hash) }
+        if let hash = info.protectedPathsHash {
+            writer.writeInteger(hash)
+            if let capabilities = info.capabilities { writer.writeInteger(capabilities) }
+        }
         if info.unknownFields.count <= Self.maxUnknownFieldsSize { writer.writeBytes(info.unknownFields) }
         return [UInt8(writer.bytes.count)] + writer.bytes
     }
@@ -75,7 +78,10 @@ extension MemberRecord {
         info = MemberInfo(name: try body.readString(), httpPort: port, release: release, flags: flags)
         if body.readableBytes >= MemberKeyState.byteCount { info.keys = try body.readKeyState() }
         if body.readableBytes > 0 { info.extendedFlags = try body.readInteger(UInt8.self) }
-        if body.readableBytes >= 4 { info.protectedPathsHash = try body.readInteger() }
+        if body.readableBytes >= 4 {
+            info.protectedPathsHash = try body.readInteger()
+            if body.readableBytes > 0 { info.capabilities = try body.readInteger(UInt8.self) }
+        }
         info.unknownFields = Array(body.readRemainingBytes())
     }
 

@@ -35,6 +35,7 @@ struct NodeSetup: Sendable {
     var dns: DNSService
     var alerts: AlertService
     var maintenance: MaintenanceService
+    var jobs: Jobs
     var shutdown: Shutdown
     var logger: Logger
 

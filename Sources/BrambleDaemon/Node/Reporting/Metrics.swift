@@ -62,6 +62,7 @@ enum Metrics {
         HardwareReporting.writeMetrics(snapshot, to: &page)
         writeHooks(snapshot.hooks, to: &page)
         page.write(snapshot.apps, of: node)
+        for job in snapshot.jobs { job.writeMetrics(snapshot, at: now, to: &page) }
         if let lease = node.lease { LeaseReporting.writeMetrics(lease, to: &page, at: now) }
         page.addFamily("bramble_dropped_datagrams_total", "counter", "Datagrams that were dropped, by reason.")
         for drop in node.drops {

@@ -96,6 +96,7 @@ enum StatusBuilder {
         HomeStatusBuilder.addHomes(of: snapshot, at: now, to: &report)
         report.dns = dns
         AlertTargets(snapshot).add(to: &report)
+        for job in snapshot.jobs { job.addStatus(snapshot, at: now, to: &report) }
         report.dashboard = DashboardStatus(snapshot)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report

@@ -1,0 +1,72 @@
+internal import Alerting
+internal import ControlAPI
+internal import Homes
+internal import Settings
+internal import Wire
+
+/// Work that one node does for all, with its commands and its reports. `Jobs` has the list, and calls these methods.
+///
+/// Every requirement has a default that does nothing. The methods that aren't async run on any thread and on every
+/// node, so they must not block, and must take what the worker knows from the shared records.
+protocol Job: SettingsSubscriber {
+    /// Among which nodes one does the `work`.
+    var scope: JobScope { get }
+
+    /// Whether the settings ask for `work`.
+    func isEnabled(in configuration: Configuration) -> Bool
+    /// Does the work, until the task is cancelled. It runs while the job is enabled and this node is its worker. During
+    /// a split or a takeover, two nodes may run it for a while.
+    func work() async
+    /// Runs on every node, enabled or not, until the task is cancelled.
+    func run() async
+
+    /// The keys of the job's states; see `JobContext.setState`. States under other keys are deleted.
+    func stateKeys(in configuration: Configuration) -> [String]
+
+    /// Whether a control request belongs to this job.
+    func handles(_ request: ControlRequest) -> Bool
+    /// Whether a linked home may send this request, which `handles` has accepted. The home may be follow-only.
+    func allows(_ request: ControlRequest, from home: Home) -> Bool
+    /// Executes a request, in a task of its own. `RootOnlyRule` has allowed it.
+    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply
+
+    /// Adds the job's part of the status, and its warnings.
+    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport)
+    /// Adds the job's metrics.
+    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage)
+    /// Returns a condition for each subject that exists, failing or not. A failure's `detail` says what to do.
+    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition]
+}
+
+extension Job {
+    var scope: JobScope { .home }
+    var subscriptions: [SettingsSubscription] { [] }
+    func isEnabled(in configuration: Configuration) -> Bool { false }
+    func work() async {}
+    func run() async {}
+    func stateKeys(in configuration: Configuration) -> [String] { [] }
+    func handles(_ request: ControlRequest) -> Bool { false }
+    func allows(_ request: ControlRequest, from home: Home) -> Bool { false }
+    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply { .failure("no such job") }
+    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {}
+    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {}
+    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] { [] }
+}
+
+/// Among which nodes one does a job's work.
+enum JobScope: Sendable {
+    /// One node in each home. The job's states stay in the home.
+    case home
+    /// One node of one home, the working home. The job's states are the same in all homes.
+    case allHomes
+}
+
+/// Who has sent a request to a job.
+enum JobCaller: Hashable, Sendable {
+    /// A client of this node's control socket or dashboard, with the user whose rights apply.
+    case user(UInt32?)
+    /// Another node of this home. `RemoteRequestPolicy` has allowed the request.
+    case node
+    /// A linked home. `Job.allows` has allowed the request.
+    case home
+}
