@@ -93,7 +93,7 @@ let layers: [Target] = [
         name: "Settings",
         dependencies: [
             "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Alerting", "Wire",
-            crypto,
+            "Deploying", "Publishing", crypto,
             system, .product(name: "TOMLKit", package: "TOMLKit"),
         ],
         swiftSettings: strict),

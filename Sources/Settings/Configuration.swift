@@ -273,6 +273,8 @@ public struct Configuration: Hashable, Sendable {
     public var tunnels: [Tunnel] = []
     /// Each `[[mirror]]`
     public var mirrors: [Mirror] = []
+    /// Each `[[source]]`
+    public var sources: [Source] = []
     /// `[git]`
     public var git = Git()
     /// `[http]`

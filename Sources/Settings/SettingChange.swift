@@ -34,6 +34,7 @@ extension Configuration {
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
                     || setting.path == "tunnel" && tunnels != newer.tunnels
                     || setting.path == "mirror" && mirrors != newer.mirrors
+                    || setting.path == "source" && sources != newer.sources
                     || setting.path == "alert" && alerts.targets != newer.alerts.targets
             {
                 (old, new) = ("old settings", "new settings")

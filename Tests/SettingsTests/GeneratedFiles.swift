@@ -107,6 +107,7 @@ enum GeneratedFiles {
             "configuration.md": [table], "web-server.md": [table(of: "protect"), table(of: "sites")],
             "apps.md": [table(of: "app")], "databases.md": [table(of: "service")],
             "tunnels.md": [table(of: "tunnel")], "alerts.md": [table(of: "alert")],
+            "sources.md": [table(of: "source")],
         ]
     }
 

@@ -8,6 +8,7 @@ enum DocumentMerge {
         "app": ("name", ["env": .table([:])]), "service": ("port", [:]), "protect": ("path", ["users": .table([:])]),
         "tunnel": ("name", ["token": .string(""), "files": .table([:])]),
         "mirror": ("name", ["secret": .string("")]),
+        "source": ("name", ["token": .string(""), "webhook_secret": .string(""), "secret": .string("")]),
         "alert": ("name", ["url": .string(""), "token": .string("")]),
     ]
 

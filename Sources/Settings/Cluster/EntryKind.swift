@@ -4,7 +4,7 @@ internal import Wire
 
 /// A repeated section whose entries are one cluster setting each, with an inline table as the value.
 enum EntryKind: String, CaseIterable {
-    case sites, app, service, tunnel, alert, mirror
+    case sites, app, service, tunnel, alert, mirror, source
 
     /// What messages call one entry.
     var noun: String { self == .sites ? "site" : rawValue }
@@ -13,7 +13,7 @@ enum EntryKind: String, CaseIterable {
     var identityField: String? {
         switch self {
         case .sites: nil
-        case .app, .tunnel, .mirror, .alert: "name"
+        case .app, .tunnel, .mirror, .source, .alert: "name"
         case .service: "port"
         }
     }
@@ -31,7 +31,7 @@ enum EntryKind: String, CaseIterable {
             switch self {
             // The reader requires a dot, so a host with one label keeps its trailing dot.
             case .sites: name.contains(".") ? HostName(name).map { "\($0)".contains(".") ? "\($0)" : "\($0)." } : nil
-            case .app, .tunnel, .mirror, .alert: name
+            case .app, .tunnel, .mirror, .source, .alert: name
             case .service: UInt16(name).map { String($0) }
             }
         return canonical.map { SettingKey([rawValue, $0]) }
@@ -60,6 +60,9 @@ enum EntryKind: String, CaseIterable {
             return Self.canonical(table, SectionField.service, defaults: defaults)
         case .tunnel: return Self.canonical(table, SectionField.tunnel, defaults: Configuration.Tunnel())
         case .mirror: return Self.canonical(table, SectionField.mirror, defaults: Configuration.Mirror())
+        case .source:
+            let fields = SourceRules.movingCredential(in: table)
+            return Self.canonical(fields, SectionField.source, defaults: Configuration.Source())
         case .alert: return Self.canonical(table, SectionField.alert, defaults: AlertTarget())
         case .app:
             var result = Self.canonical(table, SectionField.app(), defaults: Configuration.App())

@@ -86,6 +86,7 @@ extension Configuration {
         tunnels = Self.ordered(tunnels, like: file.tunnels) { $0.name }
         alerts.targets = Self.ordered(alerts.targets, like: file.alerts.targets) { $0.name }
         mirrors = Self.ordered(mirrors, like: file.mirrors) { $0.name }
+        sources = Self.ordered(sources, like: file.sources) { $0.name }
         hosts = Self.ordered(hosts, like: file.hosts) { $0.host }
         protect = Self.ordered(protect, like: file.protect) { $0.path.lowercased() }
     }

@@ -64,7 +64,8 @@ extension SettingsEditor {
             throw .invalid([ConfigurationProblem(file: name, message: message)])
         }
         do {
-            return try TOMLDocument(text)
+            let document = try TOMLDocument(text)
+            return TOMLDocument(root: SourceRules.addingNames(to: document.root), locator: document.locator)
         } catch {
             throw .invalid([error.problem(in: name)])
         }

@@ -4,7 +4,7 @@ internal import Settings
 
 /// A home's credentials, with the homes in which they were set.
 struct SharedCredentials {
-    /// A tunnel, an alert, a mirror, the DNS provider, or the account at the issuer.
+    /// A tunnel, an alert, a mirror, a source, the DNS provider, or the account at the issuer.
     struct Credential {
         let secret: SettingKey
         /// All settings that belong to it.
@@ -24,7 +24,8 @@ struct SharedCredentials {
             let section = keys.filter { $0.parts.first == secret.parts.first }
             return Credential(
                 secret: secret,
-                keys: ["tunnel", "mirror"].contains(secret.parts[0]) || secret.isAlertTarget ? [secret] : section,
+                keys: ["tunnel", "mirror", "source"].contains(secret.parts[0]) || secret.isAlertTarget
+                    ? [secret] : section,
                 author: registers.author(of: secret) ?? own)
         }
     }

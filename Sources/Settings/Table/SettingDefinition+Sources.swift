@@ -1,0 +1,75 @@
+internal import Wire
+
+/// The row of the settings table for sources.
+extension SettingDefinition {
+    /// `[[source]]`
+    static let sources: [Self] = [
+        Self(
+            "source", .sections("[[source]]", SectionField.source, defaults: Configuration.Source()),
+            [.secret, .reloadable, .credential], read: { $0.readSources(&$1) },
+            format: { TOMLNode.list($0.sources.map(\.name)) }, copy: { $0.sources = $1.sources },
+            help: "a repository or a bucket that the cluster [follows and publishes](sources.md)",
+            comment: "A git repository that the cluster follows. It builds and publishes each new commit. Easier than "
+                + "these lines:\n`sudo bramble source add https://github.com/you/blog`.\n")
+    ]
+}
+
+extension SectionField<Configuration.Source> {
+    /// `[[source]]`
+    static let source: [Self] = repository + target + bucketFields(isRequired: false) + [marker]
+
+    private static let repository: [Self] = [
+        Self(
+            "name", \.name, .string(SourceRules.parseName), defaultDescription: "from its site or app",
+            help: "what you call it: at most 48 lowercase letters, digits and hyphens"),
+        // An invalid address may have a password, so problems don't repeat it.
+        Self(
+            "repository", \.repository,
+            SettingCodec(
+                type: .string,
+                read: { reader, section, key, _ in
+                    reader.read(section, key, isSecret: true, SourceRules.parseRepository)
+                }, format: { TOMLNode.string($0).line }),
+            example: "\"https://github.com/you/blog\"",
+            help: "the address for `git clone`, with HTTPS or SSH. A user and a password in it become the `token`"),
+        Self(
+            "branch", \.branch, .string(Configuration.Git.parseBranch),
+            defaultDescription: "`main`, or `master` if there's no `main`", example: "\"main\"",
+            help: "the branch to publish"),
+        Self(
+            "build", \.buildCommand, .string(SourceRules.parseCommand), example: "\"hugo\"",
+            help: "the command that builds the site or the program, at most 4 KB"),
+        Self(
+            "folder", \.folder, .string(Configuration.Git.parseFolder), defaultDescription: "the whole repository",
+            example: "\"public\"", help: "the folder to publish, or the one that `build` makes"),
+        Self(
+            "time_limit", \.buildTimeout, .duration(from: .seconds(1), to: .seconds(3600)),
+            help: "how long `build` may take, up to an hour"),
+        Self(
+            "token", \.token, .string(Configuration.Alerts.parseToken), isSecret: true,
+            help: "for a private repository over HTTPS: `\"TOKEN\"` or `\"USER:TOKEN\"`. It is secret, and at most 2 KB"
+        ),
+    ]
+
+    private static let target: [Self] = [
+        Self(
+            "site", \.site, .optional(.string(SourceRules.parseSite) { $0.description }),
+            defaultDescription: "the main site", help: "the host whose site it is: `\"blog.example.org\"`"),
+        Self(
+            "app", \.app, .string(Configuration.App.parseName),
+            help: "the [app](#apps) whose program it is, instead of a site"),
+        Self(
+            "previews", \.previews, .list(SourceRules.parsePattern),
+            help: "the other branches that [become drafts](#previews): `[\"*\"]` or `[\"preview/*\"]`"),
+        Self(
+            "interval", \.interval, .duration(from: .seconds(1), to: .seconds(86400)),
+            help: "how often the cluster looks for news, up to a day"),
+        Self(
+            "webhook_secret", \.webhookSecret, .string(SourceRules.parseWebhookSecret), isSecret: true,
+            help: "the secret of its webhook: 16 characters to 2 KB. Without it, there is no webhook"),
+    ]
+
+    private static let marker = Self(
+        "marker", \.marker, .string(SourceRules.parseMarker),
+        help: "the object in the bucket that changes when the site is complete: `\"done.txt\"`")
+}
