@@ -54,6 +54,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var sshKeys: [SSHKeyStatus]?
     /// The linked homes, for a `home` request.
     public var homes: HomesReport?
+    /// The result of a `source` request.
+    public var source: SourceReply?
     /// The results of a test of alerts.
     public var alerts: [AlertTargetStatus]?
     /// The log lines, if requested.

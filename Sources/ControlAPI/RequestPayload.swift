@@ -26,13 +26,14 @@ struct RequestPayload: Codable {
     var access: AccessRequest?
     var config: SettingsRequestPayload?
     var home: HomeRequest?
+    var source: SourceRequest?
     var logs: LogRequest?
     var power: PowerRequest?
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
         case scope, access
-        case home
+        case home, source
         case logs, power
         case pairingAction = "wish"
         case telemetry
@@ -71,6 +72,9 @@ struct RequestPayload: Codable {
         case "home":
             guard let home else { throw ParseError(description: "the \"home\" with its \"action\" is missing") }
             return .home(home)
+        case "source":
+            guard let source else { throw ParseError(description: "the \"source\" with its \"action\" is missing") }
+            return .source(source)
         case "logs":
             if let problem = logs?.problem { throw ParseError(description: problem) }
             return .logs(logs ?? LogRequest())
@@ -213,6 +217,7 @@ extension RequestPayload {
         case .renewCertificate: self.init(command: "renew_certificate")
         case .checkOutside(let name): self.init(command: "check_outside", site: name?.description)
         case .home(let request): self.init(command: "home", home: request)
+        case .source(let request): self.init(command: "source", source: request)
         case .power(let request): self.init(command: "power", power: request)
         case .support: self.init(command: "support")
         case .logs(let request): self.init(command: "logs", logs: request)

@@ -100,6 +100,7 @@ final class CommandDispatcher {
         case .settings: return .failure("the node thread doesn't handle settings")
         case .checkOutside, .testAlert: return .failure("the node thread doesn't run checks")
         case .home: return .failure("the node thread doesn't handle homes")
+        case .source: return .failure("the node thread doesn't handle sources")
         case .logs, .power, .support: return .failure("the node thread doesn't handle maintenance")
         case .reload:
             reloader.requestReload()

@@ -9,6 +9,7 @@ enum RemoteRequestPolicy {
     static func allows(_ request: ControlRequest) -> Bool {
         switch request {
         case .status: true
+        case .source(let request): request.action == .poll
         case .settings(.show): true
         case .power(let request): request.isLocal == true
         case .telemetry(let request): request.isLocal

@@ -12,6 +12,10 @@ public struct ReleaseStatus: Codable, Hashable, Sendable {
     public var time: UInt64?
     /// A user-facing description of the release's source.
     public var origin: String
+    /// The first digits of the commit that a source has built; nil for other releases.
+    public var commit: String?
+    /// The start of that commit's subject. Other people wrote it.
+    public var subject: String?
     /// The number of files.
     public var files: UInt32
     /// The total size of the files, in bytes.
@@ -39,7 +43,7 @@ public struct ReleaseStatus: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case number, release, time, origin, files, bytes, nodes
+        case number, release, time, origin, commit, subject, files, bytes, nodes
         case nodesWithoutSpace = "full"
         case isCurrent = "current"
         case isDraft = "draft"

@@ -37,6 +37,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var tunnels: [TunnelStatus]?
     /// Where the names in `[dns]` point; nil without a DNS provider.
     public var dns: DNSReport?
+    /// The repositories and buckets that the cluster follows; nil if there are none.
+    public var sources: [SourceStatus]?
     /// The services that get alerts, and the heartbeat; nil if there are none.
     public var alerts: [AlertTargetStatus]?
     /// Whether the node is able to serve.
@@ -86,7 +88,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
         case forwarding
-        case tunnels
+        case tunnels, sources
         case problems = "troubles"
         case dns, dashboard, alerts
         case realTime = "real_time"

@@ -1,0 +1,86 @@
+/// A repository or a bucket that the cluster follows. It has no secret.
+public struct SourceStatus: Codable, Hashable, Sendable {
+    /// What has become of the latest commit.
+    public enum State: String, CaseIterable, Codable, Hashable, Sendable {
+        /// Nothing has been built yet, or the next build waits for its turn.
+        case waiting
+        /// A node fetches, builds or publishes it.
+        case building
+        /// It is what visitors get.
+        case live
+        /// It was published, and then somebody rolled back or published something else.
+        case replaced
+        /// Its build has failed.
+        case failed
+        /// The source can't be read.
+        case unreachable
+    }
+
+    /// A commit, or one version of a bucket's contents.
+    public struct Commit: Codable, Hashable, Sendable {
+        /// The ID, in hexadecimal digits.
+        public var id: String
+        /// The first line of its message; empty while it isn't known. Other people wrote it.
+        public var subject: String
+        /// When its build began or ended, as Unix time in seconds; nil if the clock wasn't set.
+        public var time: UInt64?
+
+        /// Creates a commit.
+        public init(id: String, subject: String, time: UInt64? = nil) {
+            (self.id, self.subject, self.time) = (id, subject, time)
+        }
+    }
+
+    /// Another branch, and its draft.
+    public struct Preview: Codable, Hashable, Sendable {
+        /// The branch's name. Other people wrote it.
+        public var branch: String
+        /// `building`, `failed`, `live` if it has a draft, and else `waiting`.
+        public var state: State
+        /// The ID of its commit.
+        public var commit: String
+        /// The ID of its draft; nil if it has none.
+        public var release: String?
+
+        /// Creates a preview.
+        public init(branch: String, state: State, commit: String, release: String?) {
+            (self.branch, self.state, self.commit, self.release) = (branch, state, commit, release)
+        }
+    }
+
+    /// The source's name.
+    public var name: String
+    /// The repository's address, or `s3://BUCKET/PREFIX`.
+    public var address: String
+    /// The branch in the settings; nil for the default, and for a bucket.
+    public var branch: String?
+    /// The host whose site it publishes; nil for the main site, and for an app.
+    public var site: String?
+    /// The app whose program it publishes.
+    public var app: String?
+    /// What has become of the latest commit.
+    public var state = State.waiting
+    /// The latest commit whose build has begun.
+    public var commit: Commit?
+    /// The last commit that was published.
+    public var published: Commit?
+    /// What has failed, what still works and what to do, in full sentences; nil if nothing has.
+    public var problem: String?
+    /// The path of its webhook at the site's address; nil if it has none.
+    public var webhook: String?
+    /// The branches that become drafts; nil if there are none.
+    public var previews: [Preview]?
+    /// The ``SourceReply/request`` of the last `deploy` that has ended.
+    public var finishedRequest: String?
+
+    /// Creates the status of a source of which nothing has been built.
+    public init(name: String, address: String) { (self.name, self.address) = (name, address) }
+
+    /// Returns the path of a source's webhook.
+    public static func webhookPath(of name: String) -> String { "/.bramble/hook/\(name)" }
+
+    enum CodingKeys: String, CodingKey {
+        case name, address, branch, site, app, state, commit, published, problem, webhook, previews
+        case finishedRequest = "finished_request"
+    }
+}
