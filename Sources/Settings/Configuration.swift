@@ -289,6 +289,8 @@ public struct Configuration: Hashable, Sendable {
     public var dns = DNS()
     /// `[alerts]`, and each `[[alert]]`
     public var alerts = Alerts()
+    /// `[backup]`
+    public var backup = Backup()
     /// `[lights]`
     public var lights = Lights()
     /// `[log]`

@@ -27,6 +27,7 @@ extension Configuration {
                 (old, new) = ("old passwords", "new passwords")
             } else if old == new,
                 setting.path == "dns.secret" && dns.secret != newer.dns.secret
+                    || setting.path == "backup.secret" && backup.bucket.secret != newer.backup.bucket.secret
                     || setting.path == "alerts.heartbeat" && alerts.heartbeat != newer.alerts.heartbeat
             {
                 (old, new) = ("old secret", "new secret")

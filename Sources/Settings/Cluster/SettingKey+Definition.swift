@@ -27,6 +27,7 @@ extension SettingKey {
     public static let floatingAddresses = SettingKey(["floating", "addresses"])
     static let own = SettingKey(["node", "own"])
     static let dnsProvider = SettingKey(["dns", "provider"])
+    static let backupSecret = SettingKey(["backup", "secret"])
     static let dnsSecret = SettingKey(["dns", "secret"])
     static let heartbeat = SettingKey(["alerts", "heartbeat"])
     static let eabKeyID = SettingKey(["https", "eab_key_id"])

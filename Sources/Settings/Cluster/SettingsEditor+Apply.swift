@@ -160,6 +160,11 @@ extension SettingsEditor {
             dns["secret"] = SecretMask.restoring(dns["secret"], from: SettingKey.dnsSecret.known(values[.dnsSecret]))
             root["dns"] = .table(dns)
         }
+        if var backup = root["backup"]?.fields, backup["secret"] != nil || backup["key_id"]?.text?.isEmpty == false {
+            let current = SettingKey.backupSecret.known(values[.backupSecret])
+            backup["secret"] = SecretMask.restoring(backup["secret"], from: current)
+            root["backup"] = .table(backup)
+        }
         if var alerts = root["alerts"]?.fields, let url = alerts["heartbeat"] {
             alerts["heartbeat"] = SecretMask.restoring(url, from: SettingKey.heartbeat.known(values[.heartbeat]))
             root["alerts"] = .table(alerts)

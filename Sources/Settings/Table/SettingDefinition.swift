@@ -116,7 +116,8 @@ extension SettingDefinition {
     /// The settings table. Settings are read in this order, and messages name them in this order.
     public static let all: [SettingDefinition] = Array(
         [
-            cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, alerts, sources,
+            cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, alerts, backup,
+            sources,
             mirror,
             lights,
             log,

@@ -1,0 +1,96 @@
+extension Configuration {
+    /// The `[backup]` section: the nightly backup.
+    public struct Backup: Hashable, Sendable {
+        /// Where backups go.
+        public enum Destination: String, CaseIterable, Sendable {
+            /// There is no nightly backup.
+            case off
+            /// A USB stick in one of the nodes.
+            case stick
+            /// `folder`, on one of the nodes that have it.
+            case folder
+            /// `bucket`.
+            case bucket
+        }
+
+        /// The max size of the folder's path, in bytes.
+        public static let maxFolderSize = 256
+
+        /// Where backups go.
+        public var destination = Destination.off
+        /// An absolute path; empty for none.
+        public var folder = ""
+        /// The bucket.
+        public var bucket = Bucket()
+        /// When the backup starts, in minutes since local midnight.
+        public var minuteOfDay = 180
+        /// For how many days a backup is kept.
+        public var daily = 7
+        /// For how many weeks a backup is kept.
+        public var weekly = 4
+
+        /// Creates the default settings.
+        public init() {}
+
+        /// The keys that a destination needs, and that aren't set.
+        public func missingKeys(for destination: Destination) -> [String] {
+            switch destination {
+            case .off, .stick: []
+            case .folder: folder.isEmpty ? ["folder"] : []
+            case .bucket: bucket.problems(needsKey: true).map(\.0)
+            }
+        }
+
+        /// Names a destination in messages: `the USB stick`, `the folder /mnt/nas`, `s3://backups/`.
+        public func displayName(of destination: Destination) -> String {
+            switch destination {
+            case .off, .stick: "the USB stick"
+            case .folder: "the folder \(TerminalText.escape(folder))"
+            case .bucket: TerminalText.escape(bucket.displayName)
+            }
+        }
+    }
+}
+
+/// Parsing and validation.
+extension Configuration.Backup {
+    /// The storage helper checks the same for the real path.
+    static func parseFolder(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let text = try SettingParser.string(node)
+        guard !text.isEmpty else { return "" }
+        let parts = text.split(separator: "/")
+        let path = parts.map { "/\($0)" }.joined()
+        let parents = ["/mnt", "/media", "/srv", "/home", "/var/backups"]
+        guard text.hasPrefix("/"), parents.contains(where: { (path + "/").hasPrefix($0 + "/") }),
+            !parts.contains(where: { $0.hasPrefix(".") }), path.utf8.count <= maxFolderSize, !path.hasSuffix(" "),
+            path.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F })
+        else {
+            throw SettingProblem(
+                "must be a folder in \(HumanFormat.list(parents, "or")), such as \"/mnt/nas/bramble\"",
+                advice: "No part of it may start with a dot, and it has at most \(maxFolderSize) bytes.")
+        }
+        return path
+    }
+
+    static func parseTime(_ node: TOMLNode) throws(SettingProblem) -> Int {
+        guard let minute = node.text.flatMap(QuietHoursFormat.parseTime) else {
+            throw SettingProblem("must be a time from \"00:00\" to \"23:59\", in quotes")
+        }
+        return minute
+    }
+
+    /// These are warnings, so that the keys can be set one at a time.
+    func validate(_ reader: inout SettingReader) {
+        guard !reader.hasErrors(in: "backup.") else { return }
+        let missing = missingKeys(for: destination)
+        if !missing.isEmpty {
+            let problem = SettingProblem(
+                "doesn't work without \(HumanFormat.list(missing))", advice: "Set that under [backup].")
+            reader.report("backup.to", .string(destination.rawValue), problem, severity: .warning)
+        } else if destination == .off, !folder.isEmpty || !bucket.name.isEmpty, !reader.hasKey("backup", "to") {
+            let key = folder.isEmpty ? "bucket" : "folder"
+            let problem = SettingProblem("gets no backups yet", advice: "For that, set to = \"\(key)\" under [backup].")
+            reader.report("backup.\(key)", nil, problem, severity: .warning)
+        }
+    }
+}
