@@ -28,6 +28,13 @@ public enum WallClock {
         return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
     }
 
+    /// The seconds since 1970 plus the offset of the local time zone; nil if the clock is not synchronized.
+    public static var localSeconds: Int64? {
+        var (now, parts) = (time(nil), tm())
+        guard isSynchronized, localtime_r(&now, &parts) != nil else { return nil }
+        return Int64(now) + Int64(parts.tm_gmtoff)
+    }
+
     /// The local minute of the day (0 to 1439); nil if the clock is not synchronized.
     public static func minuteOfDay() -> Int? { isSynchronized ? minuteOfDay(at: time(nil)) : nil }
 
