@@ -60,6 +60,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var alerts: [AlertTargetStatus]?
     /// The log lines, if requested.
     public var logs: LogReport?
+    /// The result of a `nightly` request.
+    public var nightly: NightlyReply?
     /// The support file, if requested.
     public var support: SupportFile?
     /// The code of a new invitation, which is a secret.

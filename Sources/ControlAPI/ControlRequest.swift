@@ -75,6 +75,8 @@ public enum ControlRequest: Hashable, Sendable {
     case logs(LogRequest)
     /// Restarts a node's machine, or switches it off.
     case power(PowerRequest)
+    /// Starts a nightly backup, or lists or reads the stored ones.
+    case nightly(NightlyRequest)
     /// Returns the support file.
     case support
 

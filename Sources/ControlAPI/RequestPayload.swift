@@ -29,6 +29,7 @@ struct RequestPayload: Codable {
     var source: SourceRequest?
     var logs: LogRequest?
     var power: PowerRequest?
+    var nightly: NightlyRequest?
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
@@ -36,7 +37,7 @@ struct RequestPayload: Codable {
         case home, source
         case logs, power
         case pairingAction = "wish"
-        case telemetry
+        case telemetry, nightly
     }
 
     /// The maximum length in bytes of a node, app or address argument.
@@ -82,6 +83,9 @@ struct RequestPayload: Codable {
             guard let power else { throw ParseError(description: "the \"power\" with its \"action\" is missing") }
             _ = try power.node.map(Self.validateNode)
             return .power(power)
+        case "nightly":
+            guard let nightly else { throw ParseError(description: "the \"nightly\" with its \"action\" is missing") }
+            return .nightly(nightly)
         case "support": return .support
         case "forget": return .forget(node: try Self.validateNode(node))
         case "roll_back": return .rollBack(release: try release.map(Self.validateRelease))
@@ -219,6 +223,7 @@ extension RequestPayload {
         case .home(let request): self.init(command: "home", home: request)
         case .source(let request): self.init(command: "source", source: request)
         case .power(let request): self.init(command: "power", power: request)
+        case .nightly(let request): self.init(command: "nightly", nightly: request)
         case .support: self.init(command: "support")
         case .logs(let request): self.init(command: "logs", logs: request)
         case .testAlert(let name): self.init(command: "test_alert", name: name)

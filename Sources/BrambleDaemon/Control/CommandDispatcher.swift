@@ -102,6 +102,7 @@ final class CommandDispatcher {
         case .home: return .failure("the node thread doesn't handle homes")
         case .source: return .failure("the node thread doesn't handle sources")
         case .logs, .power, .support: return .failure("the node thread doesn't handle maintenance")
+        case .nightly: return .failure("the node thread doesn't handle backups")
         case .reload:
             reloader.requestReload()
             return .success("reloading the settings; the log shows the result")

@@ -15,6 +15,7 @@ enum RemoteRequestPolicy {
         case .telemetry(let request): request.isLocal
         case .logs(let request): request.isLocal == true
         case .access(.setupReport): true
+        case .nightly(let request): request.action.isBetweenNodes
         default: false
         }
     }

@@ -18,6 +18,9 @@ enum RootOnlyRule {
             return "Nothing was changed. Whoever has the dashboard's port gets its sessions, so only root may change "
                 + "[dashboard]. Use sudo."
         }
+        if edits.contains(where: { $0.key.parts.first == "backup" }) {
+            return "Nothing was changed. Backups have all secrets, so only root may change [backup]. Use sudo."
+        }
         if edits.contains(where: \.key.isAlertTarget) {
             return
                 "Nothing was changed. An alert's url decides who gets its token, so only root may change it. Use sudo."
@@ -45,6 +48,8 @@ enum RootOnlyRule {
             return "Nothing was changed. Linked homes share their secrets, so only root may link them. Use sudo."
         case .power where userID != 0 && userID != geteuid():
             return "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
+        case .nightly where userID != 0 && userID != geteuid():
+            return "Backups have all secrets, so only root may make, list or read them. Use sudo."
         default: return nil
         }
         guard userID != 0 else { return nil }

@@ -41,6 +41,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var sources: [SourceStatus]?
     /// The services that get alerts, and the heartbeat; nil if there are none.
     public var alerts: [AlertTargetStatus]?
+    /// The nightly backup; nil if there is none.
+    public var backup: NightlyStatus?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -87,7 +89,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
-        case forwarding
+        case forwarding, backup
         case tunnels, sources
         case problems = "troubles"
         case dns, dashboard, alerts
