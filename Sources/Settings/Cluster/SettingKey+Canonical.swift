@@ -35,7 +35,7 @@ extension SettingKey {
         // A flag has one spelling, and the listing of some depends on other settings.
         if definition.type == .boolean { return node }
         // The listing has only a placeholder for these secrets.
-        if self == .dnsSecret || self == .heartbeat { return node }
+        if [.dnsSecret, .heartbeat, .backupSecret].contains(self) { return node }
         // The listing has only a checksum of this secret.
         if self == .eabHMACKey {
             return (try? Configuration.HTTPS.parseHMACKey(node)).map { .string(Configuration.HTTPS.encodeHMACKey($0)) }
