@@ -67,6 +67,13 @@ struct Publish: ParsableCommand {
     @Option(name: .long, help: .hidden)
     var builder: String?
 
+    /// With `--builder`, the command and the folder that a push has asked for in place of those under `[git]`.
+    @Option(name: .long, help: .hidden)
+    var buildCommand: String?
+
+    @Option(name: .long, help: .hidden)
+    var buildFolder: String?
+
     @OptionGroup var options: DaemonOptions
 
     func validate() throws {
@@ -112,7 +119,10 @@ struct Publish: ParsableCommand {
 
     /// Builds the sources on standard input, and replaces standard input with the built site.
     private func build(usingSocket socket: String) throws {
-        let buildClient = SiteBuildClient(try options.gitSettings(), at: socket)
+        var settings = try options.gitSettings()
+        settings.buildCommand = buildCommand ?? settings.buildCommand
+        settings.folder = buildFolder ?? settings.folder
+        let buildClient = SiteBuildClient(settings, at: socket)
         do throws(SiteBuildClient.Failure) {
             try buildClient.run()
         } catch {
