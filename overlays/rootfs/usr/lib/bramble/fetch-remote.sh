@@ -1,16 +1,16 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # Part of fetch-source, whose variables it shares: addresses, credentials, and the reasons why git fails.
 
-# Splits an address into scheme, user, host, port, prefix (all before the path) and path. Fails unless GitAddress.swift allows it.
+# Splits an address into scheme, host, port, prefix (all before the path) and path. Fails unless GitAddress.swift allows it.
 parse() {
   local users='[[:alnum:]_][[:alnum:]._+-]*' hosts='[[:alnum:]][[:alnum:]._-]*|\[[[:xdigit:]:.]+\]'
   local paths='[[:alnum:]._~%+@,=/][[:alnum:]._~%+@,=/-]*'
   local full="^((https?|ssh|git)://(($users)@)?($hosts)(:[1-9][0-9]{0,4})?/)($paths)\$" short="^(($users)@($hosts):)($paths)\$"
   [ ${#1} -le 500 ] || return 1
   if [[ $1 =~ $full ]]; then
-    scheme=${BASH_REMATCH[2]} user=${BASH_REMATCH[4]} host=${BASH_REMATCH[5],,} port=${BASH_REMATCH[6]} path=${BASH_REMATCH[7]}
+    scheme=${BASH_REMATCH[2]} host=${BASH_REMATCH[5],,} port=${BASH_REMATCH[6]} path=${BASH_REMATCH[7]}
   elif [[ $1 =~ $short ]]; then
-    scheme=ssh user=${BASH_REMATCH[2]} host=${BASH_REMATCH[3],,} port='' path=${BASH_REMATCH[4]}
+    scheme=ssh host=${BASH_REMATCH[3],,} port='' path=${BASH_REMATCH[4]}
   else
     return 1
   fi
@@ -49,7 +49,8 @@ concurrentTransfers = 3
 maxRetries = 2
 CONFIG
   if [ -n "$token" ]; then
-    printf 'username=%s\npassword=%s\n' "${user:-x-access-token}" "$token" >credential
+    [[ $token = *:* ]] || token=x-access-token:$token
+    printf 'username=%s\npassword=%s\n' "${token%%:*}" "${token#*:}" >credential
     git config --global "credential.$origin.helper" "!f() { cat '$scratch/credential'; }; f"
   fi
   cat >ssh_config <<CONFIG
