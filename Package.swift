@@ -101,7 +101,7 @@ let layers: [Target] = [
         name: "Outside",
         dependencies: [
             "LinuxPlatform", "Homes", "Alerting", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
-            nioSSL,
+            nioSSL, "Deploying",
         ],
         swiftSettings: strict),
     .target(
@@ -172,7 +172,8 @@ let layers: [Target] = [
 let tests: [Target] = [
     .testTarget(name: "WireTests", dependencies: ["Wire"], swiftSettings: tested),
     .testTarget(
-        name: "OutsideTests", dependencies: ["Outside", "LinuxPlatform", "Alerting", "Wire", nioCore, nioPosix],
+        name: "OutsideTests",
+        dependencies: ["Outside", "LinuxPlatform", "Deploying", "Alerting", "Wire", nioCore, nioPosix],
         swiftSettings: tested),
     .testTarget(
         name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],

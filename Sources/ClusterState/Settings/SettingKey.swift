@@ -37,6 +37,17 @@ public struct SettingKey: Hashable, Comparable, Sendable {
     /// home or a used invitation.
     public var isHomeEntry: Bool { parts.starts(with: Self.homesPrefix) }
 
+    /// The start of the keys of repositories' deploy keys.
+    public static let deployKeyPrefix = ["files", "git", "key"]
+    /// The start of the keys of git servers' pinned SSH keys.
+    public static let hostKeyPrefix = ["files", "git", "host"]
+
+    /// Whether the key starts with ``deployKeyPrefix``. The history leaves these keys out, so no undo deletes one.
+    public var isDeployKey: Bool { parts.starts(with: Self.deployKeyPrefix) }
+
+    /// Whether the key starts with ``hostKeyPrefix``. The history leaves these keys out, so no undo unpins a host.
+    public var isHostKey: Bool { parts.starts(with: Self.hostKeyPrefix) }
+
     /// Orders keys by their parts.
     public static func < (left: SettingKey, right: SettingKey) -> Bool {
         left.parts.lexicographicallyPrecedes(right.parts)

@@ -12,7 +12,6 @@ public struct GitAddress: Hashable, Sendable, CustomStringConvertible {
     public let isSSH: Bool
     /// The host in lower case, without a port. An IPv6 address has its brackets.
     public let host: String
-    private let port: UInt16?
     private let path: String
 
     /// Parses an address; nil if it isn't allowed.
@@ -33,11 +32,8 @@ public struct GitAddress: Hashable, Sendable, CustomStringConvertible {
         rest = rest.dropFirst(host.count)
         if scheme != nil, rest.first == ":" {
             let digits = rest.dropFirst().prefix(while: \.isNumber)
-            guard digits.first != "0", let number = UInt16(digits) else { return nil }
-            port = number
+            guard digits.first != "0", UInt16(digits) != nil else { return nil }
             rest = rest.dropFirst(digits.count + 1)
-        } else {
-            port = nil
         }
         guard rest.popFirst() == (scheme == nil ? ":" : "/"), !rest.isEmpty, rest.first != "-",
             rest.allSatisfy({ Self.isAllowed($0, or: "._~%+@,=/-") })
@@ -54,11 +50,10 @@ public struct GitAddress: Hashable, Sendable, CustomStringConvertible {
         return "\(host)/\(name.dropLast(name.hasSuffix(".git") ? 4 : 0))"
     }
 
-    /// The name under which `known_hosts` lists the server's SSH key.
-    public var knownHostsName: String {
-        let name = host.filter { $0 != "[" && $0 != "]" }
-        guard isSSH, let port, port != 22 else { return name }
-        return "[\(name)]:\(port)"
+    /// Whether `known_hosts` uses `name` for this host, with any port.
+    public func hasKnownHostsName(_ name: String) -> Bool {
+        let bare = host.filter { $0 != "[" && $0 != "]" }
+        return name == bare || name.hasPrefix("[\(bare)]:") && UInt16(name.dropFirst(bare.count + 3)) != nil
     }
 
     private static func host(atStartOf text: Substring) -> Substring? {

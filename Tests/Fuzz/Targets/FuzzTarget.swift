@@ -37,6 +37,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
         connectorReports, tunnelInputs,
         alertInputs,
+        gitAddress, fetchResponse,
         telemetryMessage, eventFile,
         ownerRecord, failoverReport,
         sessionToken, accessRecords,

@@ -4,7 +4,7 @@ internal import Settings
 
 /// A home's credentials, with the homes in which they were set.
 struct SharedCredentials {
-    /// A tunnel, an alert, a mirror, a source, the DNS provider, or the account at the issuer.
+    /// A tunnel, an alert, a mirror, a source, a deploy key, the DNS provider, or the account at the issuer.
     struct Credential {
         let secret: SettingKey
         /// All settings that belong to it.
@@ -18,13 +18,13 @@ struct SharedCredentials {
 
     init(_ store: SettingsStore, own: HomeID) {
         let registers = SettingRegisters(store)
-        let keys = store.values.keys.filter { $0.crossing == .credential }.sorted()
+        let keys = store.values.keys.filter { $0.crossing == .credential && !$0.isHostKey }.sorted()
         self.own = own
         all = keys.filter(\.isSecret).map { secret in
             let section = keys.filter { $0.parts.first == secret.parts.first }
             return Credential(
                 secret: secret,
-                keys: ["tunnel", "mirror", "source"].contains(secret.parts[0]) || secret.isAlertTarget
+                keys: ["tunnel", "mirror", "source", "files"].contains(secret.parts[0]) || secret.isAlertTarget
                     ? [secret] : section,
                 author: registers.author(of: secret) ?? own)
         }

@@ -1,0 +1,36 @@
+import Deploying
+import Outside
+
+/// Targets for the addresses of repositories, and for what the fetch sandbox reports.
+extension FuzzTarget {
+    /// An accepted address can be neither an option nor another transport, and its identity starts with its host.
+    static let gitAddress = FuzzTarget("git-address", maxLength: 600) {
+        ["https://github.com/you/blog", "git@github.com:you/blog.git", "ssh://git@[fd00::1]:2222/a/b"].map {
+            Array($0.utf8)
+        }
+    } check: { bytes throws(Violation) in
+        guard let address = GitAddress(String(decoding: bytes, as: UTF8.self)) else { return }
+        try require(bytes.allSatisfy { $0 > 0x20 && $0 < 0x7F }, "\(address) has a blank or a control character")
+        try require(bytes.first != UInt8(ascii: "-") && !address.host.hasPrefix("-"), "\(address) is an option")
+        try require(address.host.hasPrefix("[") || !address.description.contains("::"), "\(address) names a helper")
+        try require(address.identity.hasPrefix(address.host + "/"), "\(address) has the identity of another host")
+    }
+
+    /// What is shown to people is printable, and only the repository's own host gets a pin.
+    static let fetchResponse = FuzzTarget("fetch-response", maxLength: 4096) {
+        let commit = String(repeating: "a", count: 40)
+        return [
+            "host-key example.org ssh-ed25519 AAAA\nbranch \(commit) main\nok\n",
+            "commit \(commit) A change\nlog Fetched.\narchive 10240\n",
+            "error access https://example.org/a/theme not found\n",
+        ].map { Array($0.utf8) }
+    } check: { bytes throws(Violation) in
+        let address = try require(GitAddress("git@example.org:a/b"), "the address isn't valid")
+        let response = FetchResponse(bytes, from: GitRemote(address, token: "secret-token"))
+        var texts = response.log
+        if case .failure(let failure) = response.result { texts.append(failure.message) }
+        try require(texts.joined().utf8.allSatisfy { (0x20..<0x7F).contains($0) }, "\(texts) isn't printable")
+        try require(response.hostKeys.keys.allSatisfy { $0.contains("example.org") }, "another host is pinned")
+        try require(response.heads.allSatisfy { $0.id.allSatisfy(\.isHexDigit) }, "a commit isn't hexadecimal")
+    }
+}
