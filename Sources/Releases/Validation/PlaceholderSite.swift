@@ -19,13 +19,17 @@ public enum PlaceholderSite {
     public static let files: Set = ["404.html", "bramble.svg", "index.html", "live.js", "style.css"]
 
     /// Whether a release consists only of the placeholder site.
-    public static func isEntireContent(of manifest: Manifest) -> Bool {
-        matchesIndexPage(manifest) && manifest.files.count <= files.count
-            && manifest.files.allSatisfy { files.contains($0.path) }
+    public static func isEntireContent(of manifest: Manifest) -> Bool { isPlaceholder(manifest.files) }
+
+    /// Whether the files of a release are only those of the placeholder site.
+    public static func isPlaceholder(_ entries: Manifest.Entries) -> Bool {
+        hasIndexPage(entries) && entries.count <= files.count && entries.allSatisfy { files.contains($0.path) }
     }
 
     /// Whether a release's `index.html` is the placeholder page.
-    public static func matchesIndexPage(_ manifest: Manifest) -> Bool {
-        manifest.files["index.html"].map { indexPageHashes.contains($0.object) } ?? false
+    public static func matchesIndexPage(_ manifest: Manifest) -> Bool { hasIndexPage(manifest.files) }
+
+    private static func hasIndexPage(_ entries: Manifest.Entries) -> Bool {
+        entries["index.html"].map { indexPageHashes.contains($0.object) } ?? false
     }
 }

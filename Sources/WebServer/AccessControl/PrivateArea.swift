@@ -27,6 +27,9 @@ public struct PrivateArea: Hashable, Sendable {
         return name == last || path.count == components.count && Self.aliases(of: name).contains(last)
     }
 
+    /// Whether the URL or file with this decoded path is in the area.
+    public func covers(path: String) -> Bool { covers(Self.components(of: path)) }
+
     /// Whether the area covers `path` or lies below it.
     func overlaps(_ path: [String]) -> Bool { covers(path) || components.starts(with: path) }
 

@@ -79,7 +79,7 @@ extension ServedSite {
     }
 
     /// The virtual host site that serves `host`; nil for the main site. `host` must be lowercase and without a port.
-    func virtualHostSite(serving host: String) -> ServedSite? {
+    public func virtualHostSite(serving host: String) -> ServedSite? {
         canonicalHost(of: host).flatMap { name in virtualHosts.withLock { $0.sites[name] } }
     }
 }

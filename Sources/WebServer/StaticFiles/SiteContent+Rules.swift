@@ -40,26 +40,44 @@ extension SiteContent {
 
     /// Applies the forced rules (`!` in `_redirects`), which take precedence over files; nil if none matches.
     private func resolveForcedRule(for request: RuleRequest) throws(StoreError) -> Resolution? {
-        let match = redirects.decision(for: request, onlyForced: true) { [index] target in
+        try forcedDecision(for: request).map { (match) throws(StoreError) in try self.resolve(match, for: request) }
+    }
+
+    /// Whether the forced rules let a request for one of a file's URLs get that file. This reads nothing from disk.
+    func forcedRulesAllow(_ file: SiteFile, at request: RuleRequest) -> Bool {
+        switch forcedDecision(for: request) {
+        case nil: !hasForcedError(for: Self.request(request, atPathOf: file))
+        case .rewrite(let path, 200)?: RulePath.decoded(path).flatMap(self.file(servedAt:)) == file
+        default: false
+        }
+    }
+
+    private func forcedDecision(for request: RuleRequest) -> RedirectRules.Decision? {
+        redirects.decision(for: request, onlyForced: true) { [index] target in
             // Avoid a redirect loop between a rule and the trailing-slash redirect, such as `/a` to `/a/` and back.
             guard let path = RulePath.decoded(target), case .redirect(let next) = index.resolve(path) else {
                 return false
             }
             return RulePath.canonical(next.utf8) == request.path
         }
-        return try match.map { (match) throws(StoreError) in try self.resolve(match, for: request) }
     }
 
     /// Applies a forced rule with an error status for the file's own path, so that a removed page is gone at all of its
     /// URLs.
     private func resolveForcedError(of file: SiteFile, _ request: RuleRequest) throws(StoreError) -> Resolution? {
+        let fileRequest = Self.request(request, atPathOf: file)
+        return hasForcedError(for: fileRequest) ? try resolveForcedRule(for: fileRequest) : nil
+    }
+
+    private func hasForcedError(for request: RuleRequest) -> Bool {
+        guard case .rewrite(_, let status)? = redirects.decision(for: request, onlyForced: true) else { return false }
+        return status >= 400
+    }
+
+    private static func request(_ request: RuleRequest, atPathOf file: SiteFile) -> RuleRequest {
         var fileRequest = request
         fileRequest.path = RulePath.canonical(decoded: "/" + file.path)
-        guard case .rewrite(_, let status)? = redirects.decision(for: fileRequest, onlyForced: true), status >= 400
-        else {
-            return nil
-        }
-        return try resolveForcedRule(for: fileRequest)
+        return fileRequest
     }
 
     /// Converts the decision of a matching redirect rule to a ``Resolution``.
@@ -119,6 +137,6 @@ extension SiteContent {
     }
 
     /// The files that configure the server and are never served.
-    private static let ruleFiles = Set(
+    static let ruleFiles = Set(
         ["/_redirects", "/_headers"].flatMap { file in ["", ".gz", ".br", ".zst"].map { file + $0 } })
 }

@@ -30,7 +30,7 @@ final class SiteContent: Sendable {
     private let maxCachedFileSize: UInt64
     private let store: ObjectStore
     private let sentFiles: SentFileSet
-    private let corruptionReporter: CorruptionReporter
+    let corruptionReporter: CorruptionReporter
 
     /// Uncached files up to this size are verified before they are first sent, which takes a millisecond or two. Larger
     /// ones are reported for verification in the background.
