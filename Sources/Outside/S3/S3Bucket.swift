@@ -70,7 +70,9 @@ public struct S3Error: Error, Hashable, Sendable, CustomStringConvertible {
         case changed
         /// The provider doesn't take this request.
         case rejected
-        /// The answer is malformed, or exceeds a limit.
+        /// The bucket has too many objects.
+        case tooLarge
+        /// The answer is malformed.
         case invalidResponse
     }
 

@@ -7,7 +7,10 @@ internal import FoundationEssentials
 public struct S3Client: Sendable {
     /// The max number of requests that one caller should have in flight.
     public static let maxParallelRequests = OutsideHTTPClient.maxConnectionsPerHost
-    private static let maxKeysPerRequest = 1000
+    /// The max number of keys that one request lists or deletes.
+    public static let maxKeysPerRequest = 1000
+    /// The max size of all keys and entity tags of a listing, in bytes.
+    private static let maxListingSize = 48 << 20
 
     private let connection: S3Connection
 
@@ -20,13 +23,14 @@ public struct S3Client: Sendable {
 
     /// Lists all objects whose keys start with `prefix`, in the order of their keys. More than `maxCount` are an error.
     public func list(prefix: String = "", maxCount: Int) async throws(S3Error) -> [S3Object] {
-        var (objects, token, pages) = ([S3Object](), String?.none, 0)
+        var (objects, token, pages, size) = ([S3Object](), String?.none, 0, 0)
         repeat {
             let page = try await page(prefix: prefix, after: token)
             (token, pages) = (page.next, pages + 1)
             objects += page.objects
-            guard objects.count <= maxCount else {
-                throw S3Error(.invalidResponse, "the bucket has more than \(maxCount) objects. Use a prefix")
+            size += page.objects.reduce(0) { $0 + $1.key.utf8.count + $1.etag.utf8.count }
+            guard objects.count <= maxCount, size <= Self.maxListingSize else {
+                throw S3Error(.tooLarge, "the bucket has more than \(maxCount) objects, or 48 MB of names")
             }
             // Pages can be short or empty, but not for ever.
             guard pages <= 100 + objects.count / 10 else {
@@ -99,7 +103,7 @@ public struct S3Client: Sendable {
         if let token { query.append(("continuation-token", token)) }
         let response = try await connection.send(.init(method: "GET", query: query))
         guard let page = S3Response.page(response.body, prefix: connection.bucket.prefix) else {
-            throw S3Error(.invalidResponse, "the answer isn't a list of objects. Is the endpoint the one for S3?")
+            throw S3Error(.invalidResponse, "the endpoint doesn't answer with a list of objects")
         }
         return page
     }
