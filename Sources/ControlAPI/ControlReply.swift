@@ -58,6 +58,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var source: SourceReply?
     /// The results of a test of alerts.
     public var alerts: [AlertTargetStatus]?
+    /// The mirrors, for a `mirror` request.
+    public var mirrors: [MirrorStatus]?
     /// The log lines, if requested.
     public var logs: LogReport?
     /// The result of a `nightly` request.

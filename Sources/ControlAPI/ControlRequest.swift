@@ -61,6 +61,8 @@ public enum ControlRequest: Hashable, Sendable {
     case checkOutside(name: HostName?)
     /// Returns the vitals, the traffic or the events of all nodes.
     case telemetry(TelemetryRequest)
+    /// Syncs the mirrors, or waits for them.
+    case mirror(MirrorRequest)
     /// Reloads the configuration.
     case reload
     /// Reads or changes the cluster's settings.

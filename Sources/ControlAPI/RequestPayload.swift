@@ -22,6 +22,7 @@ struct RequestPayload: Codable {
     var name: String?
     var digest: String?
     var telemetry: TelemetryRequest?
+    var mirror: MirrorRequest?
     var scope: String?
     var access: AccessRequest?
     var config: SettingsRequestPayload?
@@ -33,7 +34,7 @@ struct RequestPayload: Codable {
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
-        case scope, access
+        case scope, access, mirror
         case home, source
         case logs, power
         case pairingAction = "wish"
@@ -68,6 +69,9 @@ struct RequestPayload: Codable {
             return .resign(address: address)
         case "check_outside": return .checkOutside(name: try site.map(Self.validateHost))
         case "test_alert": return .testAlert(name: name)
+        case "mirror":
+            guard let mirror else { throw ParseError(description: "the \"mirror\" with its \"action\" is missing") }
+            return .mirror(mirror)
         case "reload": return .reload
         case "config": return .settings(try (config ?? SettingsRequestPayload(action: "")).request())
         case "home":
@@ -227,6 +231,7 @@ extension RequestPayload {
         case .support: self.init(command: "support")
         case .logs(let request): self.init(command: "logs", logs: request)
         case .testAlert(let name): self.init(command: "test_alert", name: name)
+        case .mirror(let request): self.init(command: "mirror", mirror: request)
         case .reload: self.init(command: "reload")
         case .settings(let request): self.init(command: "config", config: SettingsRequestPayload(request))
         }

@@ -22,7 +22,7 @@ struct Bramble: AsyncParsableCommand {
             Checkout.self,
             Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
             Logs.self, Support.self, Reboot.self, Poweroff.self,
-            Vitals.self, Traffic.self, Events.self,
+            MirrorCommand.self, Vitals.self, Traffic.self, Events.self,
             Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Key.self, Pair.self, Admit.self,
             Home.self, DNS.self, AlertCommand.self, Image.self, Tidy.self, PrintGitSettings.self,
         ])

@@ -98,6 +98,7 @@ final class CommandDispatcher {
             return makeCertificateHandler(at: now).statusReply
         // `ControlSocketHandler` passes these to `SettingsCommandService`.
         case .settings: return .failure("the node thread doesn't handle settings")
+        case .mirror: return .failure("the node thread doesn't handle mirrors")
         case .checkOutside, .testAlert: return .failure("the node thread doesn't run checks")
         case .home: return .failure("the node thread doesn't handle homes")
         case .source: return .failure("the node thread doesn't handle sources")

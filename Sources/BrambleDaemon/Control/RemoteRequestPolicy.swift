@@ -8,7 +8,7 @@ enum RemoteRequestPolicy {
     /// Whether another node may send this request.
     static func allows(_ request: ControlRequest) -> Bool {
         switch request {
-        case .status: true
+        case .status, .mirror: true
         case .source(let request): request.action == .poll
         case .settings(.show): true
         case .power(let request): request.isLocal == true

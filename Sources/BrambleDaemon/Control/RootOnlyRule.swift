@@ -14,6 +14,10 @@ enum RootOnlyRule {
         }
         // The daemon's own user can read the secrets anyway.
         guard userID != geteuid() else { return nil }
+        if edits.contains(where: { $0.key.parts.first == "mirror" }) {
+            return "Nothing was changed. A mirror's settings decide what its key overwrites, so only root may change "
+                + "them. Use sudo."
+        }
         if edits.contains(where: { $0.key.parts.first == "dashboard" }) {
             return "Nothing was changed. Whoever has the dashboard's port gets its sessions, so only root may change "
                 + "[dashboard]. Use sudo."

@@ -7,7 +7,9 @@ internal import Settings
 final class Jobs: Service, SettingsSubscriber {
     /// Creates all jobs.
     private static func makeJobs(_ context: JobContext) -> [any Job] {
-        []
+        [
+            MirrorJob(context)
+        ]
     }
 
     private typealias Call = (job: any Job, call: InProcessControl.Call)

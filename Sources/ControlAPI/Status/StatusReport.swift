@@ -35,6 +35,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var homes: [HomeStatus]?
     /// The tunnels and their connectors; nil if there are none.
     public var tunnels: [TunnelStatus]?
+    /// The buckets that have a copy of a site; nil if there are none.
+    public var mirrors: [MirrorStatus]?
     /// Where the names in `[dns]` point; nil without a DNS provider.
     public var dns: DNSReport?
     /// The repositories and buckets that the cluster follows; nil if there are none.
@@ -89,7 +91,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
-        case forwarding, backup
+        case forwarding, backup, mirrors
         case tunnels, sources
         case problems = "troubles"
         case dns, dashboard, alerts

@@ -5,7 +5,7 @@ extension Route {
     private static let areas: [[Route]] = [
         SiteRoutes.all, AppRoutes.all, SourceRoutes.all,
         StatusRoutes.all,
-        AlertRoutes.all, NightlyRoutes.all,
+        AlertRoutes.all, NightlyRoutes.all, MirrorRoutes.all,
         NodeRoutes.all, LogRoutes.all,
         SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
         TelemetryRoutes.all,

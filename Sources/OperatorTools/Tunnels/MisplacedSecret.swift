@@ -10,6 +10,8 @@ public enum MisplacedSecret {
     private static let alertAdvice =
         "A URL or a token doesn't go on the command line: `bramble alert add NAME` asks for it. See `bramble alert "
         + "--help`."
+    private static let mirrorAdvice =
+        "A secret doesn't go on the command line: `bramble mirror add NAME` asks for it. See `bramble mirror --help`."
 
     /// Returns a message if `bramble tunnel` is given a Cloudflare token. As a path or a URL, errors would show it, and
     /// as part of a command, the settings would.
@@ -23,7 +25,7 @@ public enum MisplacedSecret {
     /// Returns the argument parser's message without the quoted arguments that may be secrets; nil if it has none.
     public static func masking(_ message: String, arguments: [String]) -> String? {
         // Any word can be the token of a tunnel or of an alert.
-        let wordAdvice = ["tunnel": tunnelAdvice, "alert": alertAdvice][arguments.first ?? ""]
+        let wordAdvice = ["tunnel": tunnelAdvice, "alert": alertAdvice, "mirror": mirrorAdvice][arguments.first ?? ""]
         let words = arguments.flatMap { [$0] + $0.split(separator: "=", maxSplits: 1).map(String.init) }
         let masked = words.filter { $0.count >= minLength || wordAdvice != nil && !$0.hasPrefix("--") }
             .reduce(message) { $0.replacing("'\($1)'", with: "'…'") }

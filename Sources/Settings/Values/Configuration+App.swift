@@ -46,7 +46,7 @@ extension Configuration {
         public init() {}
 
         /// `routes` plus a root route for each of `hosts`.
-        var allRoutes: [HostPath] { hosts.map { HostPath(host: $0, path: "/") } + routes }
+        public var allRoutes: [HostPath] { hosts.map { HostPath(host: $0, path: "/") } + routes }
     }
 
     /// Reads each `[[app]]`.

@@ -18,6 +18,9 @@ extension Configuration {
         /// Creates a mirror without a name or a bucket.
         public init() {}
 
+        /// Whether `name` can be a mirror's name.
+        public static func isValidName(_ name: String) -> Bool { (try? App.parseName(.string(name))) != nil }
+
         /// The name and the bucket, for listings.
         public var description: String { "\(name) (\(bucket.displayName))" }
     }

@@ -1,0 +1,148 @@
+internal import Alerting
+internal import ControlAPI
+internal import Homes
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Keeps the buckets of all `[[mirror]]` sections equal to their sites, on one node of all homes.
+final class MirrorJob: Job {
+    /// The delay factor of the alert about a mirror that hasn't failed, but doesn't get its release either.
+    private static let stalledFactor = 30
+
+    private let context: JobContext
+    private let settings: LatestValue<[Configuration.Mirror]>
+    private let requests = LatestValue<[String: MirrorWorker.Requests]>([:])
+
+    init(_ context: JobContext) {
+        self.context = context
+        settings = LatestValue(context.daemonState.snapshot.configuration.mirrors)
+    }
+
+    var scope: JobScope { .allHomes }
+
+    var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.mirrors) { self.apply($0) }] }
+
+    func isEnabled(in configuration: Configuration) -> Bool { !configuration.mirrors.isEmpty }
+
+    func stateKeys(in configuration: Configuration) -> [String] { configuration.mirrors.map(MirrorRecord.key) }
+
+    /// Runs a task for each mirror. A change of its settings restarts only that one.
+    func work() async {
+        var running: [Configuration.Mirror: Task<Void, Never>] = [:]
+        func stop(except mirrors: [Configuration.Mirror]) async {
+            let tasks = running.keys.filter { !mirrors.contains($0) }.compactMap { running.removeValue(forKey: $0) }
+            for task in tasks { task.cancel() }
+            for task in tasks { await task.value }
+        }
+        for await mirrors in settings.values() {
+            await stop(except: mirrors)
+            for mirror in mirrors where running[mirror] == nil {
+                running[mirror] = Task { [context, requests] in
+                    var worker = MirrorWorker(mirror, context: context, requests: requests)
+                    await worker.run()
+                }
+            }
+        }
+        await stop(except: [])
+    }
+
+    // MARK: - Commands
+
+    func handles(_ request: ControlRequest) -> Bool { if case .mirror = request { true } else { false } }
+
+    func allows(_ request: ControlRequest, from home: Home) -> Bool { true }
+
+    func respond(to controlRequest: ControlRequest, from caller: JobCaller) async -> ControlReply {
+        guard case .mirror(let request) = controlRequest else { return .failure("this isn't a request for a mirror") }
+        let mirrors = settings.value.filter { request.name == nil || $0.name == request.name }
+        guard !mirrors.isEmpty else {
+            let subject = request.name == nil ? "no mirror yet" : "no mirror with this name"
+            return .failure("there is \(subject). `bramble mirror add` makes one")
+        }
+        if let reply = await context.forward(controlRequest, from: caller, toWorkerOf: scope) { return reply }
+        if request.action == .sync { requestSync(of: mirrors) }
+        let deadline = ContinuousClock.now + MirrorRequest.maxWait
+        while mirrors.contains(where: isBusy), ContinuousClock.now < deadline {
+            guard await sleepUnlessCancelled(.milliseconds(20)) else { break }
+        }
+        guard mirrors.allSatisfy({ !isBusy($0) || MirrorTarget(of: $0, in: context) != nil }) else {
+            return .failure("the node that does this work can't serve the site now. `bramble status` says why")
+        }
+        var reply = ControlReply.success()
+        reply.mirrors = mirrors.map { mirror in
+            let isBusy = isBusy(mirror)
+            var status = status(of: mirror, context.daemonState.snapshot)
+            if isBusy { status.state = .syncing }
+            return status
+        }
+        return reply
+    }
+
+    private func apply(_ mirrors: [Configuration.Mirror]) {
+        let changed = mirrors.filter { !settings.value.contains($0) }
+        settings.publish(mirrors)
+        requestSync(of: changed)
+    }
+
+    private func requestSync(of mirrors: [Configuration.Mirror]) {
+        requests.update { for mirror in mirrors { $0[mirror.name, default: .init()].asked += 1 } }
+    }
+
+    private func isBusy(_ mirror: Configuration.Mirror) -> Bool {
+        requests.value[mirror.name].map { $0.asked > $0.answered } != false
+            || status(of: mirror, context.daemonState.snapshot).state == .syncing
+    }
+
+    // MARK: - Reports
+
+    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+        let mirrors = statuses(snapshot)
+        report.mirrors = mirrors.isEmpty ? nil : mirrors
+        for mirror in mirrors {
+            if let problem = mirror.problem {
+                report.warnings.append("The mirror \(mirror.name) is out of date. \(problem)")
+            }
+            if let warning = mirror.warning {
+                report.warnings.append("The mirror \(mirror.name) needs you. \(warning)")
+            }
+        }
+    }
+
+    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
+        let mirrors = statuses(snapshot)
+        guard !mirrors.isEmpty else { return }
+        let gauges: [(name: String, help: String, value: (MirrorStatus) -> Double)] = [
+            ("current", "Whether the bucket has the current release.", { $0.state == .current ? 1 : 0 }),
+            ("failing", "Whether the last sync has failed.", { $0.state == .failing ? 1 : 0 }),
+            ("files", "The files of the last release that was copied.", { Double($0.content?.files ?? 0) }),
+            ("bytes", "The size of those files.", { Double($0.content?.bytes ?? 0) }),
+        ]
+        for (name, help, value) in gauges {
+            page.addFamily("bramble_mirror_\(name)", "gauge", help)
+            for mirror in mirrors { page.addSample("bramble_mirror_\(name)", ["mirror": mirror.name], value(mirror)) }
+        }
+    }
+
+    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
+        statuses(snapshot).map { mirror in
+            let state: AlertCondition.State =
+                switch mirror.state {
+                case .current: .ok
+                case .failing: .failing(delayFactor: 2)
+                case .syncing where mirror.progress != nil: .unknown
+                case .syncing, .waiting: .failing(delayFactor: Self.stalledFactor)
+                }
+            let detail = mirror.problem ?? "No node has copied the release. `bramble mirror sync` says why."
+            return AlertCondition(AlertSubject(.mirror, mirror.name), name: mirror.name, state, detail: detail)
+        }
+    }
+
+    private func statuses(_ snapshot: DaemonState.Snapshot) -> [MirrorStatus] {
+        snapshot.configuration.mirrors.map { status(of: $0, snapshot) }
+    }
+
+    private func status(of mirror: Configuration.Mirror, _ snapshot: DaemonState.Snapshot) -> MirrorStatus {
+        MirrorRecord(of: mirror, in: snapshot.node?.records).status(of: mirror, in: context)
+    }
+}

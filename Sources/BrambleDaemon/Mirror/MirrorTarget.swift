@@ -1,0 +1,51 @@
+internal import Deploying
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import WebServer
+internal import Wire
+
+/// All that decides what belongs into a mirror's bucket. It is cheap to get and to compare.
+struct MirrorTarget: Hashable, Sendable {
+    /// The release; nil if the mirror names a host that has no site.
+    let release: ReleaseID?
+    let privatePaths: [String]
+    /// The path prefixes that apps get on the site's host.
+    let appPaths: [String]
+    let options: SiteOptions
+
+    /// Takes the target from what this node serves; nil while it may lack the latest release or settings.
+    init?(of mirror: Configuration.Mirror, in context: JobContext) {
+        let site = Self.site(of: mirror, in: context)
+        guard context.site.suspensionReason == nil, site?.notServingReason == nil else { return nil }
+        (release, options) = (site?.release, site?.options ?? SiteOptions())
+        (privatePaths, appPaths) = Self.paths(of: mirror, in: context)
+    }
+
+    /// A hash that is the same on all nodes while they have the same release and private pages.
+    func fingerprint(in bucket: Configuration.Bucket) -> UInt64 {
+        MirrorMark.hash([bucket.endpoint, bucket.displayName, release?.description ?? ""] + privatePaths)
+    }
+
+    /// Returns the public part of the site that this node serves now; nil if there is none.
+    static func export(of mirror: Configuration.Mirror, in context: JobContext) -> SiteExport? {
+        site(of: mirror, in: context).flatMap { site in
+            SiteExport(of: site, host: mirror.site) { paths(of: mirror, in: context) }
+        }
+    }
+
+    private static func site(of mirror: Configuration.Mirror, in context: JobContext) -> ServedSite? {
+        guard let host = mirror.site else { return context.site }
+        return AppSite.app(of: host) == nil ? context.site.virtualHostSite(serving: host.description) : nil
+    }
+
+    private static func paths(of mirror: Configuration.Mirror, in context: JobContext)
+        -> (privatePaths: [String], appPaths: [String])
+    {
+        let configuration = context.daemonState.snapshot.configuration
+        let appPaths = configuration.apps.flatMap { app -> [String] in
+            (app.path.isEmpty ? [] : [app.path]) + app.allRoutes.filter { $0.host == mirror.site }.map(\.path)
+        }
+        return (configuration.protect.map(\.path).sorted(), appPaths)
+    }
+}

@@ -1,0 +1,179 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+import Settings
+
+struct MirrorCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "mirror",
+        abstract: "Keep a copy of a site in an S3 bucket.",
+        discussion: """
+            One node sends each new release there, without its private pages. It deletes only what it has written.
+
+            EXAMPLES
+              sudo bramble mirror add spare --bucket my-site --key-id AKIAEXAMPLE
+              bramble mirror list
+              bramble mirror sync
+              sudo bramble mirror remove spare
+            """,
+        subcommands: [Add.self, List.self, Sync.self, Remove.self], defaultSubcommand: List.self)
+
+    /// Validates a name, and returns the path of its setting. The error omits the name, which may be a misplaced secret.
+    static func path(for name: String) throws -> String {
+        guard Configuration.Mirror.isValidName(name) else {
+            throw ValidationError("Write a name, such as spare: small letters, digits and hyphens.")
+        }
+        return "mirror.\(name)"
+    }
+
+    /// Waits for a sync and prints the result. Throws exit code 1 if a bucket lacks the current release.
+    static func wait(after action: MirrorRequest.Action, for name: String?, _ options: SettingsOptions) throws {
+        func send(_ action: MirrorRequest.Action) throws -> [MirrorStatus] {
+            try options.daemon.send(.mirror(MirrorRequest(action, name: name)), timeout: MirrorRequest.timeout).mirrors
+                ?? []
+        }
+        var mirrors = try send(action)
+        let progress = ProgressLine()
+        while let busy = mirrors.first(where: { $0.state == .syncing }) {
+            progress.show("\(TerminalText.escape(busy.name)) \(MirrorTable.state(of: busy))")
+            mirrors = try send(.wait)
+        }
+        progress.clear()
+        let failure = MirrorTable.failure(in: mirrors)
+        if let failure, options.json {
+            try Output.writeJSON(["mirrors": mirrors], failure: failure)
+        } else {
+            try options.print(["mirrors": mirrors]) { _ in text(of: mirrors) }
+        }
+        if failure != nil { throw ExitCode(1) }
+    }
+
+    private static func text(of mirrors: [MirrorStatus]) -> String {
+        MirrorTable(mirrors, terminal: .detect(descriptor: STDOUT_FILENO)).text
+    }
+
+    struct Add: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Copy a site to a bucket, or replace a mirror's settings. Then wait for the first sync.",
+            discussion: """
+                This asks for the secret of the access key, or reads it from standard input. Objects that have the \
+                name of a file of the site are overwritten.
+
+                Exit status: 0 if the bucket has the site, 1 if not (the settings stay), 2 if the daemon can't be reached.
+
+                EXAMPLES
+                  sudo bramble mirror add spare --bucket my-site --key-id AKIAEXAMPLE
+                  sudo bramble mirror add blog --site blog.example.org --bucket my-site --prefix blog \\
+                    --endpoint https://s3.example.org --key-id GK31c2 < secret.txt
+                """)
+
+        @Argument(help: "What you call it, such as spare.")
+        var name: String
+
+        @Option(name: .long, help: .init("The name of the bucket, which must exist.", valueName: "name"))
+        var bucket: String
+
+        @Option(name: .long, help: .init("The ID of the access key.", valueName: "id"))
+        var keyId: String
+
+        @Option(name: .long, help: .init("The provider's URL for S3. Default: AWS.", valueName: "url"))
+        var endpoint: String?
+
+        @Option(name: .long, help: "The region. Default: what the provider says.")
+        var region: String?
+
+        @Option(name: .long, help: .init("A folder in the bucket. Default: the whole bucket.", valueName: "folder"))
+        var prefix: String?
+
+        @Option(name: .long, help: .init("The site of this host. Default: the main site.", valueName: "host"))
+        var site: String?
+
+        @Flag(name: .long, help: "Don't wait for the sync.")
+        var noWait = false
+
+        @OptionGroup var options: SettingsOptions
+
+        func validate() throws { _ = try MirrorCommand.path(for: name) }
+
+        func run() throws {
+            let secret: String
+            do throws(FileEditError) { secret = try readSecret() } catch { throw Output.report(error) }
+            let fields = [
+                "bucket": bucket, "key_id": keyId, "secret": secret, "endpoint": endpoint, "region": region,
+                "prefix": prefix, "site": site,
+            ]
+            let value = TOMLNode.table(fields.compactMapValues { $0.map(TOMLNode.string) }).line
+            let request = SettingsRequest.set(path: try MirrorCommand.path(for: name), value: value)
+            if noWait { return try options.change(request) }
+            let change = try options.fetch(\.change, request)
+            if !options.json { Output.write(SettingsText.change(change)) }
+            // A change of the settings starts a sync.
+            try MirrorCommand.wait(after: change.differences.isEmpty ? .sync : .wait, for: name, options)
+        }
+
+        private func readSecret() throws(FileEditError) -> String {
+            let text =
+                isatty(STDIN_FILENO) == 1
+                ? try PassphrasePrompt.readPasted("Paste the secret of the access key: ") : try InputFile.readText("-")
+            let secret = text.trimmed
+            guard !secret.isEmpty else { throw FileEditError("the secret is empty, so nothing was changed.") }
+            return secret
+        }
+    }
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List the mirrors, why one fails, and which rules its bucket can't follow.",
+            discussion: """
+                EXAMPLES
+                  bramble mirror list
+                  bramble mirror list --json
+                """)
+
+        @OptionGroup var options: SettingsOptions
+
+        func run() throws {
+            try options.print(try options.daemon.client.requireStatus().mirrors ?? [], as: MirrorCommand.text)
+        }
+    }
+
+    struct Sync: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Compare the bucket with the release now, repair it, and wait until that is done.",
+            discussion: """
+                Exit status: 0 if every bucket has the current release, 1 if not, 2 if the daemon can't be reached.
+
+                EXAMPLES
+                  bramble mirror sync
+                  bramble mirror sync spare --json
+                """)
+
+        @Argument(help: "The name of one mirror. Default: all.")
+        var name: String?
+
+        @OptionGroup var options: SettingsOptions
+
+        func validate() throws { _ = try name.map(MirrorCommand.path) }
+
+        func run() throws { try MirrorCommand.wait(after: .sync, for: name, options) }
+    }
+
+    struct Remove: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Stop updating a bucket. It keeps its objects, also of pages that become private later.",
+            discussion: """
+                EXAMPLES
+                  sudo bramble mirror remove spare
+                """)
+
+        @Argument(help: "The name of a mirror.")
+        var name: String
+
+        @OptionGroup var options: SettingsOptions
+
+        func validate() throws { _ = try MirrorCommand.path(for: name) }
+
+        func run() throws { try options.change(.unset(path: try MirrorCommand.path(for: name))) }
+    }
+}
