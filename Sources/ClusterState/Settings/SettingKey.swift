@@ -48,6 +48,13 @@ public struct SettingKey: Hashable, Comparable, Sendable {
     /// Whether the key starts with ``hostKeyPrefix``. The history leaves these keys out, so no undo unpins a host.
     public var isHostKey: Bool { parts.starts(with: Self.hostKeyPrefix) }
 
+    /// The start of the keys of the recovery key for backups and its confirmation.
+    public static let backupPrefix = ["files", "backup"]
+
+    /// Whether the key starts with ``backupPrefix``. The history leaves these keys out, so no undo loses the key or
+    /// brings back a replaced one.
+    public var isBackupEntry: Bool { parts.starts(with: Self.backupPrefix) }
+
     /// Orders keys by their parts.
     public static func < (left: SettingKey, right: SettingKey) -> Bool {
         left.parts.lexicographicallyPrecedes(right.parts)

@@ -63,7 +63,8 @@ struct Layer: Sendable {
             name: "Exchange", butNot: ["LinuxPlatform", "NodeCore", "Membership", "VRRP", "DHCP", "Archives"],
             others: ["Crypto", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
         Layer(name: "LinuxPlatform", others: cModules.union(["Glibc", "Synchronization", "SystemPackage"])),
-        Layer(name: "Backups", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto"]),
+        Layer(
+            name: "Backups", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto", "FoundationEssentials"]),
         Layer(name: "Deploying", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto"]),
         Layer(name: "Homes", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto"]),
         Layer(name: "Alerting", isPure: true, butNot: ["NodeCore", "Archives"]),

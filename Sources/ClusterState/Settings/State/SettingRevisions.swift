@@ -34,7 +34,7 @@ public struct SettingRevisions: Sendable {
     }
 
     /// The values in force, with the entries that continue the revisions if this cluster is a home.
-    var valuesForNewCluster: SettingValues {
+    public var valuesForNewCluster: SettingValues {
         guard values.keys.contains(where: \.isHomeEntry) else { return values }
         var carried = values.filter { !$0.key.parts.starts(with: Self.formerPrefix) }
         let (next, settled) = (offset + store.shared.nextNumber, store.settledValues)

@@ -92,7 +92,7 @@ public struct SharedSettings: Hashable, Sendable {
     /// Adds a change to the history without writing any setting.
     mutating func record(_ differences: [SettingsChange.Difference], stamp: ChangeStamp) {
         let differences = differences.filter { !$0.key.isReceipt && !$0.key.isHomeEntry && !$0.key.isProvisionalMarker }
-            .filter { !$0.key.isDeployKey && !$0.key.isHostKey }
+            .filter { !$0.key.isDeployKey && !$0.key.isHostKey && !$0.key.isBackupEntry }
         guard !differences.isEmpty else { return }
         mergeHistory([SettingsChange(stamp: stamp, differences: differences.sorted { $0.key < $1.key })])
     }
