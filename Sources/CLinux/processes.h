@@ -13,11 +13,11 @@
 #define POSIX_SPAWN_SETSID 0x80
 #endif
 
-/* Starts a program in a new session, with default signal handling and scheduling, and / as its working directory. stdin
-   is /dev/null, stdout and stderr go to `output`, and all other descriptors are closed. Returns 0 or an errno, also if
-   the program is missing or not executable. */
+/* Starts a program in a new session, with default signal handling and scheduling, and / as its working directory. It
+   gets `input` (-1 for /dev/null), `output`, `errors` and `extra` (-1 for none) as its descriptors 0 to 3, and all others
+   are closed. Returns 0 or an errno, also if the program is missing or not executable. */
 static inline int bramble_spawn(pid_t *child, const char *path, char *const arguments[], char *const environment[],
-                                int output) {
+                                int input, int output, int errors, int extra) {
     posix_spawnattr_t attributes;
     posix_spawn_file_actions_t files;
     struct sched_param default_priority;
@@ -39,10 +39,12 @@ static inline int bramble_spawn(pid_t *child, const char *path, char *const argu
     if (code == 0)
         code = posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK |
                                                          POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSCHEDULER);
-    if (code == 0) code = posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
+    if (code == 0 && input < 0) code = posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0);
+    if (code == 0 && input >= 0) code = posix_spawn_file_actions_adddup2(&files, input, 0);
     if (code == 0) code = posix_spawn_file_actions_adddup2(&files, output, 1);
-    if (code == 0) code = posix_spawn_file_actions_adddup2(&files, output, 2);
-    if (code == 0) code = posix_spawn_file_actions_addclosefrom_np(&files, 3);
+    if (code == 0) code = posix_spawn_file_actions_adddup2(&files, errors, 2);
+    if (code == 0 && extra >= 0) code = posix_spawn_file_actions_adddup2(&files, extra, 3);
+    if (code == 0) code = posix_spawn_file_actions_addclosefrom_np(&files, extra >= 0 ? 4 : 3);
     if (code == 0) code = posix_spawn_file_actions_addchdir_np(&files, "/");
     if (code == 0) code = posix_spawn(child, path, &files, &attributes, arguments, environment);
     posix_spawn_file_actions_destroy(&files);

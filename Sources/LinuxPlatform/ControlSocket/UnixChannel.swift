@@ -48,6 +48,9 @@ public final class UnixChannel: Sendable {
         return poll(&pollDescriptor, 1, 0) == 0
     }
 
+    /// The effective user ID that the peer had when it connected; nil if the kernel doesn't tell.
+    public var peerUserID: UInt32? { socket.peerUserID }
+
     /// The file descriptor to poll for reading. It also becomes ready when the peer disconnects.
     public var descriptor: Int32 { socket.rawValue }
 

@@ -32,12 +32,7 @@ public final class UnixConnection {
     public var bufferedByteCount: Int { partialLine.count + pending.count }
 
     /// The effective user ID that the peer had when it connected; nil if the kernel doesn't tell.
-    public var peerUserID: UInt32? {
-        // struct ucred: process, user and group.
-        var credentials = [UInt32](repeating: .max, count: 3)
-        var length = socklen_t(MemoryLayout<UInt32>.size * credentials.count)
-        return getsockopt(socket.rawValue, SOL_SOCKET, SO_PEERCRED, &credentials, &length) == 0 ? credentials[1] : nil
-    }
+    public var peerUserID: UInt32? { socket.peerUserID }
 
     /// Reads the available lines. Throws EMSGSIZE for a line longer than `maxLineLength`; close the connection then.
     public func receive(maxLineLength: Int = UnixConnection.maxLineLength) throws(SystemError) -> Received {

@@ -34,6 +34,14 @@ public struct Descriptor: ~Copyable, Sendable {
     /// Connects a Unix socket. Returns 0 or the errno.
     borrowing func connect(to path: String) -> Int32 { bramble_connect_unix(rawValue, path) == 0 ? 0 : errno }
 
+    /// The effective user ID that a Unix socket's peer had when it connected; nil if the kernel doesn't tell.
+    var peerUserID: UInt32? {
+        // struct ucred: process, user and group.
+        var credentials = [UInt32](repeating: .max, count: 3)
+        var length = socklen_t(MemoryLayout<UInt32>.size * credentials.count)
+        return getsockopt(rawValue, SOL_SOCKET, SO_PEERCRED, &credentials, &length) == 0 ? credentials[1] : nil
+    }
+
     /// Calls flock(2) with an operation such as LOCK_EX or LOCK_UN. Returns 0 or the errno.
     @discardableResult
     borrowing func lock(_ operation: Int32) -> Int32 { flock(rawValue, operation) == 0 ? 0 : errno }

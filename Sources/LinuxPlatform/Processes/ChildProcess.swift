@@ -3,7 +3,7 @@ internal import Glibc
 
 /// A child process of the daemon, in its own session so that it can be killed together with its descendants.
 ///
-/// It inherits no descriptors except its output pipe. It is started with `posix_spawn`, which copies neither memory nor
+/// It inherits no descriptors except its output pipe and those that it is given. It is started with `posix_spawn`, which copies neither memory nor
 /// held locks.
 ///
 /// The daemon doesn't use swift-subprocess, which spawns from its own worker thread. Capabilities are per thread, so a
@@ -25,6 +25,16 @@ public final class ChildProcess {
         }
     }
 
+    /// The descriptors of a child that is a filter. The output pipe then only gets its standard error.
+    public struct Descriptors: Sendable {
+        /// Its standard input.
+        let input: Int32
+        /// Its standard output.
+        let output: Int32
+        /// Its descriptor 3.
+        let extra: Int32
+    }
+
     private let pid: pid_t
     private let output: Descriptor
     private let pidfd: Descriptor?
@@ -33,7 +43,7 @@ public final class ChildProcess {
     ///
     /// `environment` is the complete environment, as "NAME=value" strings. Also throws if the program is missing or not
     /// executable.
-    public init(_ arguments: [String], environment: [String]) throws(SystemError) {
+    public init(_ arguments: [String], environment: [String], descriptors: Descriptors? = nil) throws(SystemError) {
         guard let path = arguments.first else {
             throw SystemError(operation: "start a program without a name", code: EINVAL)
         }
@@ -46,7 +56,9 @@ public final class ChildProcess {
         var envp: [UnsafeMutablePointer<CChar>?] = environment.map { text in strdup(text) } + [nil]
         defer { for text in argv + envp { free(text) } }
         var childPID = pid_t()
-        let code = bramble_spawn(&childPID, path, &argv, &envp, writeEnd.rawValue)
+        let code = bramble_spawn(
+            &childPID, path, &argv, &envp, descriptors?.input ?? -1, descriptors?.output ?? pipeEnds[1],
+            writeEnd.rawValue, descriptors?.extra ?? -1)
         guard code == 0 else { throw SystemError(operation: "start \(path)", code: code) }
         pid = childPID
         output = readEnd
