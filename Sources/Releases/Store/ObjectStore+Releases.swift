@@ -127,6 +127,7 @@ extension ObjectStore {
         var kept = Set(wanted)
         if let active = try active { kept.insert(active) }
         kept.formUnion(directory.pinnedReleases.withLock { $0 })
+        for held in directory.heldReleases.withLock({ $0 }).values { kept.formUnion(held) }
         var referenced = ReferencedObjects()
         let transfers = directory.transfers.withLock { $0 }
         if let latest = transfers.lastCompleted, (try? verifyManifest(latest)) != nil { kept.insert(latest) }

@@ -25,6 +25,8 @@ final class StoreDirectory: Sendable {
     let activationLock = Mutex<Void>(())
     /// Releases that garbage collection must keep because they are about to be published.
     let pinnedReleases = Mutex<Set<ReleaseID>>([])
+    /// The releases of each `ReleaseHold`.
+    let heldReleases = Mutex<[ObjectIdentifier: Set<ReleaseID>]>([:])
     /// Objects that garbage collection must keep although no release references them yet.
     let pinnedObjects = PinnedObjects()
     /// The inbound transfers from other nodes.
