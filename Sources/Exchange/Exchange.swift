@@ -23,6 +23,8 @@ public final class Exchange: Sendable {
     /// The maximum size of the reply to a control request.
     package static let maxControlReplyBytes = 2 << 20
 
+    /// Long responses, from peers and for them.
+    package let streams: PeerStreams
     private let port: UInt16
     private let localNode: @Sendable () -> NodeID
     private let settings: Settings
@@ -69,6 +71,7 @@ public final class Exchange: Sendable {
         self.logger = logger
         (self.settings, self.visitStatistics, self.appPort) = (settings, visitStatistics, appPort)
         pool = ExchangeConnectionPool(keys: keys)
+        streams = PeerStreams(pool: pool)
     }
 
     /// The bound port; nil while the exchange is not listening.
@@ -99,7 +102,7 @@ public final class Exchange: Sendable {
         boundPort.withLock { $0 = socket.localAddress?.port.flatMap(UInt16.init(exactly:)) }
         let server = ExchangeServer(
             store: store, keys: keys, arrivals: arrivals, sentCounter: sentCounter, visitStatistics: visitStatistics,
-            controlHandler: controlHandler.withLock { $0 })
+            controlHandler: controlHandler.withLock { $0 }, streams: streams)
         await withDiscardingTaskGroup { group in
             for await connection in accepted { group.addTask { await server.serve(connection) } }
             group.cancelAll()

@@ -22,7 +22,7 @@ extension ExchangeConnection {
                 try await ExchangeThreads.runBlocking {
                     Self.applyDelta(payload.elements, known: known, store: store)
                 }
-            case .unsupported, .chunk, .visits, .control: throw StreamError.malformed
+            case .unsupported, .chunk, .visits, .control, .streamData, .streamEnd: throw StreamError.malformed
             }
         guard kind == .absent || manifest?.id == release else { throw StreamError.malformed }
         return manifest
@@ -77,12 +77,12 @@ extension ExchangeConnection {
         return try await stream.read(count).elements
     }
 
-    private func sendRequest(_ kind: Frames.RequestKind, _ payload: [UInt8]) async throws {
+    func sendRequest(_ kind: Frames.RequestKind, _ payload: [UInt8]) async throws {
         let frame = ByteBuffer(bytes: Frames.header(kind.rawValue, count: payload.count) + payload)
         try await stream.closingWhenCancelled(stream.write(frame))
     }
 
-    private mutating func readResponseHeader() async throws -> (Frames.ResponseKind, count: Int) {
+    mutating func readResponseHeader() async throws -> (Frames.ResponseKind, count: Int) {
         var header = try await stream.read(Frames.headerBytes)
         guard let kind = header.readInteger().flatMap({ Frames.ResponseKind(rawValue: $0) }),
             let count = header.readInteger(as: UInt32.self)

@@ -32,8 +32,13 @@ final class ExchangeConnectionPool: Sendable {
 
     /// Returns a pooled or new connection to a peer. The caller must check it in or close it.
     func checkOut(to peer: Wire.SocketAddress) async throws -> ExchangeConnection {
+        if let connection = takeIdle(to: peer, keys()) { return connection }
+        return try await connect(to: peer)
+    }
+
+    /// Returns a new connection to a peer.
+    func connect(to peer: Wire.SocketAddress) async throws -> ExchangeConnection {
         let sealingKeys = keys()
-        if let connection = takeIdle(to: peer, sealingKeys) { return connection }
         // Try each key, because the peer may not have the newest one yet.
         for key in sealingKeys.keys.dropLast() {
             do { return try await open(to: peer, with: key) } catch StreamError.keyRefused {}

@@ -11,6 +11,7 @@ struct ExchangeServer: Sendable {
     let sentCounter: SentByteCounter
     let visitStatistics: @Sendable () -> [UInt8]
     let controlHandler: Exchange.ControlHandler?
+    let streams: PeerStreams
 
     /// Responds to requests until the connection closes.
     func serve(_ connection: PeerConnection) async {
@@ -34,6 +35,7 @@ struct ExchangeServer: Sendable {
                 case .control:
                     let reply = await controlHandler?(request)
                     try await send(reply == nil ? .unsupported : .control, reply ?? [], on: stream)
+                case .stream: try await streams.respond(to: request, on: stream)
                 case nil: try await send(.unsupported, [], on: stream)
                 }
             }

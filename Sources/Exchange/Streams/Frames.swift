@@ -26,6 +26,8 @@ enum Frames {
         case visits = 16
         /// A request for the peer's daemon, as JSON.
         case control = 17
+        /// A request for a service of ``PeerStreams``: the service's name with a length byte, and its input.
+        case stream = 18
     }
 
     enum ResponseKind: UInt8 {
@@ -42,6 +44,10 @@ enum Frames {
         case visits = 16
         /// The daemon's reply, as JSON.
         case control = 17
+        /// The next bytes of a stream.
+        case streamData = 18
+        /// The end of a stream, with its trailer.
+        case streamEnd = 19
     }
 
     static func header(_ kind: UInt8, count: Int) -> [UInt8] {
