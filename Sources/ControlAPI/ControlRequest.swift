@@ -67,6 +67,8 @@ public enum ControlRequest: Hashable, Sendable {
     case reload
     /// Reads or changes the cluster's settings.
     case settings(SettingsRequest)
+    /// Shows, replaces or confirms the recovery key for backups.
+    case backup(BackupRequest)
     /// Lists, links or removes homes.
     case home(HomeRequest)
     /// Polls or deploys a source, or returns its log or its deploy key.

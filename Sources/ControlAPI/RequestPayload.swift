@@ -25,6 +25,7 @@ struct RequestPayload: Codable {
     var mirror: MirrorRequest?
     var scope: String?
     var access: AccessRequest?
+    var backup: BackupRequest?
     var config: SettingsRequestPayload?
     var home: HomeRequest?
     var source: SourceRequest?
@@ -34,7 +35,7 @@ struct RequestPayload: Codable {
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
-        case scope, access, mirror
+        case scope, access, backup, mirror
         case home, source
         case logs, power
         case pairingAction = "wish"
@@ -114,6 +115,9 @@ struct RequestPayload: Codable {
                 name: try TokenValidator.validateName(name), digest: try TokenValidator.validateDigest(digest),
                 scope: try TokenValidator.validateScope(scope))
         case "access": return .access(try AccessRequest.validate(access))
+        case "backup":
+            guard let backup else { throw ParseError(description: "the \"backup\" with its \"action\" is missing") }
+            return .backup(backup)
         case "tokens": return .tokens
         case "certificate": return .certificate
         case "renew_certificate": return .renewCertificate
@@ -219,6 +223,7 @@ extension RequestPayload {
         case .newToken(let name, let digest, let scope):
             self.init(command: "new_scoped_token", name: name, digest: digest, scope: scope.description)
         case .access(let request): self.init(command: "access", access: request)
+        case .backup(let request): self.init(command: "backup", backup: request)
         case .tokens: self.init(command: "tokens")
         case .revokeToken(let name): self.init(command: "revoke_token", name: name)
         case .certificate: self.init(command: "certificate")

@@ -99,6 +99,7 @@ final class CommandDispatcher {
         // `ControlSocketHandler` passes these to `SettingsCommandService`.
         case .settings: return .failure("the node thread doesn't handle settings")
         case .mirror: return .failure("the node thread doesn't handle mirrors")
+        case .backup: return .failure("the node thread doesn't make backups")
         case .checkOutside, .testAlert: return .failure("the node thread doesn't run checks")
         case .home: return .failure("the node thread doesn't handle homes")
         case .source: return .failure("the node thread doesn't handle sources")

@@ -34,6 +34,12 @@ enum RootOnlyRule {
             + "them. Use sudo."
     }
 
+    /// Returns why this user may have neither a backup nor the recovery key; nil if they may.
+    static func refusalOfBackup(by userID: UInt32?) -> String? {
+        // The daemon's own user can read the secrets anyway.
+        userID == 0 || userID == geteuid() ? nil : "A backup has all secrets, so this needs root. Use sudo."
+    }
+
     /// Returns why this user may not send this request; nil if they may.
     ///
     /// Every node can change the SSH keys, and a cluster that joins another takes that cluster's keys.
@@ -42,6 +48,7 @@ enum RootOnlyRule {
     {
         switch request {
         case .admit, .pair(.open), .pair(.join): break
+        case .backup(let request) where request.action != .keyStatus: return refusalOfBackup(by: userID)
         case .access(.setupReport), .access(.setPassword(.read, _)): return nil
         case .access, .newToken(_, _, .admin):
             return userID == 0

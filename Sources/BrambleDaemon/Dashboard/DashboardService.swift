@@ -16,7 +16,7 @@ struct DashboardService: Service {
     private let daemonState: DaemonState
 
     init(
-        certificates: CertificateManager, topics: [StreamTopic], releases: DashboardReleases,
+        certificates: CertificateManager, topics: [StreamTopic], releases: DashboardReleases, backups: DashboardBackups,
         access: AccessService, daemonState: DaemonState, logger: Logger
     ) {
         server = DashboardServer(
@@ -28,6 +28,7 @@ struct DashboardService: Service {
         backend.passwords = access.passwords
         backend.topics += topics
         backend.releases = releases
+        backend.backups = backups
         backend.connectors = CloudflaredInstaller(daemonState: daemonState)
         backend.caCertificate = { certificates.caCertificate }
         self.backend = backend

@@ -14,6 +14,7 @@ struct JobContext: Sendable {
     let releaseManager: ReleaseManager
     /// Publishes a release on all nodes. Its `publish` blocks.
     let publisher: FolderPublisher
+    let backups: BackupCreator
     let site: ServedSite
     let files: NodeFiles
     let logger: Logger

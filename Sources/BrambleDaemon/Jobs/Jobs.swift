@@ -8,7 +8,8 @@ final class Jobs: Service, SettingsSubscriber {
     /// Creates all jobs.
     private static func makeJobs(_ context: JobContext) -> [any Job] {
         [
-            MirrorJob(context)
+            MirrorJob(context),
+            BackupJob(context),
         ]
     }
 

@@ -49,6 +49,7 @@ struct Bootstrap {
         let folderPublisher: FolderPublisher
         let activator: ReleaseActivator
         let scrubber: StoreScrubber
+        let backups: BackupCreator
         let publishServer: PublishSocketServer
         let mdns: MDNSService
         let fileWriter: NodeFileWriter
@@ -73,10 +74,14 @@ struct Bootstrap {
                 previouslyListed: SiteReplication.listedReleases(in: savedSiteState),
                 releaseManager: releaseManager,
                 clusterPublisher: clusterPublisher, daemonState: daemonState, logger: logger)
+            backups = BackupCreator(store: store, daemonState: daemonState) { [scrubber] in
+                scrubber.scheduleVerification($0, isBroken: true)
+            }
             publishServer = try PublishSocketServer(
                 path: PublishSocket.path(forControlSocket: configuration.node.controlSocket), store: store,
                 logger: logger,
                 freeSpaceAdvice: { [releaseManager] in releaseManager.freeSpaceAdvice() },
+                backUp: { [backups] in backups.commands.continuation.yield($0) },
                 compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
                 publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
             releasePortMonitor = try ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)
@@ -134,6 +139,7 @@ struct Bootstrap {
             uploads: uploads, comparisons: folderPublisher.comparisons, daemonState: daemonState, logger: logger)
         let dashboard = DashboardService(
             certificates: certificates, topics: telemetry.topics, releases: dashboardReleases,
+            backups: DashboardBackups(creator: backups, events: daemonState.events),
             access: AccessService(files: files, daemonState: daemonState, mailbox: mailbox, logger: logger),
             daemonState: daemonState, logger: logger)
         let internet = InternetServices(daemonState: daemonState, logger: logger)
@@ -162,7 +168,7 @@ struct Bootstrap {
         let jobs = Jobs(
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
-                publisher: folderPublisher, site: site, files: files, logger: logger))
+                publisher: folderPublisher, backups: backups, site: site, files: files, logger: logger))
         jobSettings.set(jobs)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)
         let reload = ReloadService(

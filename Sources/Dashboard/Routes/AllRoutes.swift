@@ -9,6 +9,7 @@ extension Route {
         NodeRoutes.all, LogRoutes.all,
         SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
         TelemetryRoutes.all,
+        BackupRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,
     ]
 }

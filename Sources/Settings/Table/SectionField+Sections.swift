@@ -77,6 +77,10 @@ extension SectionField<Configuration.App> {
                 isSecret: true,
                 help: "environment variables for a program that Bramble runs: `{ DATABASE_URL = \"…\" }`. The values "
                     + "are secret. At most 100 variables, 16 KB for each value and 32 KB for the whole app"),
+            Self(
+                "save_state", \.savesState, .boolean,
+                help: "whether [backups](backup.md#apps-state) include the state folders of a program that Bramble runs"
+            ),
             Self("start_timeout", \.startTimeout, timeout, help: "how long a new version may take until it answers"),
             Self(
                 "connect_timeout", \.connectTimeout, .duration(from: .milliseconds(10), to: .seconds(60)),

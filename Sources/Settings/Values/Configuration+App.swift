@@ -31,6 +31,8 @@ extension Configuration {
         public var memoryLimit: Int?
         /// The environment variables of a published program. The values are secret.
         public var environment: [String: String] = [:]
+        /// Whether backups include the state folders of a published program.
+        public var savesState = true
         /// How long a newly started program may take to respond.
         public var startTimeout = Duration.seconds(60)
         /// How long connecting to an upstream may take.

@@ -49,6 +49,8 @@ struct PublishSession {
     let store: ObjectStore
     let publish: PublishHandler
     let compare: CompareHandler
+    /// Takes over the connection of `bramble backup create`.
+    let backUp: @Sendable (UnixChannel) -> Void
     /// Returns a message that suggests what to remove from a full disk.
     let freeSpaceAdvice: @Sendable () -> String?
     let logger: Logger
@@ -69,6 +71,7 @@ struct PublishSession {
                 compare(request, channel)
                 return channel.close()
             }
+            if (try? JSONCoding.decode(BackupFileRequest.self, from: line.utf8)) == .init() { return backUp(channel) }
             let header = try decodeHeader(in: line)
             guard let source = channel.takeFile() else { throw .protocolError }
             var assembler = SiteAssembler(

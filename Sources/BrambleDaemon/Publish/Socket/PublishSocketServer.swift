@@ -19,6 +19,7 @@ final class PublishSocketServer: ThreadService {
     private let store: ObjectStore
     private let logger: Logger
     private let publish: PublishHandler
+    private let backUp: @Sendable (UnixChannel) -> Void
     private let compare: CompareHandler
     private let freeSpaceAdvice: @Sendable () -> String?
     private let wakeUp: EventFD
@@ -34,9 +35,11 @@ final class PublishSocketServer: ThreadService {
     /// concurrently. `freeSpaceAdvice` suggests what to remove from a full disk.
     init(
         path: String, store: ObjectStore, logger: Logger, freeSpaceAdvice: @escaping @Sendable () -> String? = { nil },
+        backUp: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
         compare: @escaping CompareHandler, publish: @escaping PublishHandler
     ) throws(SystemError) {
         self.freeSpaceAdvice = freeSpaceAdvice
+        self.backUp = backUp
         self.compare = compare
         self.path = path
         self.store = store
@@ -85,7 +88,8 @@ final class PublishSocketServer: ThreadService {
             return true
         }
         let session = PublishSession(
-            channel: channel, store: store, publish: publish, compare: compare, freeSpaceAdvice: freeSpaceAdvice,
+            channel: channel, store: store, publish: publish, compare: compare, backUp: backUp,
+            freeSpaceAdvice: freeSpaceAdvice,
             logger: logger)
         guard isAccepted else { return session.rejectAsBusy() }
         do throws(SystemError) {

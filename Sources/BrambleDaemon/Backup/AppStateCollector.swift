@@ -1,0 +1,115 @@
+internal import Backups
+internal import ControlAPI
+internal import Exchange
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Gets the apps' state folders from all nodes, and gives this node's to the others.
+///
+/// A request is an app's name, or empty for the sizes of all folders. The response is the folder's tar.
+struct AppStateCollector: Sendable {
+    /// What a node says at the end of its response.
+    private struct Trailer: Codable, Sendable {
+        var sizes: [String: UInt64]?
+        var changed: Bool?
+        var problem: String?
+    }
+
+    /// The name of the service in `PeerStreams`.
+    static let service = "app-state"
+    /// How long a node may be silent. Measuring a large folder on a card takes a while.
+    private static let timeout = Duration.seconds(120)
+    private static let maxProblemLength = 300
+
+    let daemonState: DaemonState
+    var helper = StorageHelper()
+
+    /// Lists the state folders of these apps. `failures` has a sentence for each node that didn't tell.
+    func survey(_ apps: Set<String>, of node: NodeSnapshot) async -> (
+        states: [BackupIndex.AppState], failures: [String]
+    ) {
+        let members = node.members.sorted { ($0.info.name, $0.id) < ($1.info.name, $1.id) }
+        let trailers = await NodeRPC.map(members) { member in
+            (try? await request("", from: member.id) { _ in }) ?? Trailer(problem: "the backup was cancelled")
+        }
+        var states: [BackupIndex.AppState] = []
+        var failures = node.unseenPeers.map { (name: $0.name, problem: NodeRPCError.down.message(node: $0.name)) }
+        for (member, trailer) in zip(members, trailers) {
+            if let problem = trailer.problem { failures.append((member.info.name, problem)) }
+            states += apps.sorted().compactMap { app in
+                trailer.sizes?[app].map { .init(app: app, node: member.info.name, nodeID: member.id, bytes: $0) }
+            }
+        }
+        return (states, failures.map { "The state of the apps on \($0.name) is missing: \($0.problem)." })
+    }
+
+    /// Passes a state folder's tar to `sink`. Only throws what `sink` throws, or on cancellation.
+    func read(_ state: BackupIndex.AppState, to sink: PeerStreams.Sink) async throws -> AppStateEnd {
+        guard let node = NodeID(state.nodeID) else { return AppStateEnd(problem: "its node is unknown") }
+        let trailer = try await request(state.app, from: node, to: sink)
+        return AppStateEnd(hasChanged: trailer.changed == true, problem: trailer.problem)
+    }
+
+    /// Responds to a peer's request.
+    func respond(to request: [UInt8], send: PeerStreams.Sink) async throws -> [UInt8] {
+        try JSONCoding.encode(try await readLocal(String(decoding: request, as: UTF8.self), to: send))
+    }
+
+    private func request(_ app: String, from id: NodeID, to sink: PeerStreams.Sink) async throws -> Trailer {
+        let node = daemonState.snapshot.node
+        if id == node?.session.node { return try await readLocal(app, to: sink) }
+        guard let member = node?.members.first(where: { $0.id == id }) else {
+            return Trailer(problem: "that node has left the cluster")
+        }
+        func failure(_ error: NodeRPCError) -> Trailer { Trailer(problem: error.message(node: member.info.name)) }
+        guard member.state.isPresent else { return failure(.down) }
+        guard member.info.replicatesSite else { return failure(.olderVersion) }
+        guard let address = member.address, let exchange = daemonState.exchange.value else {
+            return failure(.unreachable)
+        }
+        let peer = Peer(node: id, address: ReleasePort.address(forGossip: address))
+        do {
+            let bytes = try await exchange.streams.read(
+                Self.service, request: Array(app.utf8), from: peer, timeout: Self.timeout, to: sink)
+            guard var trailer = try? JSONCoding.decode(Trailer.self, from: bytes) else { return failure(.unreachable) }
+            trailer.problem = trailer.problem.map {
+                String(decoding: $0.utf8.prefix(Self.maxProblemLength), as: UTF8.self)
+            }
+            return trailer
+        } catch let error as ControlCallError {
+            try Task.checkCancellation()
+            return failure(error == .unsupported ? .olderVersion : .unreachable)
+        }
+    }
+
+    private func readLocal(_ app: String, to sink: PeerStreams.Sink) async throws -> Trailer {
+        try await BlockingThread.run(name: "bramble-state") {
+            do {
+                guard !app.isEmpty else { return Trailer(sizes: try helper.stateSizes()) }
+                return try await copy(try helper.readState(of: app), to: sink)
+            } catch let error as SinkError {
+                throw error.cause
+            } catch {
+                try Task.checkCancellation()
+                return Trailer(problem: String("\(error)".prefix(Self.maxProblemLength)))
+            }
+        }
+    }
+
+    /// Keeps a failure of the destination, which may be a `StorageError` too, apart from one of the state folder.
+    private struct SinkError: Error { let cause: any Error }
+
+    private func copy(_ stream: StorageStream, to sink: PeerStreams.Sink) async throws -> Trailer {
+        try await withTaskCancellationHandler {
+            while let bytes = try stream.read() {
+                do { try await sink(bytes[...]) } catch { throw SinkError(cause: error) }
+            }
+            return Trailer(changed: stream.filesChanged)
+        } onCancel: {
+            stream.cancel()
+        }
+    }
+}

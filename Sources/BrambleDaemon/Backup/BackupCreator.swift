@@ -1,0 +1,127 @@
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Synchronization
+internal import Wire
+
+/// Makes encrypted backups of the cluster, on any node. It writes nothing to the disk, and is idle between backups.
+final class BackupCreator: Sendable {
+    /// Takes the next bytes of the file. It runs on the backup's own thread, and may block.
+    typealias Sink = (ArraySlice<UInt8>) async throws -> Void
+
+    let states: AppStateCollector
+    /// The connections of `bramble backup create`, which `BackupJob` serves.
+    let commands = AsyncStream.makeStream(of: UnixChannel.self)
+    private let store: ObjectStore
+    private let daemonState: DaemonState
+    private let onCorruption: @Sendable (ObjectID) -> Void
+    private let runningCount = Mutex(0)
+
+    /// Enough for a nightly backup and a download. Each holds a manifest, and runs `age`.
+    private static let maxRunning = 2
+
+    /// `onCorruption` gets an object that doesn't match its hash, to have it repaired.
+    init(
+        store: ObjectStore, daemonState: DaemonState,
+        onCorruption: @escaping @Sendable (ObjectID) -> Void
+    ) {
+        (self.store, self.daemonState, self.onCorruption) = (store, daemonState, onCorruption)
+        states = AppStateCollector(daemonState: daemonState)
+    }
+
+    /// Returns the node's state and the key. Throws if no backup can be made now.
+    @discardableResult
+    func checkReadiness() throws(BackupError) -> (node: NodeSnapshot, key: RecoveryKey) {
+        guard let node = daemonState.snapshot.node, node.hasCurrentSettings else {
+            throw .failed(
+                "This node doesn't have the cluster's settings yet. Try again in a moment, or on another node.")
+        }
+        guard let key = StoredRecoveryKey(node.settings.values).key else {
+            throw .failed("The cluster has no recovery key yet. Make one with `sudo bramble backup key`, and save it.")
+        }
+        guard AgeProcess.isInstalled else { throw .failed(AgeProcess.missingMessage) }
+        return (node, key)
+    }
+
+    /// Writes a backup to `sink`. Throws a `BackupError`, a `CancellationError`, or what `sink` throws.
+    func create(to sink: Sink) async throws -> CreatedBackup {
+        let (node, key) = try checkReadiness()
+        defer { runningCount.withLock { $0 -= 1 } }
+        let count = runningCount.withLock { count in
+            count += 1
+            return count
+        }
+        guard count <= Self.maxRunning else {
+            throw BackupError.failed("This node is making other backups. Try again when they're done.")
+        }
+        return try await BlockingThread.run(name: "bramble-backup") { try await write(node, key: key, to: sink) }
+    }
+
+    private func write(_ node: NodeSnapshot, key: RecoveryKey, to sink: Sink) async throws -> CreatedBackup {
+        let configuration = daemonState.snapshot.configuration
+        let name = configuration.node.name
+        let planner = BackupPlanner(node: node, nodeName: name, store: store)
+        let hold = ReleaseHold(planner.releases, in: store)
+        defer { hold.release() }
+        var index = BackupIndex(
+            time: UInt64(clamping: (WallClock.unixMilliseconds ?? 0) / 1000), program: Version.current, node: name)
+        index.nodes = (node.members.map(\.info.name) + node.unseenPeers.map(\.name)).sorted()
+        try planner.addSites(to: &index)
+        await addStates(of: configuration.apps, node, to: &index)
+        let source = StoreBackupSource(store: store, states: states)
+        let cluster = ClusterSnapshot(
+            settings: node.settings, records: node.records, leaseIdentity: node.lease?.identity.seed)
+        do {
+            try BackupWriter.measure(&index, in: source)
+            let age = try AgeProcess(.encrypt, identity: key.secret)
+            var writer = BackupWriter(index: index, source: source)
+            let summary = try await writer.write(cluster, settingsText: Self.text(of: node.settings)) { plain in
+                try Task.checkCancellation()
+                let encrypted = try age.process(plain)
+                if !encrypted.isEmpty { try await sink(encrypted[...]) }
+            }
+            try await sink(age.finish()[...])
+            let isSaved = StoredRecoveryKey(node.settings.values).isSaved
+            return CreatedBackup(summary: summary, key: key, isKeySaved: isSaved, bytes: age.outputBytes)
+        } catch let error as AgeProcess.Failure {
+            throw BackupError(error)
+        } catch let error as BackupWriter.CorruptObject {
+            throw damage(to: error.entry.object, on: name)
+        } catch let error as StoreBackupSource.UnreadableObject {
+            throw damage(to: error.id, on: name)
+        } catch let error as StoreError {
+            throw BackupError.failed("\(name) can't read a release: \(error). Try again, or use another node.")
+        }
+    }
+
+    private func addStates(of apps: [Configuration.App], _ node: NodeSnapshot, to index: inout BackupIndex) async {
+        index.optedOut = apps.filter { !$0.savesState }.map(\.name).sorted()
+        let included = Set(apps.filter(\.savesState).map(\.name))
+        guard !included.isEmpty else { return }
+        let survey = await states.survey(included, of: node)
+        index.states = survey.states
+        // Only a program that Bramble runs gets a state folder, which outlasts the program's removal.
+        let hasProgram = node.site.hosts.contains { $0.site.flatMap(AppSite.app(of:)).map(included.contains) == true }
+        if hasProgram || !survey.states.isEmpty { index.missing += survey.failures }
+    }
+
+    private func damage(to object: ObjectID, on node: String) -> BackupError {
+        onCorruption(object)
+        return .failed(
+            "A file on the card of \(node) is damaged. The node gets it again from the others, if they have it. Try "
+                + "again in a minute, or on another node.")
+    }
+
+    /// The cluster's settings as `bramble config show` prints them.
+    private static func text(of settings: SettingsStore) -> String {
+        let file = Configuration.parse("", file: "settings.toml", hostName: "backup")
+        return SettingsEditor(file: file, oldestFirst: settings.orderedValues)
+            .render(includingDefaults: false, includingNodeSettings: false) { _ in nil }
+    }
+}

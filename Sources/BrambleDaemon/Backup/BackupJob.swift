@@ -1,0 +1,33 @@
+internal import ControlAPI
+internal import Exchange
+
+/// Executes `bramble backup key` and `bramble backup create`, and gives other nodes the apps' state for their backups.
+final class BackupJob: Job {
+    private let context: JobContext
+    private let keys: RecoveryKeyCommands
+
+    init(_ context: JobContext) {
+        self.context = context
+        keys = RecoveryKeyCommands(settings: context.settings, daemonState: context.daemonState)
+    }
+
+    func handles(_ request: ControlRequest) -> Bool { if case .backup = request { true } else { false } }
+
+    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
+        guard case .backup(let request) = request else { return .failure("this is no request about backups") }
+        return await keys.respond(to: request)
+    }
+
+    func run() async {
+        let (creator, events) = (context.backups, context.daemonState.events)
+        let streams = context.daemonState.exchange.value?.streams
+        streams?.setHandler(for: AppStateCollector.service) { [states = creator.states] request, send in
+            try await states.respond(to: request, send: send)
+        }
+        await withDiscardingTaskGroup { group in
+            for await channel in creator.commands.stream {
+                group.addTask { await BackupCommandSession(channel: channel, creator: creator, events: events).run() }
+            }
+        }
+    }
+}
