@@ -60,7 +60,7 @@ let layers: [Target] = [
         dependencies: [
             "ControlAPI", "Settings", "Outside", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
             "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes",
-            "Alerting", "Wire",
+            "Alerting", "Wire", "Deploying",
             crypto,
             system, .product(name: "Subprocess", package: "swift-subprocess"),
         ],
