@@ -120,14 +120,14 @@ class Gitea:
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", path], check=True)
         shutil.chown(path, "nobody")
 
-    def api(self, method: str, path: str, body: dict[str, Any] | None = None) -> Any:
+    def api(self, method: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
         """Calls the API below /api/v1 as `ada`, and returns the JSON response. The call must succeed."""
         login = base64.b64encode(f"{USER}:{self.password}".encode()).decode()
         headers = {"Authorization": f"Basic {login}", "Content-Type": "application/json"}
         content = None if body is None else json.dumps(body).encode()
         answer = self.lab.http(f"/api/v1{path}", self.address, method, headers, HTTP_PORT, 60, content)
         assert answer.status < 300, (answer.status, answer.body)
-        return json.loads(answer.body or "null")
+        return json.loads(answer.body or "{}")
 
     def token(self) -> str:
         """Makes a token that reads all repositories."""

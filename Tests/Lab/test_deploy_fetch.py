@@ -28,6 +28,9 @@ numbers = itertools.count()
 def gitea():
     with Lab(1) as lab, Gitea(lab) as server:
         ip("address", "add", f"{OTHER_HOST}/24", "dev", "eth0", inside=lab.client)
+        # An address such as git@host:path has no port.
+        rule = "table nat { chain c { type nat hook prerouting priority 0; tcp dport 22 redirect to 2222; }; }"
+        within(lab.client, lambda: subprocess.run(["nft", rule], check=True))
         yield server
 
 
@@ -145,7 +148,7 @@ def test_private_submodules_and_lfs_work(gitea, new, ask, credential):
     else:
         keys = deploy_key(blog) | deploy_key(fonts) | deploy_key(icons)
         assert ask(blog.ssh_url, keys=keys).error.startswith(f"access {theme.url}")
-        response = ask(blog.ssh_url, "checkout", keys=keys | deploy_key(theme))
+        response = ask(f"git@{gitea.address}:ada/{blog.name}", "checkout", keys=keys | deploy_key(theme))
         secret = "PRIVATE KEY"
     expected = {"a b.jpg": b"picture", "icons/a.svg": b"icon", "themes/my theme/style.css": b"pinned"}
     expected["themes/my theme/fonts/a.woff"] = b"font"

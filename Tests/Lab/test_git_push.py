@@ -167,6 +167,32 @@ def test_other_branches_are_kept_and_not_published(one):
     assert pages(lab) == {b"dev again"}
 
 
+def test_a_push_to_a_hosts_branch_publishes_its_site_and_no_other(one, builder):
+    lab, node = one
+    main, blog = Clone(node), Clone(node, "blog")
+    main.commit({"public/index.html": "main"})
+    configure(node, folder="public")
+    main.push("main")
+
+    def page() -> bytes:
+        return lab.http("/", address=node.address, headers={"Host": "blog.example.org"}).body
+
+    target = "blog:sites/blog.example.org"
+    blog.commit({"index.html": "blog"})
+    assert "git push pi blog:sites/blog.example.org" in blog.push("blog")
+    assert "git push -o folder=FOLDER pi HEAD:sites/blog.example.org" in blog.fail(target)
+    assert "inside your repository" in blog.fail("-o", "folder=../x", target)
+    assert "is live" in blog.push("-o", "folder=", target)
+    assert page() == b"blog"
+    blog.commit({"page.txt": "built"})
+    blog.environment["BRAMBLE_BUILDER"] = builder
+    assert "one site" in blog.fail("--force", target, "blog:main")
+    blog.push("-o", "build=mkdir out; cp page.txt out/index.html", "-o", "folder=out", target)
+    assert "name of a host" in blog.fail("-o", "folder=", "blog:sites/b%.example.org")
+    blog.push("--delete", "sites/blog.example.org")
+    assert page() == b"built" and pages(lab) == {b"main"}
+
+
 def test_master_is_published_where_there_is_no_main(one):
     lab, node = one
     old = Clone(node, "master")

@@ -38,3 +38,11 @@ cd public; git init --quiet --initial-branch=main; git add .
 git -c user.name=Ada -c user.email=ada@example.org commit --quiet --message=First
 {push}""")
         assert "Pushed" in page(guest)
+        # The card's own Hugo, and the other programs that sources and backups need.
+        said = guest.run("git lfs version && ssh -V && age --version && mountpoint /var/lib/private/bramble-fetch")
+        assert "is a mountpoint" in said, said
+        owner.paste("""
+cd public; mkdir layouts; echo 'Built by {{ "hugo" | title }}' >layouts/index.html; touch hugo.toml; git add .
+git -c user.name=Ada -c user.email=ada@example.org commit --quiet --message=Second
+git push -o build=hugo -o folder=public pi main""")
+        assert "Built by Hugo" in page(guest)
