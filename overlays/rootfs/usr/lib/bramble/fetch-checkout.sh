@@ -30,6 +30,8 @@ fetch_lfs_files() {
     git config --file=.lfsconfig lfs.url "$server"
   fi
   run lfs git lfs fetch origin "$1" >/dev/null || return
+  # A malformed commit can have a link and a folder of the same name, and rm would follow the link.
+  (remove_escaping_links) || return
   xargs --null rm -f -- <"$list"
   run lfs git -c filter.lfs.process='git-lfs filter-process' -c filter.lfs.required=true checkout-index --force -z --stdin <"$list"
 }
