@@ -27,7 +27,14 @@ enum AlertConditions {
                 AlertCondition(
                     AlertSubject(.certificate, ""), name: "", state, detail: snapshot.certificateProblem ?? ""))
         }
-        return conditions + snapshot.jobs.flatMap { $0.alertConditions(snapshot, at: now) }
+        let isWorkElsewhere = JobHomes.otherWorkingHome(homes, node.records) != nil
+        for job in snapshot.jobs {
+            for var condition in job.alertConditions(snapshot, at: now) {
+                condition.isReportedElsewhere = job.scope == .allHomes && isWorkElsewhere
+                conditions.append(condition)
+            }
+        }
+        return conditions
     }
 
     /// Whether this node has no network, so that what it knows about the others is wrong.

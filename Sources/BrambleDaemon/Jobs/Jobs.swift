@@ -1,4 +1,6 @@
+internal import ClusterState
 internal import ControlAPI
+internal import Deploying
 internal import NodeCore
 internal import ServiceLifecycle
 internal import Settings
@@ -18,21 +20,21 @@ final class Jobs: Service, SettingsSubscriber {
     /// All jobs.
     let all: [any Job]
     private let context: JobContext
+    private let homes: JobHomes
     /// The indices of the enabled jobs.
-    private let enabled: LatestValue<Set<Int>>
+    private let enabled = LatestValue(Set<Int>())
     private let calls = AsyncStream.makeStream(of: Call.self)
 
     init(_ context: JobContext) {
-        let all = Self.makeJobs(context)
-        (self.all, self.context) = (all, context)
-        enabled = LatestValue(Self.enabledIndices(of: all, in: context.daemonState.snapshot.configuration))
+        let homes = JobHomes(context)
+        let all = Self.makeJobs(context) + [homes]
+        (self.all, self.context, self.homes) = (all, context, homes)
         context.daemonState.update { $0.jobs = all }
+        apply(context.daemonState.snapshot.configuration)
     }
 
     var subscriptions: [SettingsSubscription] {
-        all.flatMap(\.subscriptions) + [
-            SettingsSubscription(to: \.self) { self.enabled.publish(Self.enabledIndices(of: self.all, in: $0)) }
-        ]
+        all.flatMap(\.subscriptions) + [SettingsSubscription(to: \.self) { self.apply($0) }]
     }
 
     /// Queues a request for its job. Returns false if no job handles it. Doesn't block.
@@ -62,12 +64,21 @@ final class Jobs: Service, SettingsSubscriber {
     }
 
     private func work(on job: any Job) async {
-        await WorkerRole(daemonState: context.daemonState, mailbox: context.mailbox).whileWorker(\.runsJobs) {
-            await job.work()
+        let role = WorkerRole(daemonState: context.daemonState, mailbox: context.mailbox)
+        await role.whileWorker(\.runsJobs) { [homes] in
+            guard job.scope == .allHomes else { return await job.work() }
+            await homes.mayWork.run(forEach: { $0 ? true : nil }) { _ in await job.work() }
         }
     }
 
-    private static func enabledIndices(of jobs: [any Job], in configuration: Configuration) -> Set<Int> {
-        Set(jobs.indices.filter { jobs[$0].isEnabled(in: configuration) })
+    private func apply(_ configuration: Configuration) {
+        let indices = all.indices.filter { all[$0].isEnabled(in: configuration) }
+        homes.setNeeded(indices.contains { all[$0].scope == .allHomes })
+        enabled.publish(Set(indices))
+        guard context.daemonState.worker.value.runsJobs else { return }
+        let used = Set(all.flatMap { $0.stateKeys(in: configuration) })
+        let unused = context.records.records.values(of: JobState.self).map(\.key).filter { !used.contains($0.id) }
+        guard !unused.isEmpty else { return }
+        context.mailbox.post(.updateRecords { replica in for key in unused { replica.write(nil, to: key) } })
     }
 }

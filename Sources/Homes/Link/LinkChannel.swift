@@ -12,6 +12,8 @@ public enum LinkChannel: UInt8, Hashable, Sendable, CaseIterable {
     case objects = 3
     /// Connections to an app in another home.
     case backup = 4
+    /// The state of the jobs that one home runs for all.
+    case jobs = 5
 
     /// The maximum size of a message, in bytes.
     public static let maxMessageSize = 1 << 20
@@ -31,4 +33,6 @@ public struct LinkRequestKind: RawRepresentable, Hashable, Sendable {
     public static let certificate = Self(rawValue: 2)
     /// Exchange the state of DNS failover.
     public static let dns = Self(rawValue: 3)
+    /// Execute a control request of a job that this home runs for all.
+    public static let job = Self(rawValue: 4)
 }
