@@ -14,6 +14,8 @@ extension UploadRequest {
             let rest = path.dropFirst(Self.virtualHostPrefix.count)
             site = String(rest.prefix { $0 != "/" })
             self.path = Self.basePath + rest.drop { $0 != "/" }
+        } else if path.hasPrefix(Self.appPrefix) {
+            (app, self.path) = (String(path.dropFirst(Self.appPrefix.count)), Self.basePath)
         }
         let headers = HeaderLookup(head)
         token = headers.value(of: "authorization", in: bytes).flatMap { Self.bearerToken($0, in: bytes) }

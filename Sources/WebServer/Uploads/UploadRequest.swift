@@ -6,6 +6,8 @@ public struct UploadRequest: Hashable, Sendable {
     public var path: String
     /// The virtual host to publish to, as the client wrote it; nil for the main site.
     public var site: String?
+    /// The app whose program to publish, as the client wrote it; nil for a site.
+    public var app: String?
     /// Whether the query has the parameter `force`, which overrides the node's safety checks for a publish.
     public var isForced = false
     /// The token from `Authorization: Bearer …`; nil if the header is missing or repeated.
@@ -23,6 +25,8 @@ public struct UploadRequest: Hashable, Sendable {
     public static let basePath = "/.bramble/api/site"
     /// The path prefix for uploads to a virtual host, whose name follows. Older versions of Bramble reject these paths.
     static let virtualHostPrefix = "/.bramble/api/sites/"
+    /// The path prefix for uploads of an app's program, whose name follows.
+    public static let appPrefix = "/.bramble/api/apps/"
 
     /// Creates a request with default options.
     public init(path: String, client: ClientInfo) { (self.path, self.client) = (path, client) }
@@ -30,6 +34,7 @@ public struct UploadRequest: Hashable, Sendable {
     /// Whether a decoded path belongs to an upload endpoint.
     static func isUploadPath(_ path: String) -> Bool {
         path.utf8.count > virtualHostPrefix.utf8.count && path.utf8.starts(with: virtualHostPrefix.utf8)
+            || path.utf8.starts(with: appPrefix.utf8)
             || path.utf8.starts(with: basePath.utf8)
                 && (path.utf8.count == basePath.utf8.count || path.utf8.starts(with: (basePath + "/").utf8))
     }

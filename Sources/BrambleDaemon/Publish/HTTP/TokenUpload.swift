@@ -1,11 +1,12 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Logging
+internal import Publishing
 internal import Settings
 internal import WebServer
 internal import Wire
 
-/// An upload with a token to `/.bramble/api/site`: runs its session, and responds with text or JSON.
+/// An upload with a token below `/.bramble/api`: runs its session, and responds with text or JSON.
 struct TokenUpload: Sendable {
     let request: UploadRequest
     let endpoint: UploadEndpoint
@@ -18,10 +19,10 @@ struct TokenUpload: Sendable {
     func run() {
         let options = PublishOptions(
             isForced: request.isForced, origin: "upload with the token \(token.name)",
-            site: request.site.flatMap { HostName($0) })
+            site: request.app.flatMap(AppSite.host(of:)) ?? request.site.flatMap { HostName($0) })
         let session = UploadSession(
             options: options, body: body, isAuthorized: { service.isValid(token) }, service: service)
-        body.reply(response(to: session.run(endpoint)))
+        body.reply(response(to: request.app == nil ? session.run(endpoint) : session.publishProgram()))
     }
 
     private var tokenName: String { TerminalText.escape(token.name) }
@@ -35,7 +36,11 @@ struct TokenUpload: Sendable {
             )
         case .success(.missing(let lines)): return UploadResponse(.ok, lines)
         case .success(.report(var report)):
-            guard let reason = report.outcome.rejectionReason else { return makeResponse(.ok, report, report.text) }
+            // They are about the pages of a site.
+            if request.app != nil { report.warnings = nil }
+            guard let reason = report.outcome.rejectionReason else {
+                return makeResponse(.ok, report, lines(of: report))
+            }
             let text = UploadErrorResponses.message(reason)
             logger.notice("an upload with the token \(tokenName) was refused: \(text)")
             report.outcome.rejectionReason = text
@@ -50,6 +55,13 @@ struct TokenUpload: Sendable {
             return reject(UploadResponse(.conflict, text))
         case .failure(.rejected(let response, _)): return reject(response)
         }
+    }
+
+    private func lines(of report: PublishReport) -> [String] {
+        guard let app = request.app else { return report.text }
+        let release = report.outcome.number.map { "Release \($0)" } ?? "The program"
+        if report.outcome.unchanged == true { return ["Nothing has changed: \(release) of \(app) is published."] }
+        return ["\(release) of \(app) is published. The nodes change to it one by one, unless it fails its check."]
     }
 
     private func reject(_ response: UploadResponse) -> UploadResponse {

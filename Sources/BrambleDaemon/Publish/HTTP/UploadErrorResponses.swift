@@ -51,9 +51,21 @@ enum UploadErrorResponses {
             switch scope {
             case .site(let host?): "This token can only publish the site of \(host), at /.bramble/api/sites/\(host)."
             case .site(nil): "This token can only publish the main site, at \(UploadRequest.basePath)."
-            case .sites, .app, .read, .admin: "This token only works in the dashboard's API, from your own network."
+            case .app(let name): "This token can only publish the app \(name), at \(UploadRequest.appPrefix)\(name)."
+            case .sites: "This token can only publish sites. For an app, make one with `--scope app:NAME`."
+            case .read, .admin: "This token only works in the dashboard's API, from your own network."
             }
         return UploadResponse(.forbidden, "\(advice) \(PublishErrorMessage.nothingPublished)")
+    }
+
+    /// Returns why a valid token can't publish this app's program; nil if it can.
+    static func refusal(ofApp name: String, scope: TokenScope, among apps: [AppStatus]) -> UploadResponse? {
+        guard scope == .app(name) else { return outOfScope(scope) }
+        guard let app = apps.first(where: { $0.name == name }) else {
+            let text = "The settings have no app with this name. Add it there first."
+            return UploadResponse(.notFound, "\(text) \(PublishErrorMessage.nothingPublished)")
+        }
+        return app.portConflict(among: apps).map { UploadResponse(.conflict, message($0)) }
     }
 
     /// The response status for a site that was received completely, but not published.

@@ -104,9 +104,14 @@ final class UploadService: Service {
         {
             return Self.invalidHost
         }
-        // Tokens may publish sites only, never the programs of apps.
+        // A token for sites must never publish an app's program.
         if let host = request.site.flatMap({ HostName($0) }), AppSite.app(of: host) != nil { return Self.invalidHost }
-        guard token.scope == .sites || token.scope == .site(request.site.flatMap { HostName($0) }) else {
+        if let app = request.app {
+            let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? []
+            if let refusal = UploadErrorResponses.refusal(ofApp: app, scope: token.scope, among: apps) {
+                return .reject(refusal)
+            }
+        } else if token.scope != .sites, token.scope != .site(request.site.flatMap({ HostName($0) })) {
             return .reject(UploadErrorResponses.outOfScope(token.scope))
         }
         if let length = request.contentLength, let freeBytes = Directory.freeBytes(in: store.path), length > freeBytes {
