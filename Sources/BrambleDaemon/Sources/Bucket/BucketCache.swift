@@ -1,0 +1,89 @@
+internal import Deploying
+internal import Glibc
+internal import HomeLink
+internal import LinuxPlatform
+internal import Releases
+internal import Synchronization
+
+/// Finds the objects of a bucket in the store, so that they aren't downloaded again. It writes nothing to the card.
+final class BucketCache: Sendable {
+    private let store: ObjectStore
+    /// The content of each object that was read or found, by key and entity tag.
+    private let known = Mutex([Tag: ObjectID]())
+
+    private struct Tag: Hashable {
+        let key: [UInt8]
+        let etag: String
+
+        init(_ file: BucketContents.Object) { (key, etag) = (Array(file.key.utf8), file.etag) }
+    }
+
+    init(store: ObjectStore) { self.store = store }
+
+    /// Forgets all other objects.
+    func keep(only files: [BucketContents.Object]) {
+        known.withLock { known in
+            var kept: [Tag: ObjectID] = [:]
+            for tag in files.lazy.map({ Tag($0) }) { kept[tag] = known[tag] }
+            known = kept
+        }
+    }
+
+    /// Records an object's content.
+    func remember(_ file: BucketContents.Object, as id: ObjectID?) {
+        if !file.etag.isEmpty { known.withLock { $0[Tag(file)] = id } }
+    }
+
+    /// Reads a release's list of files.
+    func manifest(_ release: ReleaseID?) async -> Manifest? {
+        guard let release else { return nil }
+        return try? await DiskThreads.run { [store] () throws(StoreError) in try store.manifest(release) }
+    }
+
+    /// Returns the object's content if the store has it undamaged.
+    /// - Parameter candidate: The site's file at the same path. It counts if its MD5 is the entity tag, so that a
+    ///   restart or a takeover causes no downloads.
+    func find(_ file: BucketContents.Object, candidate: Manifest.Entry?) async -> StoredObject? {
+        let knownID = known.withLock { $0[Tag(file)] }
+        guard let id = knownID ?? candidate?.object, let object = await StoredObject.open(id, in: store),
+            object.size == UInt64(file.size)
+        else { return nil }
+        var hasher = ObjectHasher()
+        do { try await object.read { hasher.update($0) } } catch { return nil }
+        guard hasher.id == id, knownID != nil || hasher.etag == file.etag else { return nil }
+        remember(file, as: id)
+        return object
+    }
+}
+
+/// An open object of the store, which stays readable if it is removed meanwhile.
+final class StoredObject: Sendable {
+    private let file: OpenObject
+
+    private static let chunkSize = 256 << 10
+
+    private init(_ file: consuming OpenObject) { self.file = file }
+
+    /// The size in bytes.
+    var size: UInt64 { file.size }
+
+    /// Opens an object; nil if the store lacks it.
+    static func open(_ id: ObjectID, in store: ObjectStore) async -> StoredObject? {
+        try? await DiskThreads.run { () throws(StoreError) in StoredObject(try store.open(id)) }
+    }
+
+    /// Passes the content to `consume`, in chunks.
+    func read(_ consume: ([UInt8]) async throws -> Void) async throws {
+        var offset: UInt64 = 0
+        while offset < size {
+            let chunk = try await DiskThreads.run { [self, offset] in
+                var buffer = [UInt8](repeating: 0, count: Int(min(size - offset, UInt64(Self.chunkSize))))
+                let count = pread(file.descriptor, &buffer, buffer.count, off_t(offset))
+                return Array(buffer.prefix(max(0, count)))
+            }
+            guard !chunk.isEmpty else { throw SystemError(operation: "read a stored file", code: EIO) }
+            try await consume(chunk)
+            offset += UInt64(chunk.count)
+        }
+    }
+}
