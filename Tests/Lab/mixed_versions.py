@@ -7,8 +7,10 @@ import os
 import subprocess
 
 import pytest
+from bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
 from dashboard import PASSWORD
 from dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
+from garage import garage
 from lab import Lab
 from node import BRAMBLE
 from programs import ask, running
@@ -19,6 +21,7 @@ from test_pairing import close
 from test_releases import all_serve, publish
 from test_sharing import SHARED, wait_answering, wait_shared
 from test_upload import curl, known, new_token, pack
+from webhook_samples import github
 
 
 @pytest.fixture(params=["old to new", "new to old"])
@@ -156,6 +159,26 @@ def test_an_older_node_passes_on_passwords_and_scoped_tokens_and_accepts_neither
     old.program = new.program
     old.start()
     assert (role(old, session), role(old, tokens["read"])) == ("admin", "read")
+
+
+def test_only_newer_nodes_follow_a_source_and_older_ones_serve_its_releases(mixed):
+    lab, _, _ = mixed
+    newer = [node for node in lab.nodes if node.program == BRAMBLE]
+    with garage(lab) as server:
+        lab.start()
+        wait_shared(lab)
+        upload(server, {"index.html": "one"})
+        add_source(newer[0], server.fields(marker=MARKER), "3600s")
+        sample = github(webhook(newer[0])["secret"])
+        all_serve(lab, "one")
+        for node in newer:
+            upload(server, {"index.html": node.name})
+            assert lab.http(HOOK, node.address, "POST", sample.headers, body=sample.body).status == 200
+            all_serve(lab, node.name)
+            lab.wait_until(lambda node=node: source(node)["state"] == "live", "the status says so")
+        assert len({request.client[0] for request in server.proxy.requests}) == 1
+        for node in lab.nodes:
+            assert set(node.status().members.values()) == {"alive"}
 
 
 def test_an_update_does_not_open_a_cluster_that_nobody_has_used():

@@ -44,6 +44,17 @@ struct WorkerStatusTests {
         #expect(senders(claim: 3) == [3] && senders(claim: 1) == [2])
     }
 
+    @Test("the worker runs the jobs, or else the first node whose version can; never an older one")
+    func jobWorker() {
+        var members = [member(1), member(2), member(3)]
+        #expect(WorkerStatus(members: members, claim: id(1), node: id(1)).jobWorker == nil)
+        (members[1].info.runsJobs, members[2].info.runsJobs) = (true, true)
+        func workers(claim: UInt64) -> [UInt64] {
+            [1, 2, 3].filter { WorkerStatus(members: members, claim: id(claim), node: id($0)).runsJobs }
+        }
+        #expect(workers(claim: 3) == [3] && workers(claim: 1) == [2])
+    }
+
     @Test("only the first node that serves may replace a worker that doesn't")
     func takeover() {
         let members = [member(1, serves: false), member(2), member(3)]
