@@ -58,6 +58,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var homes: HomesReport?
     /// The result of a `source` request.
     public var source: SourceReply?
+    /// The result of a `webhook` request.
+    public var webhook: WebhookReport?
     /// The results of a test of alerts.
     public var alerts: [AlertTargetStatus]?
     /// The mirrors, for a `mirror` request.

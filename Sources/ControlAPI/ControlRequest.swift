@@ -73,6 +73,8 @@ public enum ControlRequest: Hashable, Sendable {
     case home(HomeRequest)
     /// Polls or deploys a source, or returns its log or its deploy key.
     case source(SourceRequest)
+    /// Returns the address and the secret of a source's webhook.
+    case webhook(source: String)
     /// Sends a test message to the alert with this name, or to all of them and the heartbeat.
     case testAlert(name: String?)
     /// Returns the latest log lines of one or all nodes.

@@ -81,6 +81,9 @@ struct RequestPayload: Codable {
         case "source":
             guard let source else { throw ParseError(description: "the \"source\" with its \"action\" is missing") }
             return .source(source)
+        case "webhook":
+            guard let name else { throw ParseError(description: "the \"name\" of a source is missing") }
+            return .webhook(source: name)
         case "logs":
             if let problem = logs?.problem { throw ParseError(description: problem) }
             return .logs(logs ?? LogRequest())
@@ -231,6 +234,7 @@ extension RequestPayload {
         case .checkOutside(let name): self.init(command: "check_outside", site: name?.description)
         case .home(let request): self.init(command: "home", home: request)
         case .source(let request): self.init(command: "source", source: request)
+        case .webhook(let source): self.init(command: "webhook", name: source)
         case .power(let request): self.init(command: "power", power: request)
         case .nightly(let request): self.init(command: "nightly", nightly: request)
         case .support: self.init(command: "support")

@@ -102,7 +102,7 @@ final class CommandDispatcher {
         case .backup: return .failure("the node thread doesn't make backups")
         case .checkOutside, .testAlert: return .failure("the node thread doesn't run checks")
         case .home: return .failure("the node thread doesn't handle homes")
-        case .source: return .failure("the node thread doesn't handle sources")
+        case .source, .webhook: return .failure("the node thread doesn't handle sources")
         case .logs, .power, .support: return .failure("the node thread doesn't handle maintenance")
         case .nightly: return .failure("the node thread doesn't handle backups")
         case .reload:

@@ -57,6 +57,8 @@ enum RootOnlyRule {
         // The daemon's own user can read the secrets anyway.
         case .home(let home) where [.invite, .join].contains(home.action) && userID != 0 && userID != geteuid():
             return "Nothing was changed. Linked homes share their secrets, so only root may link them. Use sudo."
+        case .webhook where userID != 0 && userID != geteuid():
+            return "Nothing was changed. Only root may see a webhook's secret. Use sudo."
         case .power where userID != 0 && userID != geteuid():
             return "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
         case .nightly where userID != 0 && userID != geteuid():

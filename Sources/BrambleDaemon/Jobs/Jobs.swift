@@ -27,7 +27,7 @@ final class Jobs: Service, SettingsSubscriber {
 
     init(_ context: JobContext) {
         let homes = JobHomes(context)
-        let all = Self.makeJobs(context) + [homes]
+        let all = Self.makeJobs(context) + [homes, context.webhooks]
         (self.all, self.context, self.homes) = (all, context, homes)
         context.daemonState.update { $0.jobs = all }
         apply(context.daemonState.snapshot.configuration)

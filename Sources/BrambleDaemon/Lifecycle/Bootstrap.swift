@@ -101,6 +101,8 @@ struct Bootstrap {
         }
         var endpoints = NodeEndpointProvider(daemonState: daemonState, site: site).handlers
         endpoints.decideUpload = { uploads.decide($0) }
+        let webhooks = WebhookReceiver(daemonState: daemonState, logger: logger)
+        endpoints.decideWebhook = { webhooks.decide($0) }
         let certificates = CertificateManager(
             configuration, site: site, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let sharedFiles = SharedFiles(
@@ -168,7 +170,8 @@ struct Bootstrap {
         let jobs = Jobs(
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
-                publisher: folderPublisher, backups: backups, site: site, files: files, logger: logger))
+                publisher: folderPublisher, backups: backups, site: site, webhooks: webhooks, files: files,
+                logger: logger))
         jobSettings.set(jobs)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)
         let reload = ReloadService(

@@ -3,7 +3,7 @@ extension Route {
     static let all: [Route] = areas.flatMap { $0 }
 
     private static let areas: [[Route]] = [
-        SiteRoutes.all, AppRoutes.all, SourceRoutes.all,
+        SiteRoutes.all, AppRoutes.all, SourceRoutes.all, WebhookRoutes.all,
         StatusRoutes.all,
         AlertRoutes.all, NightlyRoutes.all, MirrorRoutes.all,
         NodeRoutes.all, LogRoutes.all,

@@ -59,6 +59,12 @@ struct Responder: Sendable {
                 return isTooLarge ? .response(uploadTooLargeResponse) : .upload(consumer)
             }
         }
+        if head.method == .postOrPut, let webhook = WebhookRequest(head, in: bytes, from: client) {
+            switch endpoints.node.decideWebhook(webhook) {
+            case .reject(let rejection): return .response(Response(rejection))
+            case .accept(let consumer): return .upload(consumer)
+            }
+        }
         let response = route(head, in: bytes, for: client)
         if let check = response.pendingPasswordCheck { return .verifyPassword(check) }
         if let target = response.proxyTarget { return .proxy(target) }

@@ -39,6 +39,10 @@ public struct NodeEndpoints: Sendable {
     public var acmeKeyAuthorization: @Sendable (_ token: String, _ host: String) -> String? = { _, _ in nil }
     /// Decides whether the node accepts an upload.
     public var decideUpload: @Sendable (UploadRequest) -> UploadDecision
+    /// Decides whether the node reads a webhook's request.
+    public var decideWebhook: @Sendable (WebhookRequest) -> UploadDecision = { _ in
+        .reject(UploadResponse(.unavailable, "This node can't take webhooks now."))
+    }
 
     /// Creates endpoints backed by these closures.
     public init(

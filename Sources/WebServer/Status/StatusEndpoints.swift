@@ -30,6 +30,7 @@ struct StatusEndpoints: Sendable {
         case "/.bramble/backup":
             let isBackup = node.isBackup() && !isAddressedToOtherHolder(client)
             return probeResponse(isBackup, isBackup ? "backup" : "not a backup")
+        case _ where path.hasPrefix(WebhookRequest.pathPrefix): return methodNotAllowedResponse(at: path)
         case _ where !isTrusted: return forbiddenResponse(to: client)
         case _ where UploadRequest.isUploadPath(path): return methodNotAllowedResponse(at: path)
         case "/.bramble": return Self.trailingSlashRedirect
@@ -105,7 +106,8 @@ struct StatusEndpoints: Sendable {
 
     /// The 405 response for `path`.
     func methodNotAllowedResponse(at path: String) -> Response {
-        let allowed = UploadRequest.isUploadPath(path) ? ["PUT", "POST"] : ["GET", "HEAD"]
+        let takesBody = UploadRequest.isUploadPath(path) || path.hasPrefix(WebhookRequest.pathPrefix)
+        let allowed = takesBody ? ["PUT", "POST"] : ["GET", "HEAD"]
         let text = "Only \(allowed.joined(separator: " and ")) are allowed here."
         return BuiltInPages.response(.methodNotAllowed, text, node: node.nodeName) {
             $0.add("Allow", allowed.joined(separator: ", "))

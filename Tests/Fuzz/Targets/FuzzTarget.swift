@@ -38,6 +38,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         connectorReports, tunnelInputs,
         alertInputs,
         gitAddress, fetchResponse,
+        webhook, jobsMessage, bucketKeys,
         telemetryMessage, eventFile,
         ownerRecord, failoverReport,
         sessionToken, accessRecords,
