@@ -56,6 +56,19 @@ struct DraftTests {
         #expect(shown.isEmpty)
     }
 
+    @Test("a person's draft displaces a preview, although that is newer than the other drafts")
+    func previewsGoFirst() {
+        var network = withDraft()
+        draft(8, on: 1, of: &network)
+        network.tell(1) {
+            let edition = Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: release(9))
+            return $0.addDraft(PublishedRelease(edition, origin: "preview 3fa9c1d of a"), key: DraftKey(9), at: $1)
+                .actions
+        }
+        draft(10, on: 1, of: &network)
+        #expect(network.drafts[node(2)]?.map(\.release.edition.release) == [release(10), release(8), release(7)])
+    }
+
     @Test("the newest few are kept, also of one that was removed before")
     func few() {
         var network = withDraft()

@@ -126,13 +126,17 @@ extension ReleaseStatusBuilder {
             func list(_ nodes: [SiteReport.Node]) -> [String] {
                 nodes.map { names[$0.node] ?? $0.node.short }.sorted(by: NameOrder.isBefore)
             }
-            return ReleaseStatus(
+            var status = ReleaseStatus(
                 number: release.edition.number == 0 ? nil : release.edition.number,
                 release: release.edition.release.description, isDraft: release.isDraft ? true : nil,
                 isCurrent: release.edition == current,
                 time: release.isTimeKnown ? release.time : nil, origin: release.origin, files: release.files,
                 bytes: release.bytes,
                 nodes: list(replicas), nodesWithoutSpace: nodesWithoutSpace.isEmpty ? nil : list(nodesWithoutSpace))
+            if let origin = SourceOrigin(release.origin), origin.kind != .bucket {
+                (status.commit, status.subject) = (origin.id, origin.subject)
+            }
+            return status
         }
     }
 }

@@ -12,6 +12,8 @@ public struct ReleaseList: Hashable, Sendable {
     public static let maxUnnumbered = 10
     /// How many drafts are retained. They count against `maxUnnumbered`.
     public static let maxDrafts = 3
+    /// How many drafts a hosted site retains.
+    public static let maxHostedDrafts = 1
     private static let kind = "release"
 
     /// The host whose site it is; nil for the main site.
@@ -127,13 +129,15 @@ public struct ReleaseList: Hashable, Sendable {
         let published = Set(numbered.map(\.edition.release))
         // Once a release has a number, its draft or unnumbered entry is obsolete.
         let obsolete = releases.filter { $0.edition.number == 0 && published.contains($0.edition.release) }
-        let drafts = releases.filter { $0.isDraft && !published.contains($0.edition.release) }
+        let unpublished = releases.filter { $0.isDraft && !published.contains($0.edition.release) }
+        // A source can make a preview again, so people's drafts are kept first.
+        let drafts = unpublished.filter { !$0.isPreview } + unpublished.filter(\.isPreview)
         let others = releases.filter {
             $0.edition.number == 0 && !$0.isDraft && !published.contains($0.edition.release)
         }
         guard site == nil else {
             return Self.excess(of: numbered, limit: HostedSites.maxReleases) + obsolete + Array(others.dropFirst())
-                + Array(drafts.dropFirst())
+                + Array(drafts.dropFirst(Self.maxHostedDrafts))
         }
         let unnumberedLimit = Self.maxUnnumbered - min(drafts.count, Self.maxDrafts)
         return Self.excess(of: numbered, limit: Self.maxReleases) + obsolete + Array(drafts.dropFirst(Self.maxDrafts))

@@ -60,7 +60,7 @@ public struct SiteRegisters: Sendable {
     }
 
     /// Stores an update of a token or a release with its receipt. A new release must be completely on this node's disk.
-    /// - Parameter origin: What the list of releases shows as the release's origin.
+    /// - Parameter origin: What the list of releases shows as the release's origin, unless it names a commit.
     public static func store(
         _ update: SyncUpdate, origin: String, in replication: inout SiteReplication, at now: Instant
     ) throws(Failure) -> [SiteReplication.Action] {
@@ -89,7 +89,8 @@ public struct SiteRegisters: Sendable {
             return actions + (update.key.host.flatMap { replication.removeSite(of: $0, at: now) } ?? [])
         }
         var listed = PublishedRelease(
-            release.edition, time: release.time, files: release.files, bytes: release.bytes, origin: origin)
+            release.edition, time: release.time, files: release.files, bytes: release.bytes,
+            origin: SourceOrigin(release.origin) == nil ? origin : release.origin)
         listed.site = update.key.host
         if update.key.isSuperseded { return actions + replication.addSuperseded(listed, at: now) }
         guard listed.site != nil else { return actions + replication.publish(listed, at: now).actions }
