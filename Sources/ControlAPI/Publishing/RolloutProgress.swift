@@ -1,4 +1,3 @@
-public import ControlAPI
 internal import Settings
 
 /// The progress of rolling out a new release of an app's program to the nodes.
