@@ -41,7 +41,7 @@ let layers: [Target] = [
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            "Deploying", .product(name: "ArgumentParser", package: "swift-argument-parser"),
         ],
         swiftSettings: strict,
         // Swift exports every function, so none can be left out. Nobody links to this program.
@@ -179,7 +179,7 @@ let tests: [Target] = [
         name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
         swiftSettings: tested),
     .testTarget(
-        name: "DeployingTests", dependencies: ["Deploying", "Homes", "Releases", "ClusterState", "Wire"],
+        name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],
         swiftSettings: tested),
     .testTarget(
         name: "BackupsTests", dependencies: ["Backups", "Releases", "ClusterState", "Wire"], swiftSettings: tested),

@@ -40,7 +40,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         gitAddress, fetchResponse,
         webhook, jobsMessage, bucketKeys,
         telemetryMessage, eventFile,
-        ownerRecord, failoverReport,
+        ownerRecord, failoverReport, sourceState,
         sessionToken, accessRecords,
         invitationCode, homeMessage, linkFrames,
         settingsMessage, sharedSettings, storedSettings,
