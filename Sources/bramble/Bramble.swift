@@ -19,7 +19,7 @@ struct Bramble: AsyncParsableCommand {
         version: "bramble \(Version.current)",
         subcommands: [
             Run.self, Status.self, Check.self, Config.self, Publish.self, Releases.self, Rollback.self, Diff.self,
-            Checkout.self,
+            Checkout.self, SourceCommand.self,
             Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
             Logs.self, Support.self, Backup.self, Reboot.self, Poweroff.self,
             MirrorCommand.self, Vitals.self, Traffic.self, Events.self,

@@ -25,6 +25,10 @@ enum RootOnlyRule {
         if edits.contains(where: { $0.key.parts.first == "backup" }) {
             return "Nothing was changed. Backups have all secrets, so only root may change [backup]. Use sudo."
         }
+        if edits.contains(where: { $0.key.parts.first == "source" }) {
+            return "Nothing was changed. A source's address decides who gets its token, so only root may change it. "
+                + "Use sudo."
+        }
         if edits.contains(where: \.key.isAlertTarget) {
             return
                 "Nothing was changed. An alert's url decides who gets its token, so only root may change it. Use sudo."
@@ -59,6 +63,9 @@ enum RootOnlyRule {
             return "Nothing was changed. Linked homes share their secrets, so only root may link them. Use sudo."
         case .webhook where userID != 0 && userID != geteuid():
             return "Nothing was changed. Only root may see a webhook's secret. Use sudo."
+        case .source(let source)
+        where [.key, .newKey, .trust].contains(source.action) && userID != 0 && userID != geteuid():
+            return "Nothing was changed. Only root may manage the SSH keys of sources. Use sudo."
         case .power where userID != 0 && userID != geteuid():
             return "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
         case .nightly where userID != 0 && userID != geteuid():

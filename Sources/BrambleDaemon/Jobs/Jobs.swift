@@ -10,6 +10,7 @@ final class Jobs: Service, SettingsSubscriber {
     /// Creates all jobs.
     private static func makeJobs(_ context: JobContext) -> [any Job] {
         [
+            SourceJob(context),
             MirrorJob(context),
             BackupJob(context),
         ]

@@ -1,3 +1,5 @@
+internal import Settings
+
 /// A request of `bramble source`, or of a webhook. Any node can handle it.
 public struct SourceRequest: Codable, Hashable, Sendable {
     /// What to do.
@@ -12,30 +14,41 @@ public struct SourceRequest: Codable, Hashable, Sendable {
         case previewLog = "preview_log"
         /// Returns the public deploy key, and makes one if there is none.
         case key
+        /// Replaces the deploy key, and returns the new one.
+        case newKey = "new_key"
         /// Forgets the server's SSH host key, so that the next one is accepted.
         case trust
     }
 
     /// What to do.
     public var action: Action
-    /// The source's name. For `key` and `trust`, it may be a repository's address.
+    /// The source's name. For the actions on keys, it may be a repository's address.
     public var name: String
+    /// Whether `deploy` publishes a site even if it looks incomplete.
+    public var force: Bool?
 
     /// Creates a request.
     public init(_ action: Action, name: String) { (self.action, self.name) = (action, name) }
+
+    /// The error for a name that no source has. It omits the name, which may be an address with a password.
+    public static func unknownNameMessage(among names: [String]) -> String {
+        "there is no such source. "
+            + (names.isEmpty
+                ? "`bramble source add ADDRESS` adds one" : "There is \(TerminalText.escape(HumanFormat.list(names)))")
+    }
 }
 
 /// The result of a ``SourceRequest``.
 public struct SourceReply: Codable, Hashable, Sendable {
-    /// For `deploy`: the value that ``SourceStatus/finishedRequest`` has once the deployment has ended.
-    public var request: String?
+    /// For `deploy`: the number that ``SourceStatus/finishedRequest`` reaches when the deployment has a result.
+    public var request: UInt64?
     /// The end of a build's log. Its control characters are escaped.
     public var log: String?
     /// The public deploy key, as a line of `authorized_keys`.
     public var key: String?
 
     /// Creates a reply.
-    public init(request: String? = nil, log: String? = nil, key: String? = nil) {
+    public init(request: UInt64? = nil, log: String? = nil, key: String? = nil) {
         (self.request, self.log, self.key) = (request, log, key)
     }
 }

@@ -35,7 +35,7 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     public struct Preview: Codable, Hashable, Sendable {
         /// The branch's name. Other people wrote it.
         public var branch: String
-        /// `building`, `failed`, `live` if it has a draft, and else `waiting`.
+        /// `live` if its commit is a draft, and `replaced` if that draft is gone or equals a release.
         public var state: State
         /// The ID of its commit.
         public var commit: String
@@ -71,7 +71,7 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     /// The branches that become drafts; nil if there are none.
     public var previews: [Preview]?
     /// The ``SourceReply/request`` of the last `deploy` that has ended.
-    public var finishedRequest: String?
+    public var finishedRequest: UInt64?
 
     /// Creates the status of a source of which nothing has been built.
     public init(name: String, address: String) { (self.name, self.address) = (name, address) }

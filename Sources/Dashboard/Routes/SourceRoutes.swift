@@ -6,6 +6,7 @@ enum SourceRoutes {
         Route(
             .post, "/api/sources/{name}/deploy", scope: .admin,
             summary: "Starts to build and publish the latest commit, even after a rollback or a failure.",
+            query: [.init("force", .boolean, "Whether to publish a site even if it looks incomplete.")],
             returns: SourceReply.self
         ) { call in try await send(.deploy, call) },
         Route(
@@ -26,6 +27,8 @@ enum SourceRoutes {
     ]
 
     private static func send(_ action: SourceRequest.Action, _ call: Call) async throws(APIError) -> SourceReply {
-        try await call.send(.source(SourceRequest(action, name: call.required("name"))), for: \.source)
+        var request = SourceRequest(action, name: try call.required("name"))
+        request.force = call.flag("force") ? true : nil
+        return try await call.send(.source(request), for: \.source)
     }
 }

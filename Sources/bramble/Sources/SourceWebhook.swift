@@ -45,7 +45,7 @@ struct SourceWebhook: ParsableCommand {
         return report
     }
 
-    private static func text(of report: WebhookReport) -> String {
+    static func text(of report: WebhookReport) -> String {
         guard let secret = report.secret else {
             return "The source \(report.source) has no webhook. It is still polled.\n"
         }

@@ -1,0 +1,142 @@
+internal import ControlAPI
+internal import Deploying
+internal import LinuxPlatform
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Synchronization
+internal import Wire
+
+/// Runs one build: fetches and imports a head, and publishes it as a site, a draft or an app's program.
+final class SourceBuilder: Sendable {
+    private let build: SourceBuild
+    private let source: Configuration.Source
+    private let provider: any SourceProvider
+    private let context: JobContext
+    private let output = Mutex(BuildLog())
+
+    init(_ build: SourceBuild, of source: Configuration.Source, provider: any SourceProvider, context: JobContext) {
+        (self.build, self.source, self.provider, self.context) = (build, source, provider, context)
+    }
+
+    /// The end of the output, and of Bramble's own remarks.
+    var log: [UInt8] { output.withLock { $0.bytes } }
+
+    /// Adds a line to the log.
+    func note(_ line: String) { output.withLock { $0.append(line: line) } }
+
+    /// Returns the outcome, which means nothing if the task was cancelled.
+    /// - Parameter mayPublish: Decides about the result of a branch's build, given a listing that was made after it.
+    func run(mayPublish: (SourceRevision, SourceListing) -> Bool) async -> SourceBuild.Outcome {
+        let archive = SourceImport(source, context: context)
+        defer { archive.cancel() }
+        do throws(SourceFailure) {
+            let revision = try await fetch(into: archive)
+            if build.isPreview { return try await publishPreview(revision, archive) }
+            let listing = try await provider.list()
+            guard mayPublish(revision, listing) else { return .outdated }
+            return try await publish(revision, archive)
+        } catch {
+            note(error.message)
+            return .failed(error)
+        }
+    }
+
+    private func fetch(into archive: SourceImport) async throws(SourceFailure) -> SourceRevision {
+        let revision: SourceRevision
+        do throws(SourceFailure) {
+            revision = try await provider.fetch(
+                build.head, log: { bytes in self.output.withLock { $0.append(bytes) } },
+                consume: { await archive.read($0) })
+        } catch {
+            guard let failure = archive.failure, failure.isLocal else { throw error }
+            throw SourceFailure(.build, failure.message)
+        }
+        if let failure = archive.failure { throw SourceFailure(.build, failure.message) }
+        // The subject reaches logs, events and older nodes.
+        return SourceRevision(id: revision.id, subject: TerminalText.escape(revision.subject))
+    }
+
+    private func publish(_ revision: SourceRevision, _ archive: SourceImport) async throws(SourceFailure)
+        -> SourceBuild.Outcome
+    {
+        let origin = SourceOrigin(source.isBucket ? .bucket : .commit, id: revision.id, subject: revision.subject)
+        let previous = StoredSource(source: source, node: context.daemonState.snapshot.node).target.live
+        let options = PublishOptions(
+            isForced: build.skipsChecks || !source.app.isEmpty, origin: "\(origin)", site: source.host)
+        let release = try accept(await archive.publish(options))
+        if !source.app.isEmpty, let reason = await waitForRollout(of: release, after: previous) {
+            note(reason)
+            return .rolledBack(revision, release, reason: reason)
+        }
+        note("Published as release \(release.short).")
+        return .published(revision, release)
+    }
+
+    private func publishPreview(_ revision: SourceRevision, _ archive: SourceImport) async throws(SourceFailure)
+        -> SourceBuild.Outcome
+    {
+        let branch = TerminalText.escape(build.head.branch)
+        let origin = SourceOrigin(.preview, id: revision.id, branch: branch, subject: revision.subject)
+        if let draft = build.replacedDraft { Self.removePreviews([draft], of: source, context: context) }
+        // A preview replaces nothing that visitors get, so it needs no safety checks.
+        let report = await archive.publish(
+            PublishOptions(isForced: true, isDraft: true, origin: "\(origin)", site: source.host))
+        // A branch that gives the same site as a release needs no draft.
+        if let release = archive.release,
+            StoredSource(source: source, node: context.daemonState.snapshot.node).target.contains(release)
+        {
+            return .published(revision, release)
+        }
+        return .published(revision, try accept(report))
+    }
+
+    /// Removes those of the releases that are still previews.
+    static func removePreviews(_ releases: [ReleaseID], of source: Configuration.Source, context: JobContext) {
+        guard !releases.isEmpty else { return }
+        context.mailbox.post(
+            .updateSite { [host = source.host] site, now in
+                var actions: [SiteReplication.Action] = []
+                for release in releases {
+                    let entries = site.report.releases(of: host).filter { $0.edition.release == release }
+                    if entries.allSatisfy(\.isPreview) { actions += site.remove(release, of: host, at: now) ?? [] }
+                }
+                return actions
+            })
+    }
+
+    /// Logs a report's warnings, and returns its release.
+    private func accept(_ report: PublishReport?) throws(SourceFailure) -> ReleaseID {
+        for warning in report?.warnings ?? [] { note(warning) }
+        if let reason = report?.outcome.rejectionReason {
+            let advice = "run `bramble source deploy --force \(source.name)`"
+            throw SourceFailure(.build, reason.replacing("use --force", with: advice))
+        }
+        guard let id = report?.outcome.release, let release = ReleaseID(id) else {
+            throw SourceFailure(.build, "The build gave no files.")
+        }
+        return release
+    }
+
+    /// Waits while the nodes change to an app's program. Returns the reason if they have rolled it back.
+    private func waitForRollout(of release: ReleaseID, after previous: ReleaseID?) async -> String? {
+        let deadline = MonotonicClock.now().advanced(by: .seconds(600))
+        // The nodes that have rejected a release are known a little after its rollback. And until the rollback, a
+        // rejection may be that of an earlier attempt.
+        var pollsToConfirm = 8
+        while MonotonicClock.now() < deadline, await sleepUnlessCancelled(.milliseconds(500)) {
+            guard let report = await context.daemonState.control.execute(.status, userID: 0).status else { continue }
+            let progress = RolloutProgress(of: source.app, release.short, after: previous?.short, in: report)
+            switch progress.state {
+            case .inProgress: continue
+            case .live, .superseded: return nil
+            case .failed:
+                pollsToConfirm -= 1
+                guard pollsToConfirm == 0 else { continue }
+                // Without a node that has rejected it, a person has rolled back.
+                return progress.failedNodes.isEmpty ? nil : StatusBuilder.sentence(progress.text)
+            }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,104 @@
+internal import Alerting
+internal import ControlAPI
+internal import Deploying
+internal import Homes
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Follows each `[[source]]` on one node of one home, and handles `bramble source` on every node.
+final class SourceJob: Job {
+    private let context: JobContext
+    private let sources: LatestValue<[Configuration.Source]>
+    private let signals = SourceSignals()
+
+    init(_ context: JobContext) {
+        self.context = context
+        sources = LatestValue(context.daemonState.snapshot.configuration.sources)
+    }
+
+    var scope: JobScope { .allHomes }
+
+    var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.sources) { self.sources.publish($0) }] }
+
+    func isEnabled(in configuration: Configuration) -> Bool { !configuration.sources.isEmpty }
+
+    func stateKeys(in configuration: Configuration) -> [String] {
+        configuration.sources.flatMap { source in StoredSource.Part.allCases.map { $0.key(of: source.name) } }
+    }
+
+    /// Runs one worker for each source, and restarts it when the source's settings change.
+    func work() async {
+        var running: [Configuration.Source: Task<Void, Never>] = [:]
+        for await list in sources.values() {
+            // A new webhook must not interrupt a build.
+            let wanted = Set(list.map(\.withoutWebhook))
+            for (source, task) in running where !wanted.contains(source) {
+                task.cancel()
+                await task.value
+                running[source] = nil
+            }
+            for source in wanted where running[source] == nil { running[source] = Task { await self.follow(source) } }
+        }
+        for task in running.values { task.cancel() }
+        for task in running.values { await task.value }
+    }
+
+    private func follow(_ source: Configuration.Source) async {
+        let provider: any SourceProvider =
+            source.isBucket ? BucketSource(source, context: context) : GitSourceProvider(source, context: context)
+        var worker = SourceWorker(source, provider: provider, context: context, signals: signals)
+        await worker.run()
+    }
+
+    // MARK: - Commands
+
+    func handles(_ request: ControlRequest) -> Bool { if case .source = request { true } else { false } }
+
+    func allows(_ request: ControlRequest, from home: Home) -> Bool {
+        if case .source(let request) = request { request.action == .poll } else { false }
+    }
+
+    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
+        guard case .source(let sourceRequest) = request else { return .failure("this isn't a request for a source") }
+        return await SourceCommands(context: context, signals: signals).respond(to: sourceRequest, from: caller)
+    }
+
+    // MARK: - Reports
+
+    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+        let statuses = SourceStatusBuilder.statuses(snapshot)
+        report.sources = statuses.isEmpty ? nil : statuses
+        report.warnings += statuses.compactMap(\.problem)
+    }
+
+    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
+        let statuses = SourceStatusBuilder.statuses(snapshot)
+        guard !statuses.isEmpty else { return }
+        page.addFamily("bramble_source_failing", "gauge", "Whether a source can't be read, or its last build failed.")
+        for status in statuses {
+            page.addSample("bramble_source_failing", ["source": status.name], status.problem == nil ? 0 : 1)
+        }
+        let name = "bramble_source_published_timestamp_seconds"
+        page.addFamily(name, "gauge", "When a source was last published, in Unix time.")
+        for status in statuses {
+            if let time = status.published?.time { page.addSample(name, ["source": status.name], Double(time)) }
+        }
+    }
+
+    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
+        SourceStatusBuilder.statuses(snapshot).map { status in
+            AlertCondition(
+                AlertSubject(.source, status.name), name: status.name,
+                status.problem == nil ? .ok : .failing(delayFactor: 1), detail: status.problem ?? "")
+        }
+    }
+}
+
+extension Configuration.Source {
+    fileprivate var withoutWebhook: Self {
+        var source = self
+        source.webhookSecret = ""
+        return source
+    }
+}

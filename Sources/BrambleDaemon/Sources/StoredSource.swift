@@ -1,0 +1,46 @@
+internal import ClusterState
+internal import Deploying
+internal import NodeCore
+internal import Publishing
+internal import Settings
+internal import Wire
+
+/// What the nodes know about one source, read from one snapshot.
+struct StoredSource {
+    /// The job states of a source.
+    enum Part: String, CaseIterable {
+        case state = "source"
+        case previews = "source-previews"
+        case request = "source-request"
+        case log = "source-log"
+        case previewLog = "source-log2"
+
+        func key(of name: String) -> String { "\(rawValue) \(name)" }
+    }
+
+    let source: Configuration.Source
+    let node: NodeSnapshot?
+
+    subscript(part: Part) -> [UInt8]? { node?.records.jobState(part.key(of: source.name)) }
+
+    var state: SourceState { SourceState(self[.state]) }
+    var previews: PreviewQueue { PreviewQueue(self[.previews]) }
+    var request: DeployRequest { DeployRequest(self[.request]) }
+
+    var target: SourceTarget {
+        SourceTarget(node?.site.releases(of: source.host) ?? [], isMainSite: source.host == nil)
+    }
+}
+
+extension Configuration.Source {
+    /// The host whose release list has the source's releases; nil for the main site.
+    var host: HostName? { app.isEmpty ? site : AppSite.host(of: app) }
+
+    /// Returns the scheduler's settings. The recipe is stored, so its fields and their order must stay.
+    func schedulerSettings(home: UInt64) -> SourceScheduler.Settings {
+        let fields = [buildCommand, folder, host?.description ?? ""]
+        return SourceScheduler.Settings(
+            branch: branch, previews: previews, interval: interval,
+            recipe: Checksum64.of(fields.joined(separator: "\0").utf8), home: home)
+    }
+}

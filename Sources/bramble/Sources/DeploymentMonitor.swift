@@ -1,0 +1,58 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+import Settings
+
+/// The options of the commands that start a deployment, and the wait for its result.
+struct DeploymentMonitor: ParsableArguments {
+    @Flag(name: .long, help: "Don't wait until it is published.")
+    var noWait = false
+
+    @Option(name: .long, help: .init("How long to wait, in seconds.", valueName: "seconds"))
+    var timeout = 1200
+
+    func validate() throws {
+        guard (1...86400).contains(timeout) else { throw ValidationError("--timeout must be from 1 to 86400 seconds.") }
+    }
+
+    /// Polls the status until a request, or else the first build of a new source, has a result. Prints the result, and
+    /// throws the exit code unless it is published.
+    /// - Parameter json: Returns what `--json` prints.
+    func wait<Result: Encodable>(
+        for name: String, request: UInt64?, _ options: SettingsOptions, json: (SourceStatus) -> Result
+    ) throws {
+        let (status, isFinished) = try poll(name, request: request, options)
+        let timeoutText = "not done after \(timeout) s. The nodes carry on; `bramble source list` shows the progress."
+        let failure = isFinished ? status.problem.map(TerminalText.escape) : timeoutText
+        if options.json {
+            try Output.writeJSON(json(status), failure: failure)
+        } else if let failure {
+            if isFinished, status.state != .unreachable,
+                let log = try? SourceCommand.send(SourceRequest(.log, name: name), options).log
+            {
+                Output.write(log + "\n", to: STDERR_FILENO)
+            }
+            Output.writeDiagnostic("bramble: \(failure)")
+        } else if let commit = status.published {
+            let text = "Published \(commit.id.prefix(7)) as \(status.target): \(commit.subject)"
+            Output.writeMessage(TerminalText.escape(text))
+        }
+        if failure != nil { throw ExitCode(isFinished ? 1 : 3) }
+    }
+
+    private func poll(_ name: String, request: UInt64?, _ options: SettingsOptions) throws -> (SourceStatus, Bool) {
+        let (progressLine, deadline) = (ProgressLine(), ContinuousClock.now + .seconds(timeout))
+        defer { progressLine.clear() }
+        while true {
+            guard let status = try options.daemon.client.requireStatus().sources?.first(where: { $0.name == name })
+            else { throw Output.report(ValidationError("the source \(name) was removed meanwhile.")) }
+            let isFinished =
+                request.map { status.finishedRequest ?? 0 >= $0 } ?? (status.published != nil || status.problem != nil)
+            if isFinished || ContinuousClock.now >= deadline { return (status, isFinished) }
+            let commit = TerminalText.escape(String(status.commit?.id.prefix(7) ?? ""))
+            progressLine.show(status.state == .building ? "Building \(commit)" : "Looking for the latest commit")
+            usleep(250_000)
+        }
+    }
+}

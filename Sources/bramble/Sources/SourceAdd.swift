@@ -1,0 +1,187 @@
+import ArgumentParser
+import ControlAPI
+import Deploying
+import Glibc
+import OperatorTools
+import Settings
+import Wire
+
+struct SourceAdd: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "add",
+        abstract: "Follow a repository or a bucket, or replace a source's settings. Then publish it.",
+        discussion: """
+            For an SSH address, this shows the deploy key and waits until you have added it. For a repository, it also \
+            shows the address and the secret of a webhook. It asks for a token or a bucket's secret, or reads it from \
+            standard input.
+
+            Exit status: 0 if it is published or waits for its deploy key, 1 if not (the source stays), 2 if the daemon \
+            can't be reached, 3 if it takes longer than --timeout.
+
+            EXAMPLES
+              sudo bramble source add https://github.com/you/blog --build hugo --folder public
+              sudo bramble source add git@github.com:you/blog.git --site blog.example.org --previews '*'
+              sudo bramble source add https://github.com/you/guestbook --app guestbook --token
+              sudo bramble source add s3://my-site/blog --key-id AKIA123 --marker done.txt
+            """)
+
+    @Argument(help: "The address for `git clone`, or s3://BUCKET/PREFIX.")
+    var address: String
+
+    @Option(name: .long, help: "The branch to publish. Default: main, or master if there's no main.")
+    var branch: String?
+
+    @Option(name: .long, help: .init("The command that builds it, such as hugo.", valueName: "command"))
+    var build: String?
+
+    @Option(name: .long, help: "The folder to publish, or the one that --build makes.")
+    var folder: String?
+
+    @OptionGroup var siteOption: SiteOption
+
+    @Option(name: .long, help: .init("The app whose program it is, instead of a site.", valueName: "name"))
+    var app: String?
+
+    @Option(name: .long, help: .init("Other branches that become drafts, such as '*'.", valueName: "pattern"))
+    var previews: [String] = []
+
+    @Option(name: .long, help: .init("How often to poll. Default: 1min.", valueName: "time"))
+    var interval: String?
+
+    @Option(name: .long, help: "What you call it. Default: after its site or app.")
+    var name: String?
+
+    @Flag(name: .long, help: "Ask for the token of a private repository over HTTPS.")
+    var token = false
+
+    @Flag(name: .long, help: "Don't make a webhook.")
+    var noWebhook = false
+
+    @Option(name: .long, help: .init("The URL of the bucket's provider. Default: AWS.", valueName: "url"))
+    var endpoint: String?
+
+    @Option(name: .long, help: "The bucket's region.")
+    var region: String?
+
+    @Option(name: .customLong("key-id"), help: .init("The bucket's access key. Asks for its secret.", valueName: "id"))
+    var keyID: String?
+
+    @Option(name: .long, help: .init("The object that changes when the bucket is complete.", valueName: "key"))
+    var marker: String?
+
+    @OptionGroup var monitor: DeploymentMonitor
+
+    @OptionGroup var options: SettingsOptions
+
+    /// What `--json` prints.
+    private struct Report: Encodable {
+        var source: SourceStatus?
+        var key: String?
+        var webhook: WebhookReport?
+    }
+
+    private var isBucket: Bool { address.hasPrefix("s3://") }
+    private var sourceName: String { name ?? Configuration.Source.defaultName(site: siteOption.site, app: app ?? "") }
+
+    func validate() throws {
+        guard Configuration.Source.isValidName(sourceName) else {
+            throw ValidationError("A name has 1 to 48 small letters, digits and hyphens, such as blog.")
+        }
+        guard !address.lowercased().hasPrefix("http") || !address.contains("@") else {
+            throw ValidationError(
+                "A user or a password doesn't go on the command line. Leave it out of the address, and add --token.")
+        }
+    }
+
+    func run() throws {
+        let existing = try findSource()
+        let change = SettingsRequest.set(path: "source.\(sourceName)", value: try value(replacing: existing))
+        var report = Report()
+        var awaitsKey = false
+        if GitAddress(address)?.isSSH == true {
+            // The key comes before the source, which would fail without it. So the settings are only checked here.
+            if var check = SettingsUpdate(change, undoAfter: 0) {
+                check.dryRun = true
+                _ = try options.fetch(\.change, .update(check))
+            }
+            report.key = try SourceCommand.send(SourceRequest(.key, name: address), options).key
+            awaitsKey = existing?.address != address && !showKey(report.key ?? "")
+        }
+        _ = try options.fetch(\.change, change)
+        report.source = try findSource()
+        say("The source \(sourceName) publishes \(report.source?.target ?? "it").\n")
+        if !isBucket, !noWebhook, existing?.webhook == nil { report.webhook = try makeWebhook() }
+        guard !awaitsKey, !monitor.noWait else {
+            return try options.print(report) { _ in
+                awaitsKey
+                    ? "When the key is added, run `bramble source deploy \(sourceName)`, or wait a few minutes.\n"
+                    : "`bramble source list` shows the progress.\n"
+            }
+        }
+        // A new source is built without a request.
+        let deploy = SourceRequest(.deploy, name: sourceName)
+        let request = existing == nil ? nil : try SourceCommand.send(deploy, options).request
+        try monitor.wait(for: sourceName, request: request, options) {
+            Report(source: $0, key: report.key, webhook: report.webhook)
+        }
+    }
+
+    private func findSource() throws -> SourceStatus? {
+        try options.daemon.client.requireStatus().sources?.first { $0.name == sourceName }
+    }
+
+    /// Returns the value for `bramble config set`. Without a secret's field, the source keeps that secret.
+    private func value(replacing existing: SourceStatus?) throws -> String {
+        var fields: [String: String?] = [
+            "branch": branch, "build": build, "folder": folder, "site": siteOption.site?.description, "app": app,
+            "interval": interval, "endpoint": endpoint, "region": region, "key_id": keyID, "marker": marker,
+        ]
+        if isBucket {
+            let path = address.dropFirst("s3://".count)
+            fields["bucket"] = String(path.prefix { $0 != "/" })
+            fields["prefix"] = String(path.drop { $0 != "/" })
+        } else {
+            fields["repository"] = address
+        }
+        // The token of one repository is never sent to another.
+        if token || existing?.address != address { fields["token"] = token ? try readSecret("token") : "" }
+        fields["secret"] = keyID == nil ? "" : try readSecret("secret of the access key")
+        if noWebhook { fields["webhook_secret"] = "" }
+        var table = fields.compactMapValues { $0.map(TOMLNode.string) }
+        table["previews"] = .array(previews.map(TOMLNode.string))
+        return TOMLNode.table(table).line
+    }
+
+    private func readSecret(_ noun: String) throws -> String {
+        let text: String
+        do throws(FileEditError) {
+            text =
+                isatty(STDIN_FILENO) == 1
+                ? try PassphrasePrompt.readPasted("Paste the \(noun): ") : try InputFile.readText("-")
+        } catch {
+            throw Output.report(error)
+        }
+        let secret = String(text.trimmed)
+        if secret.isEmpty { throw Output.report(FileEditError("the \(noun) is empty, so nothing was changed.")) }
+        return secret
+    }
+
+    /// Prints the deploy key, and returns whether a person has said that it is added.
+    private func showKey(_ key: String) -> Bool {
+        say("Add this key to the deploy keys in the repository's settings. It needs no write access.\n\n\(key)\n")
+        guard !options.json, !monitor.noWait, isatty(STDIN_FILENO) == 1 else { return false }
+        Output.write("Press Enter when it is added. ")
+        return readLine() != nil
+    }
+
+    private func makeWebhook() throws -> WebhookReport? {
+        guard let unset = try options.daemon.send(.webhook(source: sourceName)).webhook else { return nil }
+        _ = try options.fetch(\.change, unset.renewal)
+        guard let webhook = try options.daemon.send(.webhook(source: sourceName)).webhook else { return nil }
+        say("Bramble polls the repository. A webhook is optional, and makes it immediate.")
+        say(SourceWebhook.text(of: webhook))
+        return webhook
+    }
+
+    private func say(_ text: String) { if !options.json { Output.writeLine(text) } }
+}
