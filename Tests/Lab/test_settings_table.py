@@ -200,6 +200,8 @@ CLUSTER_CASES = {
     "alerts.delay": Case("10s", None),
     "alerts.heartbeat": Case(f"http://{FLOATING}/", None, shown="<secret>"),
     "alerts.heartbeat_interval": Case("20s", None),
+    # Its effects need a repository: see test_deploy_sources.py.
+    "source": Case({"repository": f"http://{CLIENT}/a"}, lambda node: report(node).get("sources"), path="source.blog"),
     "lights.quiet": Case(hours(-2, 4), lambda node: shown(node) == "○○○○", {"lights.output": "terminal"}),
     "lights.quiet_shows_trouble": Case(True, None, {"lights.quiet": hours(-2, 4)}),
 }
