@@ -158,7 +158,11 @@ public struct SourceScheduler: Sendable {
             if isOwnAttempt { refundAttempt() }
             isFetchFailing = true
             return backOff(after: failure, at: now)
-        case .failed, .outdated:
+        case .failed:
+            if isOwnAttempt { refundAttempt() }
+            // An upload takes a while, and each attempt is written to every card.
+            nextPoll = max(earliestPoll, now.advanced(by: min(settings.interval, .seconds(20))))
+        case .outdated:
             if isOwnAttempt { refundAttempt() }
             outdatedBuilds += 1
         }

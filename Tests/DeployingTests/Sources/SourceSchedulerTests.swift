@@ -144,6 +144,14 @@ struct SourceSchedulerTests {
         expectBuilds(1)
     }
 
+    @Test("a bucket that changes during each download is read again after a pause, and nothing is reported")
+    mutating func changingBucket() {
+        world.push("")
+        expectBuilds(30, .failed(SourceFailure(.changed, "It has changed.")))
+        #expect(world.now >= Instant.zero.advanced(by: .seconds(29 * 20)))
+        #expect(world.state.fetchProblem == nil && world.state.buildProblem == nil)
+    }
+
     @Test("a rollback or another site stays until the next commit, whoever works", arguments: [false, true])
     mutating func rollback(isUpload: Bool) {
         world.deploy()
