@@ -53,7 +53,6 @@ def test_hugo_builds_with_a_deploy_key_and_polls_leave_no_trace(installed: Machi
     assert installed.run("stat", "--format=%U %a", "/run/bramble-fetch.sock").stdout == "bramble 600\n"
 
 
-@pytest.mark.short
 def test_jekyll_builds_a_site(installed: Machine, gitea: Gitea) -> None:
     blog = gitea.repository("blog")
     files = {
