@@ -109,6 +109,8 @@ final class S3Connection: Sendable {
             headers: request.headers, body: request.body, timeout: .seconds(30 + size / Self.minSpeed),
             maxResponseSize: request.maxResponseSize)
         guard !bucket.keyID.isEmpty else { return message }
+        // A signature covers values without repeated spaces, but not every server removes them before it checks one.
+        message.headers = message.headers.mapValues { $0.split(separator: " ").joined(separator: " ") }
         message.headers[SigV4Signer.digestHeader] = digest
         return SigV4Signer(accessKeyID: bucket.keyID, secretAccessKey: bucket.secret, region: region, service: "s3")
             .sign(message, at: date)
