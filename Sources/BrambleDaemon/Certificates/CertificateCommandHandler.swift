@@ -32,6 +32,9 @@ struct CertificateCommandHandler {
             return
                 "The cluster renews its own certificates by itself. For one from Let's Encrypt, run `bramble config set https.names NAME`."
         }
+        if let node = snapshot.node, HeldSettings.pausesOrders(in: node.settings) {
+            return "After a restore, no certificate is ordered until you run `bramble restore confirm`."
+        }
         return WallClock.isSynchronized
             ? nil : "This node doesn't know the time yet. Check that it can reach the Internet."
     }

@@ -31,6 +31,21 @@ extension Node {
         return actions
     }
 
+    /// Gives up the leased address, and asks for one as the cluster with this identity. The server then returns the
+    /// address that it has given to that cluster.
+    public mutating func adoptLeaseIdentity(_ identity: LANIdentity, at now: Instant) -> [Action] {
+        guard !isStopped, var record = leaseManager?.replica.nextRecord(with: nil), record.identity != identity else {
+            return []
+        }
+        record.identity = identity
+        var actions: [Action] = []
+        leaseManager?.apply(record, into: &actions)
+        leaseManager?.client = nil
+        sendLeaseToAll(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
+        return actions
+    }
+
     /// Whether a response from a DHCP server is expected.
     public var isAwaitingDHCP: Bool { leaseManager?.client?.isAwaitingReply ?? false }
 

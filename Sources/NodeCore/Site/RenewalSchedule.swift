@@ -106,5 +106,7 @@ extension Issuance {
 }
 
 extension NodeSnapshot {
-    fileprivate var renewalRank: Int? { workRank(among: \.replicatesSite) }
+    fileprivate var renewalRank: Int? {
+        HeldSettings.pausesOrders(in: settings) ? nil : workRank(among: \.replicatesSite)
+    }
 }

@@ -31,7 +31,8 @@ struct SyncStores: Sendable {
     func read(_ homes: LinkedHomes, needsSameRecords: Bool) async -> Snapshot? {
         let store = await settings.store
         guard daemonState.snapshot.node?.siteAccess == .open, store.startupProposal == nil,
-            let site = await updateSite({ site, _ in (site, []) }), !needsSameRecords || !site.replica.hasUnsyncedPeers,
+            let site = await mailbox.updateSite({ site, _ in (site, []) }),
+            !needsSameRecords || !site.replica.hasUnsyncedPeers,
             site.served != nil || site.localSite != nil || daemonState.snapshot.siteProblem != nil,
             // A release must not be paired with private pages from another moment.
             await settings.store.shared == store.shared
@@ -64,7 +65,7 @@ struct SyncStores: Sendable {
                 return "On this node, \(error)"
             }
         }
-        let failure = await updateSite { site, now -> (SiteRegisters.Failure?, [SiteReplication.Action]) in
+        let failure = await mailbox.updateSite { site, now -> (SiteRegisters.Failure?, [SiteReplication.Action]) in
             do throws(SiteRegisters.Failure) {
                 return (nil, try SiteRegisters.store(update, origin: origin, in: &site, at: now))
             } catch {
@@ -84,7 +85,7 @@ struct SyncStores: Sendable {
     /// Publishes the site from this node's folder, unless something has been published meanwhile.
     func publishLocalSite(_ release: PublishedRelease) async {
         releaseManager.pin(release.edition.release)
-        await updateSite { site, now in
+        await mailbox.updateSite { site, now in
             ((), site.served == nil && site.target == nil ? site.publish(release, at: now).actions : [])
         }
     }
@@ -92,21 +93,5 @@ struct SyncStores: Sendable {
     /// Writes a shared record if it differs.
     func write<Value>(_ value: Value?, to key: RecordKey<Value>, in snapshot: Snapshot) {
         if snapshot.site.records[key] != value { mailbox.post(.updateRecords { $0.write(value, to: key) }) }
-    }
-
-    /// Runs `body` on the node thread, and returns its result; nil if the task is cancelled.
-    @discardableResult
-    private func updateSite<Value: Sendable>(
-        _ body: @escaping @Sendable (inout SiteReplication, Instant) -> (Value, [SiteReplication.Action])
-    ) async -> Value? {
-        let (results, continuation) = AsyncStream.makeStream(of: Value.self)
-        mailbox.post(
-            .updateSite { site, now in
-                let (value, actions) = body(&site, now)
-                continuation.yield(value)
-                return actions
-            })
-        for await value in results { return value }
-        return nil
     }
 }

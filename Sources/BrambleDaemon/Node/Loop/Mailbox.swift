@@ -54,6 +54,8 @@ final class Mailbox: Sendable {
         case updateSettings(@Sendable (inout SettingsReplica, Instant) -> Void)
         /// A change to the shared records.
         case updateRecords(@Sendable (inout RecordReplica) -> Void)
+        /// The DHCP identity of a restored cluster.
+        case adoptLeaseIdentity(LANIdentity)
         /// The new fingerprint of the password-protected pages; nil if there are none.
         case setPrivatePagesFingerprint(UInt32?)
         /// The state of this node's app instances.
@@ -83,6 +85,22 @@ final class Mailbox: Sendable {
     func post(_ message: Message) {
         messages.withLock { $0.append(message) }
         wakeUp.signal()
+    }
+
+    /// Runs `body` on the node thread, and returns its result; nil if the task is cancelled.
+    @discardableResult
+    func updateSite<Value: Sendable>(
+        _ body: @escaping @Sendable (inout SiteReplication, Instant) -> (Value, [SiteReplication.Action])
+    ) async -> Value? {
+        let (results, continuation) = AsyncStream.makeStream(of: Value.self)
+        post(
+            .updateSite { site, now in
+                let (value, actions) = body(&site, now)
+                continuation.yield(value)
+                return actions
+            })
+        for await value in results { return value }
+        return nil
     }
 
     /// Removes and returns all messages.

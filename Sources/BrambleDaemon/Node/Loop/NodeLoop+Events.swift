@@ -42,6 +42,7 @@ extension NodeLoop {
             driver.perform(driver.node.updateSettings(at: now) { change(&$0, now) })
             publishState(at: now)
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
+        case .adoptLeaseIdentity(let identity): driver.perform(driver.node.adoptLeaseIdentity(identity, at: now))
         case .setPrivatePagesFingerprint(let fingerprint):
             driver.perform(driver.node.setPrivatePagesFingerprint(fingerprint, at: now))
         case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))

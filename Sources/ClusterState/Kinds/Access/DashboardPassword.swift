@@ -28,7 +28,7 @@ public struct DashboardPassword: Hashable, Sendable {
     /// The bcrypt hash; nil if the password was removed. A removal is no tombstone, which could be purged.
     public let hash: String?
     /// The HMAC key of the sessions. Each password has a new one, so a change ends them all.
-    public let sessionKey: [UInt8]
+    public internal(set) var sessionKey: [UInt8]
 
     private static let keyByteCount = 32
 

@@ -1,0 +1,62 @@
+internal import Wire
+
+/// The part of a restore that waits for the owner's confirmation, because it would disturb the cluster that the backup
+/// came from. It includes secrets.
+///
+/// It is one hidden setting, written in the same change as the rest. So every node has it, it survives a restart, and
+/// undoing that change removes it. The value is hexadecimal: the edits, then the optional identity.
+public struct HeldSettings: Hashable, Sendable {
+    /// The edits that the confirmation makes.
+    public var edits: [SettingEdit]
+    /// The identity under which the backup's cluster has leased its address.
+    public var leaseIdentity: [UInt8]?
+
+    /// The hidden setting.
+    public static let key = SettingKey(["files", "restore"])
+    /// `[https] names`
+    public static let certificateNames = SettingKey(["https", "names"])
+
+    /// Creates the value.
+    public init(edits: [SettingEdit] = [], leaseIdentity: [UInt8]? = nil) {
+        (self.edits, self.leaseIdentity) = (edits, leaseIdentity)
+    }
+
+    /// Reads what waits on a node; nil if nothing does.
+    public init?(_ store: SettingsStore) {
+        self.init(value: store.shared.registers[Self.key]?.value ?? store.offer?.values[Self.key])
+    }
+
+    /// Decodes the hidden setting; nil if it is missing or malformed.
+    public init?(value: String?) {
+        guard let value else { return nil }
+        let digits = value.dropFirst().dropLast().compactMap(\.hexDigitValue)
+        var reader = ByteReader(
+            stride(from: 1, to: digits.count, by: 2).map { UInt8(digits[$0 - 1] << 4 | digits[$0]) })
+        do throws(DecodeError) {
+            edits = try reader.readEdits()
+            leaseIdentity = try reader.readOptional { (reader) throws(DecodeError) in
+                Array(try reader.readBytes(LANIdentity.byteCount))
+            }
+        } catch {
+            return nil
+        }
+    }
+
+    /// The value of the hidden setting; nil if nothing waits.
+    public var value: String? {
+        guard !edits.isEmpty || leaseIdentity != nil else { return nil }
+        var writer = ByteWriter()
+        writer.writeEdits(edits)
+        writer.writeOptional(leaseIdentity) { $0.writeBytes($1) }
+        return "\"" + writer.bytes.map(\.hexadecimal).joined() + "\""
+    }
+
+    /// Whether no certificate may be ordered. The restored names are in force then, so that their certificate is
+    /// served, and are held with the same value.
+    public static func pausesOrders(in store: SettingsStore) -> Bool {
+        guard let names = HeldSettings(store)?.edits.first(where: { $0.key == certificateNames })?.value else {
+            return false
+        }
+        return names == store.values[certificateNames]
+    }
+}
