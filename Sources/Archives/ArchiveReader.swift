@@ -27,6 +27,8 @@ final class ArchiveReader {
     /// libarchive decodes names with the thread's locale, and a daemon has none set.
     private let locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", nil)
     private let previousLocale: locale_t?
+    /// libarchive's own form of the current entry, which is valid until the next one is read.
+    private(set) var header: OpaquePointer?
 
     /// Opens the archive. Pass a seekable descriptor as `file` for a zip; otherwise the archive is streamed from
     /// `source`. The reader must stay on one thread.
@@ -87,6 +89,7 @@ final class ArchiveReader {
         guard result == ARCHIVE_OK || result == ARCHIVE_WARN, let entry else { throw lastError() }
         guard archive_entry_is_encrypted(entry) == 0 else { throw .encrypted }
         guard !usesUnboundedMemory else { throw .memoryLimitExceeded }
+        header = entry
         let path = Self.bytes(archive_entry_pathname(entry))
         return Entry(
             path: isZip ? ZipName.toUTF8(path) : path, kind: Self.kind(of: entry),

@@ -28,8 +28,10 @@ final class ArchiveSource {
     private static let maxPaddingBytes = 64 << 20
     private static let maxPaddingPolls = 8
 
-    /// The caller keeps ownership of `descriptor`. `shouldContinue` is polled while reading.
-    init(_ descriptor: Int32, while shouldContinue: @escaping @Sendable () -> Bool) {
+    /// The caller keeps ownership of `descriptor`. `shouldContinue` is polled while reading. `prefix` is what
+    /// the caller has already read from it.
+    init(_ descriptor: Int32, after prefix: [UInt8] = [], while shouldContinue: @escaping @Sendable () -> Bool) {
+        peeked = prefix
         self.descriptor = descriptor
         self.shouldContinue = shouldContinue
     }
