@@ -58,7 +58,7 @@ final class ProgramDeployer: ThreadService {
         updateState { state in
             (state.hasReleaseList, state.releases, state.awaitingRelease) = (true, [:], [])
             for program in programs {
-                guard let app = AppSite.app(of: program.host), AppSite.tunnel(of: program.host) == nil else { continue }
+                guard let app = AppSite.app(of: program.host), !app.contains(".") else { continue }
                 state.releases[app] = program.release?.edition.release
                 if program.release == nil || program.isStale { state.awaitingRelease.insert(app) }
             }

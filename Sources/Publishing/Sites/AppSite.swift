@@ -28,8 +28,13 @@ public enum AppSite {
         app(of: host).flatMap { $0.hasSuffix(tunnelSuffix) ? String($0.dropLast(tunnelSuffix.count)) : nil }
     }
 
+    /// The pseudo host that carries the apps' state of a restore to the nodes. Linked homes don't share it.
+    public static let restoredState = host(of: "state.restored")
+
     /// Returns a site's name for messages: the host name, or what a pseudo host stands for.
     public static func displayName(_ host: HostName) -> String {
-        tunnel(of: host).map { "the program of the tunnel \($0)" } ?? app(of: host).map { "the app \($0)" } ?? "\(host)"
+        if host == restoredState { return "the apps' restored state" }
+        return tunnel(of: host).map { "the program of the tunnel \($0)" } ?? app(of: host).map { "the app \($0)" }
+            ?? "\(host)"
     }
 }

@@ -27,7 +27,7 @@ public struct SiteRegisters: Sendable {
 
     /// Reads the registers from a node's state.
     public init(_ replication: SiteReplication) {
-        for version in replication.siteVersions {
+        for version in replication.siteVersions where version.site != AppSite.restoredState {
             registers[.site(version.site)] = SyncRegister(
                 value: version.release.map { .release($0.unnumbered) },
                 revision: Self.revision(version.number, isRemoved: version.release == nil),
