@@ -41,7 +41,7 @@ let layers: [Target] = [
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            "Deploying", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            "Backups", "Deploying", .product(name: "ArgumentParser", package: "swift-argument-parser"),
         ],
         swiftSettings: strict,
         // Swift exports every function, so none can be left out. Nobody links to this program.

@@ -22,6 +22,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var tokens: [TokenStatus]?
     /// Whether a browser may set the first password, if requested.
     public var setup: SetupReport?
+    /// The result of a `restore` request.
+    public var restore: RestoreReport?
     /// The recovery key for backups, if requested.
     public var recoveryKey: RecoveryKeyReport?
     /// The certificate report, if requested.

@@ -69,6 +69,8 @@ public enum ControlRequest: Hashable, Sendable {
     case settings(SettingsRequest)
     /// Shows, replaces or confirms the recovery key for backups.
     case backup(BackupRequest)
+    /// Restores a file that was sent before, or decides about what waits after a restore.
+    case restore(RestoreRequest)
     /// Lists, links or removes homes.
     case home(HomeRequest)
     /// Polls or deploys a source, or returns its log or its deploy key.

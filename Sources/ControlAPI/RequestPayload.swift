@@ -26,6 +26,7 @@ struct RequestPayload: Codable {
     var scope: String?
     var access: AccessRequest?
     var backup: BackupRequest?
+    var restore: RestoreRequest?
     var config: SettingsRequestPayload?
     var home: HomeRequest?
     var source: SourceRequest?
@@ -37,7 +38,7 @@ struct RequestPayload: Codable {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
         case scope, access, backup, mirror
         case home, source
-        case logs, power
+        case logs, power, restore
         case pairingAction = "wish"
         case telemetry, nightly
     }
@@ -118,6 +119,9 @@ struct RequestPayload: Codable {
                 name: try TokenValidator.validateName(name), digest: try TokenValidator.validateDigest(digest),
                 scope: try TokenValidator.validateScope(scope))
         case "access": return .access(try AccessRequest.validate(access))
+        case "restore":
+            guard let restore else { throw ParseError(description: "the \"restore\" with its \"action\" is missing") }
+            return .restore(restore)
         case "backup":
             guard let backup else { throw ParseError(description: "the \"backup\" with its \"action\" is missing") }
             return .backup(backup)
@@ -226,6 +230,7 @@ extension RequestPayload {
         case .newToken(let name, let digest, let scope):
             self.init(command: "new_scoped_token", name: name, digest: digest, scope: scope.description)
         case .access(let request): self.init(command: "access", access: request)
+        case .restore(let request): self.init(command: "restore", restore: request)
         case .backup(let request): self.init(command: "backup", backup: request)
         case .tokens: self.init(command: "tokens")
         case .revokeToken(let name): self.init(command: "revoke_token", name: name)

@@ -100,6 +100,7 @@ final class CommandDispatcher {
         case .settings: return .failure("the node thread doesn't handle settings")
         case .mirror: return .failure("the node thread doesn't handle mirrors")
         case .backup: return .failure("the node thread doesn't make backups")
+        case .restore: return .failure("the node thread doesn't restore")
         case .checkOutside, .testAlert: return .failure("the node thread doesn't run checks")
         case .home: return .failure("the node thread doesn't handle homes")
         case .source, .webhook: return .failure("the node thread doesn't handle sources")

@@ -44,6 +44,11 @@ enum RootOnlyRule {
         userID == 0 || userID == geteuid() ? nil : "A backup has all secrets, so this needs root. Use sudo."
     }
 
+    /// Returns why this user may not restore; nil if they may. A backup can add SSH keys and admin tokens.
+    static func refusalOfRestore(by userID: UInt32?) -> String? {
+        userID == 0 ? nil : "Nothing was changed, because only root may restore. Use sudo."
+    }
+
     /// Returns why this user may not send this request; nil if they may.
     ///
     /// Every node can change the SSH keys, and a cluster that joins another takes that cluster's keys.
@@ -53,6 +58,7 @@ enum RootOnlyRule {
         switch request {
         case .admit, .pair(.open), .pair(.join): break
         case .backup(let request) where request.action != .keyStatus: return refusalOfBackup(by: userID)
+        case .restore: return refusalOfRestore(by: userID)
         case .access(.setupReport), .access(.setPassword(.read, _)): return nil
         case .access, .newToken(_, _, .admin):
             return userID == 0

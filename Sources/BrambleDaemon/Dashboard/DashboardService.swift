@@ -29,6 +29,7 @@ struct DashboardService: Service {
         backend.topics += topics
         backend.releases = releases
         backend.backups = backups
+        backend.restores = DashboardRestores(daemonState: daemonState)
         backend.connectors = CloudflaredInstaller(daemonState: daemonState)
         backend.caCertificate = { certificates.caCertificate }
         self.backend = backend

@@ -126,7 +126,7 @@ extension ProposalOutcome {
 
 extension StatusBuilder {
     /// Escapes a peer's text for the terminal, and ends it with one period.
-    fileprivate static func withPeriod(_ text: String) -> String {
+    static func withPeriod(_ text: String) -> String {
         TerminalText.escape(text) + (text.hasSuffix(".") || text.hasSuffix("?") || text.hasSuffix("…") ? "" : ".")
     }
 }

@@ -1,15 +1,21 @@
-/// The reply to a ``RestoreRequest``. Each action sets one field.
+/// The reply to a ``RestoreRequest`` or a ``RestoreUpload``.
 public struct RestoreReport: Codable, Hashable, Sendable {
+    /// The ID of the file that was staged.
+    public var id: String?
     /// What a restore would do.
     public var preview: RestorePreview?
     /// The step that a running restore is at.
     public var step: String?
     /// What a finished restore has done.
     public var result: RestoreResult?
+    /// What is left to do after a restore.
+    public var status: RestoreStatus?
+    /// The settings that the confirmation would change.
+    public var settings: [SettingDifference]?
 
     /// Creates a report.
-    public init(preview: RestorePreview? = nil, step: String? = nil, result: RestoreResult? = nil) {
-        (self.preview, self.step, self.result) = (preview, step, result)
+    public init(id: String? = nil, preview: RestorePreview? = nil, step: String? = nil, result: RestoreResult? = nil) {
+        (self.id, self.preview, self.step, self.result) = (id, preview, step, result)
     }
 }
 
@@ -62,6 +68,8 @@ public struct RestorePreview: Codable, Hashable, Sendable {
     public var nodes: [String] = []
     /// What will wait for the confirmation, such as "DNS".
     public var waiting: [String] = []
+    /// The settings that the confirmation will change.
+    public var waitingSettings: [SettingDifference] = []
     /// What else the user should know, in full sentences.
     public var notes: [String] = []
 
@@ -69,6 +77,7 @@ public struct RestorePreview: Codable, Hashable, Sendable {
         case id, time, version, options, sites, settings, credentials, nodes, waiting, notes
         case isDataFolder = "data_folder"
         case isBlank = "blank"
+        case waitingSettings = "waiting_settings"
         case appState = "app_state"
     }
 

@@ -10,6 +10,8 @@ public struct RestoreRequest: Codable, Hashable, Sendable {
         case progress
         /// Deletes the staged file.
         case discard
+        /// Returns what is left to do after a restore.
+        case status
         /// Puts in force what waits for the confirmation.
         case confirm
         /// Drops what waits for the confirmation.
@@ -24,13 +26,6 @@ public struct RestoreRequest: Codable, Hashable, Sendable {
     public var id: String?
     /// The user's choices.
     public var options: RestoreOptions?
-    /// Whether the dashboard's sessions stay valid if the admin password is replaced.
-    public var keepsSessions: Bool?
-
-    enum CodingKeys: String, CodingKey {
-        case action, id, options
-        case keepsSessions = "keep_sessions"
-    }
 
     /// Creates a request.
     public init(_ action: Action, id: String? = nil, options: RestoreOptions? = nil) {
@@ -64,7 +59,7 @@ public struct RestoreOptions: Codable, Hashable, Sendable {
 }
 
 /// The line that starts an upload on the publish socket. The file's descriptor comes with it, and the answer is a
-/// ``ControlReply`` with the preview.
+/// ``ControlReply`` with ``RestoreReport/id``.
 public struct RestoreUpload: Codable, Hashable, Sendable {
     /// The recovery key, which is a secret; empty for a plain tar, or to try the cluster's own key.
     public var key: String
@@ -72,9 +67,6 @@ public struct RestoreUpload: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case key = "restore_key"
     }
-
-    /// The maximum size of a key file in bytes.
-    public static let maxKeySize = 4096
 
     /// Creates the line.
     public init(key: String) { self.key = key }

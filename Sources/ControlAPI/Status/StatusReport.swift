@@ -43,6 +43,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var sources: [SourceStatus]?
     /// The services that get alerts, and the heartbeat; nil if there are none.
     public var alerts: [AlertTargetStatus]?
+    /// What is left to do after a restore; nil if nothing is.
+    public var restore: RestoreStatus?
     /// The nightly backup; nil if there is none.
     public var backup: NightlyStatus?
     /// Whether the node is able to serve.
@@ -94,7 +96,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case forwarding, backup, mirrors
         case tunnels, sources
         case problems = "troubles"
-        case dns, dashboard, alerts
+        case dns, dashboard, alerts, restore
         case realTime = "real_time"
     }
 

@@ -14,6 +14,8 @@ public struct Backend: Sendable {
     /// Makes backups.
     public var backups: (any BackupMaker)?
     let backupDownloads = BackupDownloads()
+    /// Takes the files of restores.
+    public var restores: (any RestoreReceiver)?
     /// Signs in and out, and sets the passwords.
     public var passwords: PasswordService?
     /// Downloads the programs of tunnels.

@@ -10,6 +10,7 @@ extension Route {
         SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
         TelemetryRoutes.all,
         BackupRoutes.all,
+        RestoreRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,
     ]
 }

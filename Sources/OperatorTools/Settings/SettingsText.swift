@@ -89,7 +89,7 @@ public enum SettingsText {
             + details.map { "    " + $0 }
     }
 
-    private static func line(_ difference: SettingDifference) -> String {
+    static func line(_ difference: SettingDifference) -> String {
         let isHidden = difference.before == difference.after && difference.after.contains(SettingsEditor.mask)
         return "\(difference.path): \(difference.before) -> \(difference.after)" + (isHidden ? " (another secret)" : "")
             + (difference.lost == true ? " (lost against a change made at the same time)" : "")

@@ -51,6 +51,8 @@ struct PublishSession {
     let compare: CompareHandler
     /// Takes over the connection of `bramble backup create`.
     let backUp: @Sendable (UnixChannel) -> Void
+    /// Takes over the connection of `bramble restore`.
+    let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
     /// Returns a message that suggests what to remove from a full disk.
     let freeSpaceAdvice: @Sendable () -> String?
     let logger: Logger
@@ -72,6 +74,9 @@ struct PublishSession {
                 return channel.close()
             }
             if (try? JSONCoding.decode(BackupFileRequest.self, from: line.utf8)) == .init() { return backUp(channel) }
+            if let upload = try? JSONCoding.decode(RestoreUpload.self, from: line.utf8) {
+                return restore(upload, channel)
+            }
             let header = try decodeHeader(in: line)
             guard let source = channel.takeFile() else { throw .protocolError }
             var assembler = SiteAssembler(

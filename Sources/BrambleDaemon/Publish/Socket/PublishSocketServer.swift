@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
 internal import Releases
@@ -20,6 +21,7 @@ final class PublishSocketServer: ThreadService {
     private let logger: Logger
     private let publish: PublishHandler
     private let backUp: @Sendable (UnixChannel) -> Void
+    private let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
     private let compare: CompareHandler
     private let freeSpaceAdvice: @Sendable () -> String?
     private let wakeUp: EventFD
@@ -36,10 +38,12 @@ final class PublishSocketServer: ThreadService {
     init(
         path: String, store: ObjectStore, logger: Logger, freeSpaceAdvice: @escaping @Sendable () -> String? = { nil },
         backUp: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
+        restore: @escaping @Sendable (RestoreUpload, UnixChannel) -> Void = { $1.close() },
         compare: @escaping CompareHandler, publish: @escaping PublishHandler
     ) throws(SystemError) {
         self.freeSpaceAdvice = freeSpaceAdvice
         self.backUp = backUp
+        self.restore = restore
         self.compare = compare
         self.path = path
         self.store = store
@@ -88,7 +92,7 @@ final class PublishSocketServer: ThreadService {
             return true
         }
         let session = PublishSession(
-            channel: channel, store: store, publish: publish, compare: compare, backUp: backUp,
+            channel: channel, store: store, publish: publish, compare: compare, backUp: backUp, restore: restore,
             freeSpaceAdvice: freeSpaceAdvice,
             logger: logger)
         guard isAccepted else { return session.rejectAsBusy() }

@@ -1,0 +1,243 @@
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import Deploying
+internal import HomeLink
+internal import Homes
+internal import LinuxPlatform
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// Carries out a `RestorePlan`, through the same mechanisms as the owner's commands.
+///
+/// The settings go first, so that private pages fail closed. Programs go last, so that an app starts with its state.
+struct RestoreExecutor {
+    private let plan: RestorePlan
+    private let context: JobContext
+    private let reportStep: @Sendable (String) -> Void
+    private var result = RestoreResult()
+
+    /// How long a step waits for the nodes, on top of the time for the transfer.
+    private static let timeout = Duration.seconds(60)
+    private static let incomplete = "The restore is incomplete. Run it again."
+
+    init(_ plan: RestorePlan, context: JobContext, reportStep: @escaping @Sendable (String) -> Void) {
+        (self.plan, self.context, self.reportStep) = (plan, context, reportStep)
+    }
+
+    private var states: [RestoredState] { plan.restoresState ? plan.states : [] }
+
+    mutating func run() async throws(RestoreFailure) -> RestoreResult {
+        result.notes = RestorePreviewBuilder(plan: plan).notes
+        result.waiting = SettingsRestore.topics(of: plan.held)
+        try await prepare()
+        if plan.isBlank { try await restoreSourceStates() }
+        let undoSettings = try await restoreSettings()
+        try await restoreCredentials()
+        for site in plan.saved.sites where !site.isProgram { try await restore(site) }
+        try await restoreState()
+        for site in plan.saved.sites where site.isProgram { try await restore(site) }
+        if let links = plan.links { try await updateSite { ((), links.storeReceipts(in: &$0, at: $1)) } }
+        await waitForOtherNodes()
+        // Releases go back first, because undoing the settings may remove their protection.
+        result.undo = plan.isBlank ? [] : result.undo + undoSettings
+        return result
+    }
+
+    /// Does what can fail for lack of space, before anything changes.
+    private func prepare() async throws(RestoreFailure) {
+        reportStep("checking the space")
+        do throws(StoreError) {
+            for site in plan.saved.sites { try await store([site.current].compactMap { $0 }) }
+        } catch {
+            throw RestoreFailure(reading: error)
+        }
+        guard let own = states.first(where: { $0.target == plan.node.session.node }),
+            let thread = try? NamedThread(name: "bramble-restore", body: { try? StorageHelper().freeStateBytes() }),
+            let free = await thread.value(), free < own.bytes
+        else { return }
+        throw .noSpace(needed: own.bytes - free)
+    }
+
+    /// A source must know its last commit before it starts, or it would deploy that over the restored release. The
+    /// states of other jobs describe buckets and sticks, which may have changed since.
+    private func restoreSourceStates() async throws(RestoreFailure) {
+        let states = plan.saved.records.values(of: JobState.self).filter { $0.key.id.hasPrefix("source") }
+        guard !states.isEmpty else { return }
+        try await updateSite { site, now in
+            ((), site.updateRecords(at: now) { for (key, state) in states { $0.write(state, to: key) } })
+        }
+    }
+
+    /// Returns the command that undoes the change, if there is one.
+    private mutating func restoreSettings() async throws(RestoreFailure) -> [String] {
+        guard !plan.edits.isEmpty else { return [] }
+        reportStep("restoring the settings")
+        let proposal = SettingsProposal(plan.edits, source: .command, time: SettingsProposal.now)
+        let outcome = await context.settings.submit(proposal)
+        guard case .applied(let number, _) = outcome else { throw RestoreFailure(message: outcome.problem ?? "") }
+        let history = SettingsHistory(await context.settings.store.shared)
+        guard let change = history.changes.first(where: { $0.stamp.number == number }) else { return [] }
+        result.done.append("The settings are restored, as change \(history.id(of: change.stamp)).")
+        return ["bramble config undo \(history.id(of: change.stamp))"]
+    }
+
+    private mutating func restoreCredentials() async throws(RestoreFailure) {
+        guard plan.restoresCredentials else { return }
+        let (credentials, password) = (SavedCredentials(plan.saved.records), plan.adminPassword)
+        let time = SettingsProposal.now
+        let fits = try await updateSite { site, now in
+            var (random, fits) = (SystemRandomNumberGenerator(), false)
+            let actions = site.updateRecords(at: now) {
+                fits = credentials.restore(into: &$0, adminPassword: password, time: time, using: &random)
+            }
+            return (fits, actions)
+        }
+        result.done.append("The credentials are restored.")
+        if !fits { result.notes.append("Some tokens aren't restored, because a cluster can't have that many.") }
+    }
+
+    private mutating func restore(_ site: SavedSite) async throws(RestoreFailure) {
+        reportStep("restoring \(site.displayName)")
+        let isNew = try await updateSite { replication, _ in (site.isNew(in: replication), []) }
+        let before = context.daemonState.snapshot.node?.site.currentEdition(of: site.host)
+        do throws(StoreError) {
+            if let release = site.current, release.edition.release != before?.release {
+                let local = context.daemonState.snapshot.site?.release
+                try await store([release], staging: site.host == nil)
+                let time = SettingsProposal.now
+                guard await apply({ site.publishCurrent(in: &$0, time: time, at: $1) }),
+                    let node = await wait(
+                        for: release.maxTransferDuration,
+                        until: {
+                            $0.site.currentEdition(of: site.host)?.release == release.edition.release
+                        }), let edition = node.site.currentEdition(of: site.host)
+                else {
+                    return result.notes.append(
+                        "The release of \(site.displayName) isn't live yet. The nodes keep trying.")
+                }
+                result.done.append("Release \(edition) of \(site.displayName) is live.")
+                result.undo += Self.undo(of: site, before: before, local: plan.node.site.hasOwnLocalSite ? local : nil)
+            }
+            let others = site.othersToList(wasNew: isNew)
+            try await store(others)
+            _ = await apply { SavedSite.list(others, in: &$0, at: $1) }
+        } catch {
+            throw RestoreFailure(
+                message: "The settings are restored, but \(site.displayName) isn't: \(error) \(Self.incomplete)")
+        }
+    }
+
+    private static func undo(of site: SavedSite, before: Edition?, local: String?) -> [String] {
+        if let before { return ["\(site.host.rollbackCommand) \(before.release.short)"] }
+        guard let host = site.host else { return local.map { ["bramble rollback \($0.prefix(8))"] } ?? [] }
+        return site.isProgram ? [] : ["bramble sites remove \(host)"]
+    }
+
+    /// Lists the state as a release, and waits until the running nodes have installed theirs.
+    private mutating func restoreState() async throws(RestoreFailure) {
+        guard !states.isEmpty, let host = AppSite.restoredState else { return }
+        reportStep("restoring the apps' state")
+        let manifest: Manifest
+        do {
+            let made = try plan.saved.manifest(of: states)
+            context.releaseManager.pin(made.id)
+            _ = try await DiskThreads.run { [context] () throws(StoreError) in
+                try context.releaseManager.store.save(made)
+            }
+            manifest = made
+        } catch {
+            throw RestoreFailure(message: "The sites are restored, but the apps aren't: \(error) \(Self.incomplete)")
+        }
+        let states = states
+        try await updateSite { site, now in
+            let edition = Edition(
+                number: site.nextNumber(of: host), publisher: NodeID(high: 0, low: 0), release: manifest.id)
+            var release = PublishedRelease(
+                edition, files: UInt32(clamping: manifest.files.count), bytes: manifest.totalSize)
+            release.site = host
+            let listing = SavedSite.list([release], in: &site, at: now)
+            let writing = site.updateRecords(at: now) { replica in
+                for old in replica.records.restoredStates { replica.write(nil, to: old.key) }
+                for var state in states {
+                    state.release = manifest.id
+                    replica.write(state, to: state.key)
+                }
+            }
+            return ((), listing + writing)
+        }
+        await reportState(states, bytes: manifest.totalSize)
+    }
+
+    private mutating func reportState(_ states: [RestoredState], bytes: UInt64) async {
+        _ = await wait(for: .seconds(Int64(clamping: bytes / 500_000))) { node in
+            let present = StateChooser(node).nodes.filter(\.isPresent).map(\.id)
+            return node.records.restoredStates.allSatisfy {
+                $0.isInstalled || $0.problem != nil || $0.target.map(present.contains) != true
+            }
+        }
+        let node = context.daemonState.snapshot.node ?? plan.node
+        let (open, chooser) = (node.records.restoredStates.filter { !$0.isInstalled }, StateChooser(node))
+        for state in states.filter({ state in !open.contains { $0.source == state.source } }).map(chooser.report) {
+            result.done.append("The apps' state of \(state.from) is on \(state.to ?? "a new node").")
+        }
+        result.notes += open.map { RestoreReporting.warning(chooser.report($0)) }
+    }
+
+    private mutating func waitForOtherNodes() async {
+        reportStep("waiting for the other nodes")
+        let releases = plan.saved.sites.compactMap(\.current)
+        let transfer = releases.reduce(Duration.zero) { $0 + $1.maxTransferDuration }
+        let synced = await wait(for: transfer) { node in
+            !node.hasUnsyncedPeers && node.site.liveCount == (node.site.served == nil ? 0 : node.site.nodes.count)
+                && node.site.nodes.allSatisfy { peer in
+                    node.site.hosts.compactMap(\.current?.edition.release).allSatisfy {
+                        peer.hasOnDisk($0) || peer.lacksSpace(for: $0)
+                    }
+                }
+        }
+        if synced == nil { result.notes.append("Some nodes don't have everything yet. `bramble status` shows which.") }
+    }
+
+    /// Saves the manifests of releases, and protects them from garbage collection until they are listed.
+    private func store(_ releases: [PublishedRelease], staging: Bool = false) async throws(StoreError) {
+        let (manager, objects) = (context.releaseManager, plan.saved.objects)
+        for id in releases.map(\.edition.release) {
+            manager.pin(id)
+            try await DiskThreads.run { () throws(StoreError) in
+                guard let manifest = try objects.completeManifest(of: id) else { throw .releaseMissing(id) }
+                try manager.store.save(manifest)
+                if staging { try manager.stage(manifest) } else { manager.markRepaired(by: id) }
+            }
+        }
+    }
+
+    /// Polls the node's state. Returns nil on timeout or cancellation.
+    private func wait(for transfer: Duration, until isDone: (NodeSnapshot) -> Bool) async -> NodeSnapshot? {
+        // This makes the node thread publish its state, so that the first poll sees the last change.
+        _ = await context.daemonState.control.execute(.status, userID: 0)
+        let deadline = ContinuousClock.now + Self.timeout + transfer
+        while await sleepUnlessCancelled(.milliseconds(100)), ContinuousClock.now < deadline {
+            if let node = context.daemonState.snapshot.node, isDone(node) { return node }
+        }
+        return nil
+    }
+
+    private func apply(_ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action]) async
+        -> Bool
+    {
+        await context.mailbox.updateSite { ((), change(&$0, $1)) } != nil
+    }
+
+    private func updateSite<Value: Sendable>(
+        _ body: @escaping @Sendable (inout SiteReplication, Instant) -> (Value, [SiteReplication.Action])
+    ) async throws(RestoreFailure) -> Value {
+        guard !Task.isCancelled, let value = await context.mailbox.updateSite(body) else {
+            throw RestoreFailure(message: "This node has stopped. \(Self.incomplete)")
+        }
+        return value
+    }
+}

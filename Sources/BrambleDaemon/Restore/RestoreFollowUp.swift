@@ -1,0 +1,91 @@
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// The commands for what waits after a restore. They only use what all nodes have, so they work on any node.
+struct RestoreFollowUp {
+    let context: JobContext
+    let node: NodeSnapshot
+
+    /// Returns what waits, with the settings that the confirmation would change.
+    var report: RestoreReport {
+        var report = RestoreReport()
+        report.status = RestoreReporting.status(node) ?? RestoreStatus(waiting: [], appState: [])
+        report.settings = RestorePreviewBuilder.differences(
+            HeldSettings(node.settings)?.edits ?? [], from: node.settings.values)
+        return report
+    }
+
+    /// Puts what waits in force.
+    func confirm() async throws(RestoreFailure) -> String {
+        let (held, values) = try await waiting()
+        let isLinked = StoredHomes(values).linked?.others.isEmpty == false
+        // A home that was linked meanwhile keeps its identity. A receipt is written even if it is the same, because
+        // the number of its change counts.
+        let edits = held.edits.filter {
+            $0.key.isHomeEntry || $0.key.isReceipt ? !isLinked : values[$0.key] != $0.value
+        }
+        try await submit(edits)
+        if let identity = held.leaseIdentity.flatMap(LANIdentity.init(seed:)) {
+            context.mailbox.post(.adoptLeaseIdentity(identity))
+        }
+        let topics = HumanFormat.list(SettingsRestore.topics(of: held))
+        context.daemonState.events.record(.backup, "The restore of \(topics) was confirmed.")
+        return "The restore of \(topics) is confirmed."
+            + (held.leaseIdentity == nil ? "" : " The cluster now asks your router for its former address.")
+    }
+
+    /// Drops what waits. Names whose orders were paused go too, because nothing would stop those afterwards.
+    func cancel() async throws(RestoreFailure) -> String {
+        let (held, _) = try await waiting()
+        let isPaused = HeldSettings.pausesOrders(in: await context.settings.store)
+        try await submit(isPaused ? [SettingEdit(HeldSettings.certificateNames, to: nil)] : [])
+        return "The restore leaves out \(HumanFormat.list(SettingsRestore.topics(of: held))). All else stays restored."
+    }
+
+    /// Gives apps' state to other nodes, or drops it.
+    func assign(_ stated: [String: String]) async throws(RestoreFailure) -> String {
+        let (states, chooser) = (node.records.restoredStates, StateChooser(node))
+        guard !states.isEmpty, !stated.isEmpty else {
+            throw RestoreFailure(.refused, "No apps' state waits for a node.")
+        }
+        let choices = try chooser.choices(stated, for: states)
+        var (writes, sentences): ([RecordKey<RestoredState>: RestoredState?], [String]) = ([:], [])
+        for var state in states {
+            guard let choice = choices[state.source] else { continue }
+            let target: NodeID? = if case .node(let id) = choice { id } else { nil }
+            state.assign(to: target, members: chooser.nodes.map(\.id))
+            // A dropped state counts as done, so that the release is removed with the last one.
+            state.isInstalled = choice == .drop
+            writes[state.key] = state
+            sentences.append(
+                choice == .drop
+                    ? "The apps' state of \(state.name) from the backup is dropped."
+                    : RestoreReporting.warning(chooser.report(state)))
+        }
+        let isWritten = await context.records.update(
+            { [writes] replica in for (key, state) in writes { replica.write(state, to: key) } },
+            until: { $0.restoredStates != states })
+        guard isWritten else { throw RestoreFailure(.refused, "This node is busy or stopping. Use another one.") }
+        await context.records.waitForPeers()
+        return sentences.joined(separator: " ")
+    }
+
+    private func waiting() async throws(RestoreFailure) -> (HeldSettings, SettingValues) {
+        let store = await context.settings.store
+        guard let held = HeldSettings(store) else {
+            throw RestoreFailure(.refused, "No restore waits for a confirmation.")
+        }
+        return (held, store.values)
+    }
+
+    private func submit(_ edits: [SettingEdit]) async throws(RestoreFailure) {
+        let all = edits + [SettingEdit(HeldSettings.key, to: nil)]
+        let outcome = await context.settings.submit(SettingsProposal(all, source: .command, time: SettingsProposal.now))
+        if let problem = outcome.problem { throw RestoreFailure(message: problem) }
+    }
+}

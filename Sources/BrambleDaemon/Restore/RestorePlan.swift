@@ -1,0 +1,92 @@
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import Membership
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// What restoring a file does to the cluster as it is now. The preview shows it, and `RestoreExecutor` carries it out.
+struct RestorePlan: Sendable {
+    let saved: SavedCluster
+    let node: NodeSnapshot
+    /// The settings in force.
+    let values: SettingValues
+    /// Whether the cluster has nothing to lose.
+    let isBlank: Bool
+    let restoresCredentials: Bool
+    let restoresState: Bool
+    let adminPassword: SavedCredentials.AdminPassword
+    let settings: SettingsRestore
+    /// What waits for the confirmation.
+    let held: HeldSettings
+    /// The links to other homes, if they are restored.
+    let links: SavedLinks?
+    /// The apps' state with its nodes, whether or not it is restored.
+    let states: [RestoredState]
+
+    init(
+        _ saved: SavedCluster, options: RestoreOptions, isFromDashboard: Bool, node: NodeSnapshot,
+        file: Configuration.LoadResult, store: SettingsStore
+    ) throws(RestoreFailure) {
+        let values = store.values
+        let isLinked = StoredHomes(values).linked?.others.isEmpty == false
+        // A site that is only served from its folder counts once the owner has changed a setting.
+        let isBlank =
+            node.site.target == nil && node.site.allReleases.isEmpty && node.records.tokens.isEmpty && !isLinked
+            && (!node.site.hasOwnLocalSite || store.shared.changedKeys.isEmpty)
+        let credentials = options.credentials ?? isBlank
+        (self.saved, self.node, self.values, self.isBlank) = (saved, node, values, isBlank)
+        restoresCredentials = credentials
+        restoresState = options.appState ?? (isBlank || options.nodes?.isEmpty == false)
+        adminPassword = options.credentials != true ? .kept : isFromDashboard ? .replacedKeepingSessions : .replaced
+        let settings = SettingsRestore(
+            saved.values, editor: SettingsEditor(file: file, oldestFirst: store.orderedValues),
+            mode: .init(isBlank: isBlank, restoresCredentials: credentials, keepsDashboardAccess: isFromDashboard))
+        let links = credentials && !isLinked ? saved.links : nil
+        (self.settings, self.links) = (settings, links)
+
+        let confirmed = values.applying(settings.edits + settings.held)
+        let usesDHCP = confirmed[.floatingAddresses].map { $0.contains("\"auto\"") } ?? true
+        let identity = usesDHCP && saved.leaseIdentity != node.lease?.identity ? saved.leaseIdentity : nil
+        held = HeldSettings(
+            edits: settings.held + (links?.edits(for: confirmed) ?? []), leaseIdentity: identity?.seed)
+        let chooser = StateChooser(node)
+        states = chooser.assignment.assign(
+            saved.states, choices: try chooser.choices(options.nodes ?? [:], for: saved.states), usesAnyNode: isBlank)
+        try checkSites()
+    }
+
+    /// The one change of the settings.
+    var edits: [SettingEdit] {
+        settings.edits + (held.value == values[HeldSettings.key] ? [] : [SettingEdit(HeldSettings.key, to: held.value)])
+    }
+
+    /// Returns the release that the cluster serves for a site.
+    func current(of host: HostName?) -> Edition? { node.site.currentEdition(of: host) }
+
+    private func checkSites() throws(RestoreFailure) {
+        let hosts = Set(saved.sites.compactMap(\.host))
+        guard !hosts.isEmpty else { return }
+        guard node.site.nodes.allSatisfy(\.supportsHostedSites) else {
+            throw RestoreFailure(.refused, "A node has an earlier version of Bramble, with only one site. Update it.")
+        }
+        let all = hosts.union(node.site.hosts.compactMap(\.site)).filter { $0 != AppSite.restoredState }
+        guard all.count <= HostedSites.maxSites else {
+            throw RestoreFailure(
+                .refused,
+                "With those of the backup, there would be \(all.count) sites and programs besides the main site, and "
+                    + "a cluster can have \(HostedSites.maxSites). `bramble sites remove` removes one.")
+        }
+    }
+}
+
+extension SiteReport {
+    /// Returns the current edition of a host's site; nil is the main site.
+    func currentEdition(of host: HostName?) -> Edition? {
+        host == nil ? current : hosts.first { $0.site == host }?.current?.edition
+    }
+}

@@ -1,0 +1,126 @@
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// Describes a `RestorePlan` for the user, without secrets.
+struct RestorePreviewBuilder {
+    let plan: RestorePlan
+
+    private var saved: SavedCluster { plan.saved }
+
+    func preview(id: String) -> RestorePreview {
+        let chooser = StateChooser(plan.node)
+        var preview = RestorePreview()
+        (preview.id, preview.isDataFolder, preview.isBlank) = (id, saved.index == nil, plan.isBlank)
+        preview.time = saved.index.flatMap { $0.time == 0 ? nil : $0.time }
+        preview.version = saved.index?.program
+        preview.options = RestoreOptions(credentials: plan.restoresCredentials, appState: plan.restoresState)
+        preview.sites = saved.sites.compactMap { site in
+            (site.current ?? site.others.first).map { release in
+                RestorePreview.Site(
+                    name: site.displayName, release: "\(release.edition.release)", files: release.files,
+                    bytes: release.bytes, releases: site.others.count + (site.current == nil ? 0 : 1),
+                    unchanged: plan.current(of: site.host)?.release == site.current?.edition.release)
+            }
+        }
+        preview.settings = Self.differences(plan.settings.edits, from: plan.values)
+        preview.waitingSettings = Self.differences(plan.held.edits, from: plan.values.applying(plan.settings.edits))
+        preview.waiting = SettingsRestore.topics(of: plan.held)
+        preview.credentials = credentials
+        preview.appState = plan.states.map(chooser.report)
+        preview.nodes = chooser.nodes.filter(\.isPresent).map(\.name)
+        preview.notes = notes
+        return preview
+    }
+
+    /// Returns what edits change, without the hidden settings.
+    static func differences(_ edits: [SettingEdit], from values: SettingValues) -> [SettingDifference] {
+        edits.filter { !$0.key.isFile && values[$0.key] != $0.value }.map {
+            SettingDifference($0.key, from: values[$0.key], to: $0.value)
+        }
+    }
+
+    /// What the file lacks, and what stays different from it.
+    var notes: [String] {
+        saved.notes + saved.damagedSites.map { "The backup lacks files of \($0), so that isn't restored." }
+            + plan.settings.notes + siteNotes + credentialNotes + stateNotes + nodeNotes
+    }
+
+    private var credentials: [String] {
+        let (records, values) = (saved.records, saved.values)
+        let counts = [
+            (records.tokens.count, "token"),
+            (DashboardRole.allCases.count { records.password($0) != nil }, "dashboard password"),
+            (values.keys.count { $0.isProtection && !$0.isProtectedArea }, "private page user"),
+            (values.keys.count(where: \.isSSHKey), "SSH key"),
+            ([records.issuance.issued != nil, values[.certificate] != nil].count { $0 }, "certificate"),
+            (saved.links?.names.count ?? 0, "linked home"),
+        ]
+        return counts.filter { $0.0 > 0 }.map { HumanFormat.count($0.0, $0.1) }
+            + (records.authority == nil ? [] : ["the cluster's certificate authority"])
+            + (StoredRecoveryKey(values).key == nil ? [] : ["the recovery key"])
+    }
+
+    private var siteNotes: [String] {
+        let restored = Set(saved.sites.filter { $0.current != nil }.map(\.host))
+        let hosts: [HostName?] = (plan.node.site.current == nil ? [] : [nil]) + plan.node.site.hosts.map(\.site)
+        let others = hosts.filter { !restored.contains($0) && $0 != AppSite.restoredState }
+            .map { $0.map(AppSite.displayName) ?? "the main site" }
+        var notes =
+            others.isEmpty ? [] : ["What the backup doesn't have keeps its releases: \(HumanFormat.list(others))."]
+        if let homes = StoredHomes(plan.values).linked, !homes.others.isEmpty {
+            notes.append("This home keeps its links, and the linked homes get the restored sites and settings, too.")
+        }
+        if plan.values[HeldSettings.key] != nil {
+            notes.append("This replaces what waits for the confirmation of an earlier restore.")
+        }
+        return notes
+    }
+
+    private var credentialNotes: [String] {
+        guard plan.restoresCredentials else { return [] }
+        var notes = SavedCredentials(saved.records).supersededTokens(in: plan.node.records).map {
+            "There is a newer token with the name \($0), so the old one stays revoked."
+        }
+        if let old = saved.records.password(.admin), let current = plan.node.records.password(.admin),
+            old.hash != current.hash
+        {
+            notes.append(
+                plan.adminPassword == .kept
+                    ? "The admin password that this cluster has now stays."
+                    : "The admin password is the one in the backup from now on. "
+                        + (plan.adminPassword == .replacedKeepingSessions ? "You stay signed in. " : "")
+                        + "If you have forgotten it, `sudo bramble password --admin` sets a new one.")
+        }
+        if !plan.isBlank {
+            notes.append("Tokens, dashboard passwords and certificates that come back are no part of the undo.")
+        }
+        return notes
+    }
+
+    private var stateNotes: [String] {
+        guard plan.restoresState, !plan.states.isEmpty else { return [] }
+        var notes: [String] = []
+        if !plan.isBlank { notes.append("The apps' state on the nodes is replaced. That can't be undone.") }
+        if plan.node.records.restoredStates.contains(where: { !$0.isInstalled }) {
+            notes.append("This replaces the apps' state that still waits for a node after an earlier restore.")
+        }
+        return notes
+    }
+
+    /// Finds the settings that name a node that this cluster doesn't have.
+    private var nodeNotes: [String] {
+        let gone = Set(saved.index?.nodes ?? []).subtracting(plan.node.memberNames.values).sorted()
+        return (plan.settings.edits + plan.settings.held).filter { !$0.key.isFile }.compactMap { edit in
+            gone.first { edit.value == TOMLNode.string($0).line }.map {
+                "\(edit.key) names the node \($0), which isn't in this cluster. Change it with `bramble config set`."
+            }
+        }
+    }
+}

@@ -1,0 +1,131 @@
+import ArgumentParser
+import ControlAPI
+import OperatorTools
+import Settings
+
+struct Restore: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Restore a backup, or the data folder of an earlier version.",
+        discussion: """
+            It verifies the whole file, shows what is inside, and asks. A wrong key, a cut-off file or a full card \
+            changes nothing. One blank node is enough: the others get everything from it.
+
+            In a cluster that is in use, the restore becomes new releases and a change of the settings, and it says \
+            how to undo them. Credentials and apps' state stay, unless you add --credentials or --app-state. The \
+            cluster key always stays.
+
+            The floating address, DNS, tunnels, links to other homes and whatever else would disturb the cluster \
+            in the backup wait for `bramble restore confirm`.
+
+            This needs root. `bramble restore file --help` lists all options.
+
+            EXAMPLES
+              sudo bramble restore backup.tar.age --key-file recovery.key
+              sudo bramble restore backup.tar.age --key-file recovery.key --yes
+              sudo bramble restore old-pi.tar
+              sudo bramble restore confirm
+            """,
+        subcommands: [RestoreFile.self, Status.self, Confirm.self, Cancel.self, Assign.self],
+        defaultSubcommand: RestoreFile.self)
+
+    /// Long enough for a node to catch up, and for all nodes to verify a change of the settings.
+    static let timeout = Duration.seconds(120)
+
+    /// Parses `OLD=NODE`.
+    static func parseAssignment(_ text: String) throws -> (old: String, new: String) {
+        let parts = text.split(separator: "=")
+        guard parts.count == 2 else {
+            throw ValidationError("Write OLD=NODE, OLD=\(RestoreOptions.wait) or OLD=\(RestoreOptions.drop).")
+        }
+        return (String(parts[0]), String(parts[1]))
+    }
+
+    /// The options of the commands that only send one request.
+    struct Options: ParsableArguments {
+        @Flag(name: .long, help: "Print the result as JSON, on one line.")
+        var json = false
+
+        @OptionGroup var daemon: DaemonOptions
+
+        func execute(_ request: RestoreRequest) throws {
+            let reply = try daemon.send(.restore(request), timeout: timeout)
+            if json { return Output.writeLine(try JSONCoding.string(reply)) }
+            Output.writeMessage(TerminalText.escape(reply.message ?? ""))
+        }
+    }
+
+    struct Status: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show what waits after a restore.",
+            discussion: """
+                EXAMPLES
+                  sudo bramble restore status
+                """)
+
+        @OptionGroup var options: Options
+
+        func run() throws {
+            let report = try options.daemon.send(.restore(RestoreRequest(.status)), timeout: timeout).restore
+            guard let report, let status = report.status else {
+                throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
+            }
+            if options.json { return Output.writeLine(try JSONCoding.string(report)) }
+            Output.write(RestoreText.status(status, settings: report.settings ?? []))
+        }
+    }
+
+    struct Confirm: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Put in force what waits after a restore.",
+            discussion: """
+                Run it on any node, once the cluster in the backup is gone or switched off. This cluster then takes \
+                its floating address, its DNS records, its tunnels and its links to other homes.
+
+                EXAMPLES
+                  sudo bramble restore confirm
+                """)
+
+        @OptionGroup var options: Options
+
+        func run() throws { try options.execute(RestoreRequest(.confirm)) }
+    }
+
+    struct Cancel: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Drop what waits for the confirmation after a restore.",
+            discussion: """
+                The sites and the other settings stay restored.
+
+                EXAMPLES
+                  sudo bramble restore cancel
+                """)
+
+        @OptionGroup var options: Options
+
+        func run() throws { try options.execute(RestoreRequest(.cancel)) }
+    }
+
+    struct Assign: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Give the apps' state that waits after a restore to a node.",
+            discussion: """
+                It replaces the state that those apps have on that node.
+
+                EXAMPLES
+                  sudo bramble restore assign pi-oak=pi-elm
+                  sudo bramble restore assign pi-oak=drop
+                """)
+
+        @Argument(
+            help: .init("A node of the backup, and a node of this cluster, `wait` or `drop`.", valueName: "old=node"),
+            transform: Restore.parseAssignment)
+        var assignments: [(old: String, new: String)]
+
+        @OptionGroup var options: Options
+
+        func run() throws {
+            let nodes = Dictionary(assignments.map { ($0.old, $0.new) }) { $1 }
+            try options.execute(RestoreRequest(.assign, options: RestoreOptions(nodes: nodes)))
+        }
+    }
+}

@@ -1,0 +1,166 @@
+import ArgumentParser
+import Backups
+import ControlAPI
+import Glibc
+import LinuxPlatform
+import OperatorTools
+import Settings
+
+struct RestoreFile: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "file",
+        abstract: "Restore a file. You can leave out the word `file`.",
+        discussion: """
+            Exit status: 0 when it is restored, 1 if it is refused or has failed, 2 if the daemon on this machine \
+            can't be reached.
+
+            EXAMPLES
+              sudo bramble restore backup.tar.age --key-file recovery.key --dry-run
+              sudo bramble restore backup.tar.age --key-file recovery.key --credentials --app-state
+              sudo bramble restore backup.tar.age --key-file recovery.key --assign pi-oak=pi-elm
+              ssh root@pi-elm.local bramble restore - --yes < old-pi.tar
+            """)
+
+    @Argument(help: "A backup, or a tar of a data folder. Write - for standard input.")
+    var file: String
+
+    @Option(
+        name: .long,
+        help: .init(
+            "The file with the recovery key, or - for standard input. Default: this cluster's key.", valueName: "file"))
+    var keyFile: String?
+
+    @Flag(
+        name: .long, inversion: .prefixedNo,
+        help: "Restore tokens, passwords, keys, certificates and links. Default: only in a blank cluster.")
+    var credentials: Bool?
+
+    @Flag(name: .long, inversion: .prefixedNo, help: "Restore the apps' state. Default: only in a blank cluster.")
+    var appState: Bool?
+
+    @Option(
+        name: .long,
+        help: .init(
+            "The node that gets the apps' state of a node of the backup, or `wait` or `drop`.", valueName: "old=node"),
+        transform: Restore.parseAssignment)
+    var assign: [(old: String, new: String)] = []
+
+    @Flag(name: .long, help: "Only verify the file, and show what is inside.")
+    var dryRun = false
+
+    @Flag(name: .long, help: "Don't ask.")
+    var yes = false
+
+    @Flag(name: .long, help: "Print the preview and the result as JSON, on one line.")
+    var json = false
+
+    @OptionGroup var daemon: DaemonOptions
+
+    private static let pollMicroseconds: UInt32 = 200_000
+
+    func validate() throws {
+        if file == "-", keyFile == "-" { throw ValidationError("Only one of the two files can be standard input.") }
+        if keyFile.flatMap({ RecoveryKey(parsing: $0) }) != nil {
+            throw ValidationError("--key-file takes the name of a file with the key. Write - to paste the key.")
+        }
+        if appState == false, !assign.isEmpty { throw ValidationError("Use --assign or --no-app-state, not both.") }
+    }
+
+    func run() throws {
+        // This fails early without root, and with a daemon that is older than this command.
+        _ = try send(.status)
+        let id = try stage(key: try readKey())
+        // After a restore there is nothing left to discard, and a running one can't be.
+        defer {
+            _ = try? ControlClient(path: daemon.controlPath, timeout: Restore.timeout).send(
+                .restore(RestoreRequest(.discard, id: id)))
+        }
+        guard let preview = try send(.preview, id: id)?.preview else { throw malformedResponse() }
+        if !json { Output.write(RestoreText.preview(preview)) }
+        if dryRun { return json ? try Output.writeJSON(RestoreReport(preview: preview), failure: nil) : () }
+        try ask(about: preview)
+        let result = try apply(id)
+        if json { return try Output.writeJSON(RestoreReport(preview: preview, result: result), failure: nil) }
+        Output.write("\n" + RestoreText.result(result, shown: preview.notes))
+    }
+
+    private func readKey() throws -> String {
+        guard let keyFile else { return "" }
+        var text = ""
+        if keyFile == "-" {
+            if isatty(STDIN_FILENO) == 1 { Output.writeDiagnostic("Paste the recovery key, and press Enter:") }
+            // A key file begins with comments.
+            while let line = readLine() {
+                text = line
+                if !line.hasPrefix("#"), !line.isEmpty { break }
+            }
+        } else {
+            do {
+                text = String(decoding: try WholeFile.read(keyFile, limit: RecoveryKey.maxFileBytes), as: UTF8.self)
+            } catch {
+                throw Output.report(ValidationError("\(TerminalText.escape("\(error)")). Nothing was changed."))
+            }
+        }
+        guard let key = RecoveryKey(parsing: text) else {
+            throw Output.report(ValidationError("\(RecoveryKey.invalidMessage) Nothing was changed."))
+        }
+        return key.secret
+    }
+
+    private func stage(key: String) throws -> String {
+        let descriptor = file == "-" ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            let code = errno
+            let error = SystemError(operation: "open \(TerminalText.escape(file))", code: code)
+            throw Output.report(ValidationError("\(error). Nothing was changed."))
+        }
+        defer { close(descriptor) }
+        let progress = ProgressLine()
+        progress.show("reading and verifying the file")
+        do throws(PublishClient.Failure) {
+            defer { progress.clear() }
+            return try RestoreClient(controlPath: daemon.controlPath).stage(descriptor, key: key)
+        } catch {
+            throw error.report()
+        }
+    }
+
+    private func ask(about preview: RestorePreview) throws {
+        if yes { return }
+        guard ConfirmationPrompt.isInteractive, !json else {
+            let message = "Nothing was changed. To restore it, add --yes."
+            json
+                ? try Output.writeJSON(RestoreReport(preview: preview), failure: message)
+                : Output.writeDiagnostic("bramble: \(message)")
+            throw ExitCode(1)
+        }
+        guard ConfirmationPrompt.confirm("", "Restore it?") else {
+            Output.writeDiagnostic("Nothing was changed.")
+            throw ExitCode(1)
+        }
+    }
+
+    /// The daemon goes on if the command is interrupted.
+    private func apply(_ id: String) throws -> RestoreResult {
+        _ = try send(.apply, id: id)
+        let progress = ProgressLine()
+        while true {
+            usleep(Self.pollMicroseconds)
+            progress.clear()
+            guard let report = try send(.progress, id: id) else { throw malformedResponse() }
+            if let result = report.result { return result }
+            progress.show(TerminalText.escape(report.step ?? ""))
+        }
+    }
+
+    private func send(_ action: RestoreRequest.Action, id: String? = nil) throws -> RestoreReport? {
+        let nodes = Dictionary(assign.map { ($0.old, $0.new) }) { $1 }
+        let options = RestoreOptions(credentials: credentials, appState: appState, nodes: nodes)
+        return try daemon.send(.restore(RestoreRequest(action, id: id, options: options)), timeout: Restore.timeout)
+            .restore
+    }
+
+    private func malformedResponse() -> ExitCode {
+        ControlClient.Failure.malformedResponse(path: daemon.controlPath).report()
+    }
+}
