@@ -16,13 +16,32 @@ struct StaticFilesTests {
         }
     }
 
-    @Test("pages.c lists every file of the folder once, and each is served as it is")
+    @Test("pages.c lists every file of the folder once, and each is served with all its lines")
     func complete() async throws {
         #expect(StaticFiles.paths.sorted() == files().sorted())
         for path in files() {
-            let isSame = try await api.send("GET", "/" + path).text == TestFiles.read(Self.folder + path)
+            let source = StaticFiles.content(of: path) ?? []
+            let isSame = try String(decoding: source, as: UTF8.self) == TestFiles.read(Self.folder + path)
             #expect(isSame, "\(path)")
+            let served = try await api.send("GET", "/" + path).body
+            #expect(served.count { $0 == 10 } == source.count { $0 == 10 }, "\(path)")
         }
+    }
+
+    @Test(
+        "indentation and comments that start a line are left out, and nothing else",
+        arguments: [
+            ("js", "// A module.\n  run(); // why\n", "\nrun(); // why\n"),
+            ("js", "/**\n * `a\n // b\n */\nlet a =\n  b\n  * c;", "\n\n\n\nlet a =\nb\n* c;"),
+            ("js", "  /** @type {A} */ (a).b(/* c */);", "(a).b(/* c */);"),
+            ("js", "/*/ a */ b\n/**/c", "b\nc"),
+            ("js", "  `  // a /* b`\n  \"/*\"\n  c", "`  // a /* b`\n\"/*\"\nc"),
+            ("css", "/* A. */\na {\n  b: url(\n  //c/d);\n}", "\na {\nb: url(\n//c/d);\n}"),
+            ("html", "  /* a */\n// b", "  /* a */\n// b"),
+        ])
+    func minifying(fileExtension: String, source: String, served: String) {
+        let result = Minifier.minify(Array(source.utf8), fileExtension: fileExtension[...])
+        #expect(String(decoding: result, as: UTF8.self) == served)
     }
 
     @Test("all files together stay under 150 KB with gzip, which is all that browsers accept without TLS")

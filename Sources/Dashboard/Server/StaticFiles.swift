@@ -3,7 +3,8 @@ internal import Releases
 internal import Synchronization
 internal import WebServer
 
-/// Serves the pages that are embedded in the program. Each file is compressed on first use, once for each coding.
+/// Serves the pages that are embedded in the program. Each file is minified and compressed on first use, once for
+/// each coding.
 final class StaticFiles: Sendable {
     private struct Key: Hashable {
         let path: String
@@ -47,9 +48,10 @@ final class StaticFiles: Sendable {
     }
 
     private func makeReply(_ key: Key) -> Reply? {
-        guard let type = key.path.split(separator: ".").last.flatMap({ Self.mediaTypes[String($0)] }),
-            let content = Self.content(of: key.path)
+        guard let fileExtension = key.path.split(separator: ".").last,
+            let type = Self.mediaTypes[String(fileExtension)], let source = Self.content(of: key.path)
         else { return nil }
+        let content = Minifier.minify(source, fileExtension: fileExtension)
         var reply = Reply(mediaType: type, body: .bytes(content))
         // Browsers ask again each time, because the next answer may come from a node with another version.
         reply.headers = [
