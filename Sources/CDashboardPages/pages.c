@@ -38,6 +38,42 @@ static const dashboard_file files[] = {
     BEGIN("pages/apps/statistics.js")
 #embed "web/pages/apps/statistics.js"
     END
+    BEGIN("pages/backups.js")
+#embed "web/pages/backups.js"
+    END
+    BEGIN("pages/backups/download.js")
+#embed "web/pages/backups/download.js"
+    END
+    BEGIN("pages/backups/key.js")
+#embed "web/pages/backups/key.js"
+    END
+    BEGIN("pages/backups/places.js")
+#embed "web/pages/backups/places.js"
+    END
+    BEGIN("pages/backups/preview.js")
+#embed "web/pages/backups/preview.js"
+    END
+    BEGIN("pages/backups/restore.js")
+#embed "web/pages/backups/restore.js"
+    END
+    BEGIN("pages/backups/staging.js")
+#embed "web/pages/backups/staging.js"
+    END
+    BEGIN("pages/backups/waiting.js")
+#embed "web/pages/backups/waiting.js"
+    END
+    BEGIN("pages/deploy/mirror.js")
+#embed "web/pages/deploy/mirror.js"
+    END
+    BEGIN("pages/deploy/parts.js")
+#embed "web/pages/deploy/parts.js"
+    END
+    BEGIN("pages/deploy/source-dialogs.js")
+#embed "web/pages/deploy/source-dialogs.js"
+    END
+    BEGIN("pages/deploy/source.js")
+#embed "web/pages/deploy/source.js"
+    END
     BEGIN("pages/events.js")
 #embed "web/pages/events.js"
     END

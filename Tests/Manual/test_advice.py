@@ -67,6 +67,9 @@ def test_each_button_that_advice_names_exists():
     ("If you meant it, run `bramble config confirm` on this node.",
      "If you meant it, use [“Confirm” on the Overview](#/)."),
     ("run `bramble pair join 0123` there", "use “Join another cluster” on the Nodes page of the dashboard there"),
+    ("`bramble source log blog` shows the output.",
+     "[“Build log” on the source's card](#/sites/sources/blog) shows the output."),
+    ("run `bramble source trust git@host:a`", "use [“Trust the new host key” on the source's card](#/sites/sources)"),
     ("Or run `sudo bramble key show` there.", "Or run <sudo bramble key show> there."),
     ("a mistake in `bramble.toml`, and a lone ` sign", "a mistake in <bramble.toml>, and a lone ` sign"),
 ])

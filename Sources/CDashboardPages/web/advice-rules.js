@@ -22,6 +22,10 @@ export const places = {
   outside: ["#/settings/outside", "the Internet page", "Check from outside"],
   ssh: ["#/settings/ssh", "the page “SSH keys”", "Show the SSH keys"],
   alerts: ["#/settings/alerts", "the Alerts page", "Show the alerts"],
+  sources: ["#/sites/sources", "the source's card", "Show the source"],
+  mirrors: ["#/sites/mirrors", "the mirror's card", "Show the mirror"],
+  backups: ["#/backups", "the Backups page", "Show the backups"],
+  restore: ["#/backups/restore", "the Restore page", "Show the restore"],
 };
 
 /**
@@ -74,6 +78,28 @@ export const rules = [
   ["home", "homes"],
   ["dns", "dns"],
   ["tunnel", "tunnels"],
+  ["source add", "sites", "Follow a repository"],
+  ["source deploy --force", "sources", "Publish anyway"],
+  ["source deploy", "sources", "Deploy now"],
+  ["source log --preview", "sources", "Log"],
+  ["source log", "sources", "Build log"],
+  ["source key", "sources", "Deploy key"],
+  ["source trust", "sources", "Trust the new host key"],
+  ["source webhook", "sources", "Webhook"],
+  ["source", "sites"],
+  ["mirror add", "sites", "Add a mirror"],
+  ["mirror sync", "mirrors", "Sync now"],
+  ["mirror", "mirrors"],
+  ["backup key --saved", "backups", "I've saved it"],
+  ["backup key --new", "backups", "Replace the key"],
+  ["backup key", "backups", "Show the key"],
+  ["backup create", "backups", "Download a backup"],
+  ["backup now", "backups", "Back up now"],
+  ["backup", "backups"],
+  ["restore confirm", "restore", "Confirm the restore"],
+  ["restore cancel", "restore", "It was a trial"],
+  ["restore assign", "restore", "Assign"],
+  ["restore", "restore"],
   // The cluster key never leaves the nodes, and these others need a node's own files or network.
   ["key"],
   ["check"],
@@ -98,7 +124,8 @@ function rewrite(verb, code, where) {
   if (!name) return [{ text: verb ? `${verb} ` : "" }, { text: code, isCode: true }, { text: where }];
   const [fragment, page, action] = places[name];
   const setting = /^config (?:un)?set '?([a-z][^\s']*)/.exec(command ?? "")?.[1];
-  const href = setting ? `${fragment}/general?search=${encodeURIComponent(setting)}` : fragment;
+  const entry = ["sources", "mirrors"].includes(name) && /^\S+ \S+ (?:--\S+ )*([a-z0-9][a-z0-9-]*)$/.exec(command ?? "")?.[1];
+  const href = setting ? `${fragment}/general?search=${encodeURIComponent(setting)}` : entry ? `${fragment}/${entry}` : fragment;
   // One dashboard acts on all nodes of its cluster, but not on another cluster, and shows one node's warnings.
   const isElsewhere = /there|that/.test(where) && !["logs", "settings"].includes(name);
   const text = setting ? `the setting ${setting}` : control ? `“${control}” on ${page}` : page;

@@ -135,16 +135,24 @@ export const api = {
 };
 
 /**
+ * Has the browser save a file.
+ * @param {Blob | string} content or its URL @param {string} name
+ */
+export function saveFile(content, name) {
+  const link = document.createElement("a");
+  link.href = content instanceof Blob ? URL.createObjectURL(content) : content;
+  link.download = name;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
+/**
  * Saves the reply to a GET request as a file.
  * @param {string} path @param {string} name @param {Options} [options]
  */
 export async function download(path, name, options) {
   const response = await request("GET", path, undefined, { timeout: 120_000, ...options });
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(await response.blob());
-  link.download = name;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+  saveFile(await response.blob(), name);
 }
 
 /**

@@ -6,6 +6,7 @@ import { badge, button, card, emptyState, figures, format, grid, h, icon, loadin
 import { appView } from "./apps/app.js";
 import { currentFigures, stateBadge } from "./apps/state.js";
 import { statistics } from "./apps/statistics.js";
+import { findSource, sourceCard } from "./deploy/source.js";
 import { logViewer } from "./logs/viewer.js";
 import { editEntry } from "./settings/entries.js";
 
@@ -83,7 +84,10 @@ export function show({ root, path: [name, tab], signal }) {
   function render(status) {
     /** @type {App | undefined} */
     const app = status.apps?.find((/** @type {App} */ item) => item.name === name);
-    if (!app) return update(root, pageHeader(name, { back }), card({}, emptyState({ icon: "search", title: "The settings have no such app" })));
+    if (!app) {
+      const source = findSource(status, { app: name }) && sourceCard(status, { app: name });
+      return update(root, pageHeader(name, { back }), card({}, emptyState({ icon: "search", title: "The settings have no such app" })), source);
+    }
     const limit = app.limit ? `. Each Pi sends a copy at most ${format.count(app.limit, "request")} at once` : "";
     const actions = [stateBadge(app), session.isAdmin && button("Edit", { small: true, onclick: () => editEntry(entry, name) })];
     update(root, pageHeader(name, { back, text: places(app) + limit, actions }), tabs("Parts of the app", items), view(app, status.cluster.members));

@@ -4,6 +4,7 @@ import { href, navigate } from "../router.js";
 import { session } from "../session.js";
 import { subscribe } from "../stream.js";
 import { button, field, formDialog, loadingState, pageHeader, tabs, update } from "../ui/index.js";
+import { placeOf } from "./deploy/parts.js";
 import { siteView } from "./sites/site.js";
 import { visitsView } from "./sites/visits.js";
 
@@ -24,8 +25,20 @@ function addSite() {
   );
 }
 
+/**
+ * Goes on to the page that has a source or a mirror. Messages know only its name, or not even that.
+ * @param {import("./deploy/parts.js").Entry[]} entries @param {string} [name]
+ */
+function redirect(entries = [], name) {
+  location.replace(placeOf(entries.find((entry) => entry.name === name) ?? entries.find((entry) => entry.problem) ?? entries[0] ?? {}));
+}
+
 /** @param {import("../router.js").Page} page */
 export function show({ root, path, signal }) {
+  if (path[0] === "sources" || path[0] === "mirrors") {
+    update(root, pageHeader("Sites"), loadingState());
+    return subscribe("status", (status) => redirect(status[path[0]], path[1]), signal);
+  }
   const isVisits = path[0] === "visits";
   const site = path[0] === "site" ? path[1] : undefined;
   const content = isVisits ? visitsView(signal) : siteView(site, signal);
@@ -39,7 +52,7 @@ export function show({ root, path, signal }) {
   function render(status) {
     /** @type {Set<string>} */
     const hosts = new Set(status.site.hosts?.map((/** @type {{name: string}} */ host) => host.name));
-    if (site) hosts.add(site);
+    for (const entry of [{ site }, ...(status.sources ?? []), ...(status.mirrors ?? [])]) if (entry.site) hosts.add(entry.site);
     const items = [
       { label: "Main site", href: href("sites"), current: !isVisits && !site },
       ...[...hosts].sort().map((name) => ({ label: name, href: href("sites", "site", name), current: name === site })),

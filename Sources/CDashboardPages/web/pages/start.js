@@ -1,7 +1,8 @@
 // The first five minutes after the password: publish a site, see it, and choose what comes next.
 import { latest } from "../stream.js";
-import { button, h, icon, keep, pageHeader, update } from "../ui/index.js";
+import { button, card, h, icon, keep, pageHeader, update } from "../ui/index.js";
 import { publisher } from "../upload.js";
+import { restoreView } from "./backups/restore.js";
 import { guideLinks } from "./guides/list.js";
 
 /** @param {number} done how many steps are done */
@@ -27,7 +28,12 @@ const outlook = () =>
 const nextSteps = () => [h("h2", null, "What next?"), guideLinks(3)];
 
 /** @param {import("../router.js").Page} page */
-export function show({ root, signal }) {
+export function show({ root, path, signal }) {
+  root.classList.add("start");
+  if (path[0] === "restore") {
+    const header = pageHeader("Restore a backup", { text: "One Pi is enough. The others get everything from it." });
+    return update(root, header, restoreView(signal), button("Start afresh instead", { href: "#/start", kind: "quiet" }));
+  }
   const upload = keep(publisher({ onpublished: () => render(true) }, signal));
 
   /** @param {boolean} isPublished */
@@ -38,11 +44,10 @@ export function show({ root, signal }) {
       pageHeader(isPublished ? "It's yours" : "Make it yours", { text }),
       steps(isPublished ? 3 : 1),
       upload,
-      isPublished && nextSteps(),
+      isPublished ? nextSteps() : card({ icon: "archive", title: "Had a cluster before?", text: "A backup brings back your sites, apps and settings.", actions: button("Restore a backup", { href: "#/start/restore" }) }),
       button(isPublished ? "Go to the overview" : "Not now", { href: "#/", kind: isPublished ? undefined : "quiet" }),
     );
   }
 
-  root.classList.add("start");
   render(false);
 }

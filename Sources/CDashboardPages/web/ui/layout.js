@@ -113,6 +113,25 @@ export const notice = (tone, ...children) =>
   h("div", { class: ["notice", tone] }, icon(toneIcons[tone]), h("div", { class: "grow" }, children));
 
 /**
+ * The card at the top of a page that says in one sentence how things are.
+ * @param {{tone: Tone, icon?: IconName, title: Child, isLong?: boolean, text: Child, detail?: Child, actions?: Child}} options
+ * @param {...Child} children
+ */
+export const verdict = ({ tone, icon: name = tone === "good" ? "check" : toneIcons[tone], title, isLong, text, detail, actions }, ...children) =>
+  h(
+    "section",
+    { class: ["card summary", tone], key: "verdict" },
+    h(
+      "div",
+      { class: "verdict" },
+      h("span", { class: "tile large" }, icon(name)),
+      h("div", { class: "grow" }, h("h2", { class: isLong && "long", id: "verdict" }, title), h("p", null, text), detail && h("p", { class: "quiet small" }, detail)),
+      actions,
+    ),
+    children,
+  );
+
+/**
  * Links to the parts of a page.
  * @param {string} label for screen readers @param {{label: string, href: string, current?: boolean}[]} items
  */

@@ -11,6 +11,8 @@ import { format, h, icon, meter } from "../ui/index.js";
  * @property {boolean} [draft]
  * @property {number} [time]
  * @property {string} origin
+ * @property {string} [commit] its first digits, if a source has built the release
+ * @property {string} [subject] the commit's
  * @property {number} files
  * @property {number} bytes
  * @property {string[]} nodes the names of those that have it

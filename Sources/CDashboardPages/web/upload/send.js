@@ -9,17 +9,17 @@ const maxOutageMilliseconds = 60_000;
 /**
  * Posts `body`, and returns the reply's text.
  * @param {string} path @param {Record<string, string | boolean | undefined>} query @param {Blob} body
- * @param {AbortSignal} signal @param {(fraction: number) => void} [onprogress]
+ * @param {AbortSignal} signal @param {(fraction: number) => void} [onprogress] @param {Record<string, string>} [headers]
  * @returns {Promise<string>}
  */
-export function post(path, query, body, signal, onprogress) {
+export function post(path, query, body, signal, onprogress, headers = {}) {
   signal.throwIfAborted();
   const request = new XMLHttpRequest();
   const lifetime = new AbortController();
   signal.addEventListener("abort", () => request.abort(), { signal: lifetime.signal });
   const parameters = Object.entries(query).flatMap(([name, value]) => (value ? [[name, String(value)]] : []));
   request.open("POST", `${path}?${new URLSearchParams(parameters)}`);
-  request.setRequestHeader("Authorization", `Bearer ${session.token}`);
+  for (const [name, value] of Object.entries({ ...headers, Authorization: `Bearer ${session.token}` })) request.setRequestHeader(name, value);
   request.upload.onprogress = (event) => onprogress?.(event.loaded / (event.total || 1));
   request.send(body);
   // An unplugged node doesn't close the connection. The stream shows that another node answers now.

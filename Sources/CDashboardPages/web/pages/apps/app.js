@@ -2,8 +2,10 @@
 import { api } from "../../api.js";
 import { href } from "../../router.js";
 import { session } from "../../session.js";
+import { latest } from "../../stream.js";
 import { badge, button, card, confirmDialog, figures, format, h, keep, meter, notice, table, toast } from "../../ui/index.js";
 import { publisher } from "../../upload.js";
+import { sourceCard } from "../deploy/source.js";
 import { makeLiveButton, releaseName, releaseTable } from "../sites/releases.js";
 import { currentFigures, isChanging, orDash, visibleErrors } from "./state.js";
 
@@ -120,6 +122,7 @@ export function appView(name, signal) {
     const remove = isAdmin && button("Remove the program", { icon: "trash", small: true, onclick: () => removeProgram(name) });
     return [
       card({ key: "copies", class: "app-copies" }, figures(currentFigures(app)), notices(app), copyTable(app, members)),
+      sourceCard(latest("status"), { app: name }),
       upload,
       app.releases && card({ key: "releases", title: "Releases", actions: remove }, releaseTable("Releases", app.releases, isAdmin && actions, true)),
     ];

@@ -1,6 +1,8 @@
 // What is wrong with the cluster, worst first, and what fixes it.
 import { findAdvice } from "../../advice-rules.js";
 import { button, format } from "../../ui/index.js";
+import { saveKeyFix } from "../backups/key.js";
+import { placeOf } from "../deploy/parts.js";
 import { drain, forget, identify, resume } from "../nodes/actions.js";
 import { confirmMissing } from "../settings/confirm.js";
 
@@ -27,6 +29,7 @@ export const fixButton = (fix, style) => button(fix.text, { ...fix.options, ...s
  * @type {[RegExp, Fix][]}
  */
 const subjects = [
+  [/^The (nightly|last|last good) backup/, link("Show the backups", "#/backups")],
   [/certificate/i, link("Show the certificates", "#/settings/certificates")],
   [/tunnel/i, link("Show the tunnels", "#/settings/tunnels")],
   [/\bDNS\b|\[dns\]/, link("Show DNS", "#/settings/dns")],
@@ -43,6 +46,17 @@ function fromWarning(warning, tone, fix) {
   const advised = findAdvice(warning).find((part) => part.href && part.href !== "#/");
   const fallback = advised?.href ? link(advised.action, advised.href) : subjects.find(([pattern]) => pattern.test(warning))?.[1];
   return { title, text: text ?? "", tone, fix: warning.includes("config confirm`") ? confirmMissing : (fix ?? fallback ?? showLogs) };
+}
+
+/**
+ * The button for a warning of a source, a mirror or the recovery key. It may quote a server, so it has no sure subject.
+ * @param {Status} status @param {string} warning @returns {Fix | undefined}
+ */
+function deployFix({ sources = [], mirrors = [] }, warning) {
+  if (warning.includes("backup key --saved`")) return saveKeyFix;
+  const source = sources.find((/** @type {{problem?: string}} */ { problem }) => problem && warning.includes(problem));
+  const mirror = mirrors.find((/** @type {{name: string}} */ { name }) => warning.startsWith(`The mirror ${name} `));
+  return source ? link("Show the source", placeOf(source)) : mirror && link("Show the mirror", placeOf(mirror));
 }
 
 /** @param {Member[]} members @param {string} one @param {string} many */
@@ -108,7 +122,7 @@ export function findProblems(status, nodes) {
     ...own.map((text) => ({ ...fromWarning(text, "bad"), title: `${status.node.name} can't serve your site.`, text: format.sentence(text) })),
     ...memberProblems(status),
     ...hardware,
-    ...warnings.map((text) => fromWarning(text, "warn")),
+    ...warnings.map((text) => fromWarning(text, "warn", deployFix(status, text))),
     ...joining,
   ].sort((one, other) => ["bad", "warn", "accent"].indexOf(one.tone) - ["bad", "warn", "accent"].indexOf(other.tone));
 }

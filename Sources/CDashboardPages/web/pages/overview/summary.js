@@ -3,7 +3,7 @@ import { advice } from "../../advice.js";
 import { session } from "../../session.js";
 import { siteURL } from "../../site-url.js";
 import { subscribe } from "../../stream.js";
-import { announce, button, details, format, h, icon, loadingState, toneIcons, update } from "../../ui/index.js";
+import { announce, button, details, format, h, icon, loadingState, toneIcons, update, verdict } from "../../ui/index.js";
 import { findProblems, fixButton, isServing } from "./problems.js";
 
 /** @typedef {import("../../types.js").Status} Status */
@@ -56,22 +56,8 @@ export function summary(signal) {
     const list = (problems) => h("ul", { class: "plain-list problems" }, problems.map(otherProblem));
     update(
       root,
-      h(
-        "section",
-        { class: ["card summary", tone] },
-        h(
-          "div",
-          { class: "verdict" },
-          h("span", { class: "tile large" }, icon(tone === "good" ? "check" : toneIcons[tone])),
-          h(
-            "div",
-            { class: "grow" },
-            h("h2", { class: title.length > 60 && "long", id: "verdict" }, advice(title)),
-            h("p", null, works.text),
-            first?.text && h("p", { class: "quiet small" }, advice(first.text)),
-          ),
-          h("div", { class: "row", key: title }, actions),
-        ),
+      verdict(
+        { tone, title: advice(title), isLong: title.length > 60, text: works.text, detail: first?.text && advice(first.text), actions: h("div", { class: "row", key: title }, actions) },
         others.length > 2 ? details(format.count(others.length, "more problem"), list(others)) : others.length > 0 && list(others),
       ),
     );

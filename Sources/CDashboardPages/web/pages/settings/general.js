@@ -15,6 +15,8 @@ const titles = {
   sites: "Other sites",
   app: "Apps",
   service: "Services",
+  source: "Sources",
+  mirror: "Mirrors",
   floating: "Floating address",
   http: "Web server",
   https: "HTTPS",
@@ -28,7 +30,7 @@ const ownPages = { protect: ["private", "Private pages"], tunnel: ["tunnels", "T
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
-const titleOf = (section) => titles[section] ?? ownPages[section]?.[1] ?? (section === "alerts" ? "Heartbeat and timing of alerts" : labelOf(section));
+const titleOf = (section) => titles[section] ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup" }[section] ?? labelOf(section);
 
 /** @param {import("../../router.js").Page} page */
 export function show({ root, query, signal }) {

@@ -8,6 +8,15 @@ import { badge, button, confirmDialog, format, h, row, table, toast } from "../.
 /** @param {Release} release */
 export const releaseName = ({ number, draft, release }) => `${draft ? "Draft" : "Release"} ${number ?? release.slice(0, 8)}`;
 
+/** @param {string} id @param {string} [subject] */
+export const commitLine = (id, subject) => h("span", { class: "commit" }, h("code", null, id.slice(0, 7)), " ", h("bdi", null, subject));
+
+/**
+ * Where a release is from. A preview's origin also names its branch.
+ * @param {Release} [release]
+ */
+export const originOf = (release) => (release?.commit && !release.draft ? commitLine(release.commit, release.subject) : release?.origin || "the site folder on the card");
+
 /**
  * @param {string} label @param {Release[]} releases
  * @param {((release: Release) => import("../../ui/dom.js").Child) | false} actions @param {boolean} [isProgram] it's one packed file
@@ -32,8 +41,8 @@ export function releaseTable(label, releases, actions, isProgram) {
       {
         title: "Published",
         // A Pi whose clock isn't set records no time.
-        cell: ({ time, origin }) => {
-          const source = origin || "the site folder on the card";
+        cell: (release) => {
+          const [time, source] = [release.time, originOf(release)];
           return time ? lines(h("span", { title: format.dateTime(time) }, format.since(time)), source) : source;
         },
       },

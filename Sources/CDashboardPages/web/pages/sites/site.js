@@ -7,8 +7,10 @@ import { latest, subscribe } from "../../stream.js";
 import { button, card, confirmDialog, emptyState, facts, format, h, keep, notice, toast, update } from "../../ui/index.js";
 import { liveURL, nodeChips, previewURL, releasesOf } from "../../upload/progress.js";
 import { publisher } from "../../upload.js";
+import { mirrorCards } from "../deploy/mirror.js";
+import { sourceCard } from "../deploy/source.js";
 import { showChanges } from "./changes.js";
-import { downloadButton, makeLiveButton, releaseName, releaseTable, removeButton } from "./releases.js";
+import { downloadButton, makeLiveButton, originOf, releaseName, releaseTable, removeButton } from "./releases.js";
 
 /** @typedef {import("../../upload/progress.js").Release} Release */
 
@@ -24,7 +26,7 @@ function liveCard(site, live, main) {
     { key: "live", icon: "globe", title: live ? `${releaseName(live)} is live` : "Nothing is published yet", text: `At ${site ?? location.hostname}`, actions: open },
     facts([
       !!live?.time && ["Published", format.since(live.time)],
-      ["From", live?.origin || "the site folder on the card"],
+      ["From", originOf(live)],
       ["Size", `${format.count(pairs.files, "file")}, ${format.bytes(pairs.bytes)}`],
     ]),
     live && nodeChips(live, "is away"),
@@ -55,8 +57,8 @@ export function siteView(site, signal) {
    */
   const previews = new Map();
 
-  /** @param {Release} draft */
-  function previewButton(draft) {
+  /** @param {Release} draft @param {string} [name] */
+  function previewButton(draft, name = releaseName(draft)) {
     const id = draft.release;
     if (!previews.has(id)) {
       previews.set(id, "");
@@ -66,7 +68,7 @@ export function siteView(site, signal) {
       );
     }
     const url = previews.get(id);
-    return button("Preview", { href: url, disabled: !url, icon: "eye", small: true, label: `Preview ${releaseName(draft)}` });
+    return button("Preview", { href: url, disabled: !url, icon: "eye", small: true, label: `Preview ${name}` });
   }
 
   function render() {
@@ -92,15 +94,20 @@ export function siteView(site, signal) {
       ];
     }
 
+    /** @param {import("../deploy/source.js").Preview} preview */
+    const branchButtons = ({ branch, release }) => drafts.filter((draft) => draft.release === release).map((draft) => previewButton(draft, branch));
+
     const problems = site ? [] : [status.site.problem, ...(status.site.differences ?? [])].filter(Boolean);
     update(
       element,
       problems.length > 0 && h("div", { key: "problems" }, notice("warn", problems.map((text) => h("p", null, advice(format.sentence(text)))))),
       h("div", { class: "pair", key: "top" }, liveCard(site, live, status.site), upload),
+      sourceCard(status, { site }, branchButtons),
       drafts.length > 0 &&
         card({ key: "drafts", title: "Drafts", text: "Only those who have its address see a draft." }, releaseTable("Drafts", drafts, isAdmin && actions)),
       releases.length > 0 &&
         card({ key: "releases", title: "Releases", text: "The last ten stay on every Pi, so you can go back at once." }, releaseTable("Releases", releases, isAdmin && actions)),
+      mirrorCards(status, site),
       isAdmin && site && all.length > 0 && button("Remove this site", { icon: "trash", onclick: () => removeSite(site) }),
     );
   }

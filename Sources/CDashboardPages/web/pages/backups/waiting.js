@@ -1,0 +1,83 @@
+// What is left to do after a restore: the confirmation, and the apps' state that has no Pi yet.
+import { APIError, api } from "../../api.js";
+import { latest } from "../../stream.js";
+import { button, card, confirmDialog, form, format, formDialog, h, notice, row, table, toast } from "../../ui/index.js";
+import { differenceList } from "../settings/differences.js";
+
+/** @typedef {{from: string, id: string, apps: string[], bytes: number, to?: string, problem?: string}} AppState */
+
+const path = "/api/restore-confirmation";
+
+/**
+ * The apps' state of each Pi in the backup, with a choice of where it goes.
+ * @param {AppState[]} states @param {string[]} nodes @param {Record<string, string>} chosen by ID @param {(id: string, node: string) => unknown} [onchange]
+ */
+export function stateTable(states, nodes, chosen, onchange) {
+  /** @param {AppState} state */
+  function choice({ id, from, to }) {
+    const options = [...[...new Set([...nodes, to ?? []].flat())].map((node) => [node, node]), ["wait", "The next Pi that joins"], ["drop", "Nowhere"]];
+    const value = chosen[id] ?? to ?? "wait";
+    return h(
+      "select",
+      { name: id, "aria-label": `Where the state of ${from} goes`, onchange: (/** @type {any} */ event) => onchange?.(id, event.currentTarget.value) },
+      options.map(([key, label]) => h("option", { key, value: key, selected: key === value }, label)),
+    );
+  }
+  return table({
+    label: "The apps' state",
+    rows: states,
+    key: ({ id }) => id,
+    columns: [
+      { title: "Pi in the backup", cell: ({ from, problem }) => h("div", null, h("strong", null, from), problem && h("p", { class: "bad toned small" }, format.sentence(problem))) },
+      { title: "Apps", cell: ({ apps, bytes }) => `${format.list(apps)}, ${format.bytes(bytes)}` },
+      { title: "Goes to", cell: choice },
+    ],
+  });
+}
+
+async function confirm() {
+  const { status, settings = [] } = await api.get(path);
+  const own = latest("status").cluster.members.find((/** @type {{self: boolean}} */ member) => member.self);
+  const url = new URL(`${location.protocol}//${own.address.replace(/\d+$/, location.port)}/`);
+  const mayMove = status?.waiting.includes("the floating address") && url.origin !== location.origin;
+  async function onsubmit() {
+    const reply = await api.post(path, undefined, { timeout: mayMove ? 15_000 : undefined }).catch((error) => {
+      // The address may have moved before the reply was sent.
+      if (!(mayMove && error instanceof APIError && error.status === 0)) throw error;
+    });
+    if (reply) toast(format.sentence(reply.message));
+    if (mayMove) toast(["If this address stops working, go on at ", h("a", { href: url.href }, url.host), "."], "warn");
+  }
+  await formDialog(
+    { title: "Does this cluster replace the old one?", submit: "Confirm", danger: true, wide: settings.length > 0, onsubmit },
+    notice("warn", "Switch the old cluster off first. Otherwise both use the same address, names and tunnels."),
+    settings.length > 0 && differenceList(settings),
+  );
+}
+
+function cancel() {
+  const text = "What waits is dropped, so the real cluster isn't disturbed. What has been restored stays. To get the rest later, restore again.";
+  return confirmDialog({ title: "Drop what waits?", text, confirm: "Drop it", danger: true, action: async () => toast(format.sentence((await api.delete(path)).message)) });
+}
+
+/** @param {import("../../types.js").Status} status */
+export function waitingCards({ restore, cluster }) {
+  /** @type {{waiting: string[], app_state: AppState[]}} */
+  const { waiting, app_state: states } = restore ?? { waiting: [], app_state: [] };
+  const nodes = cluster.members.filter(({ state }) => state === "alive").map(({ name }) => name);
+  /** @param {import("../../ui/form.js").Values} values */
+  const onsubmit = async (values) => toast(format.sentence((await api.post("/api/restore-state", { nodes: values })).message));
+  return [
+    waiting.length > 0 &&
+      card(
+        { key: "waiting", icon: "clock", title: "Is this the real thing, or a trial?", text: "So that a trial doesn't disturb the real cluster, this waits for you:" },
+        h("ul", { class: "bullets" }, waiting.map((text) => h("li", null, format.sentence(text).slice(0, -1)))),
+        row(button("Confirm the restore", { kind: "primary", onclick: confirm }), button("It was a trial", { onclick: cancel })),
+      ),
+    states.length > 0 &&
+      card(
+        { key: "states", icon: "box", title: "Apps' state that isn't on a Pi yet", text: "The cluster keeps it until a Pi has it. It replaces what the apps have stored there." },
+        form({ submit: "Assign", onsubmit }, stateTable(states, nodes, {})),
+      ),
+  ];
+}

@@ -1,0 +1,79 @@
+// A source's build log, deploy key, host key and webhook.
+import { api, every } from "../../api.js";
+import { latest } from "../../stream.js";
+import { button, codeBlock, confirmDialog, copyable, dialog, emptyState, h, keep, load, row, toast } from "../../ui/index.js";
+
+/** @typedef {import("./source.js").Source} Source */
+
+/** @param {string} name a source, or the address of a repository */
+export const pathOf = (name) => `/api/sources/${encodeURIComponent(name)}`;
+
+/** @param {string} name @returns {Source | undefined} */
+const current = (name) => latest("status").sources?.find((/** @type {Source} */ source) => source.name === name);
+
+/**
+ * Tries a source again that couldn't be read. Deploying any other might undo a rollback.
+ * @param {string} name
+ */
+const retry = (name) => (current(name)?.problem || !current(name)?.published) && api.post(`${pathOf(name)}/deploy`);
+
+/** @param {string} name @param {boolean} [preview] */
+export const showLog = (name, preview) =>
+  dialog({ title: preview ? "Log of the last preview that failed" : "Build log", wide: true }, (_, signal) => {
+    const content = keep(h("div"));
+    const fetchLog = () => api.get(`${pathOf(name)}/log`, { query: { preview }, signal, timeout: 30_000 });
+    // The reason for a failure is at the end.
+    const view = (/** @type {{log?: string}} */ { log }) => (log ? h("div", { class: "from-end" }, codeBlock("Log", h("span", null, log))) : emptyState({ icon: "terminal", title: "Nothing has been built yet" }));
+    every(2000, signal, load(content, fetchLog, view));
+    return content;
+  });
+
+/** @param {string} name @param {string} [repository] the address of a submodule */
+export const showKey = (name, repository = name) =>
+  dialog({ title: "Deploy key" }, (close) => {
+    const content = keep(h("div", { class: "stack" }));
+    async function onclick() {
+      await retry(name);
+      close();
+    }
+    load(content, () => api.post(`${pathOf(repository)}/key`, undefined, { retry: true }), ({ key }) => [
+      h("p", { class: "quiet" }, "Add this key to ", repository === name ? "your repository" : h("code", null, repository), ", without write access. At GitHub, Gitea and Forgejo, that's under Settings, Deploy keys. At GitLab, it's under Settings, Repository."),
+      copyable(key, "the key"),
+      button("I've added it", { kind: "primary", onclick }),
+    ]);
+    return content;
+  });
+
+/** @param {string} name @param {string} repository */
+export function trustHost(name, repository) {
+  async function action() {
+    await api.post(`${pathOf(repository)}/trust`);
+    await retry(name);
+    toast("The server's next key is accepted.");
+  }
+  const text = "Do this only if you know why the server has a new key. Otherwise somebody may be posing as it, and could publish anything here.";
+  return confirmDialog({ title: "Trust the new host key?", text, confirm: "Trust it", danger: true, action });
+}
+
+/** @param {string} label @param {string} value @param {string} what */
+const labelled = (label, value, what) => h("div", { class: "field" }, h("strong", null, label), copyable(value, what));
+
+/** @param {string} name */
+export const showWebhook = (name) =>
+  dialog({ title: "Webhook" }, (_, signal) => {
+    const [content, path] = [keep(h("div", { class: "stack" })), `${pathOf(name)}/webhook`];
+    load(content, () => api.get(path, { signal }), ({ url, secret }, reload) => {
+      const create = () => api.post(path).then(reload);
+      if (!secret) {
+        const text = "With a webhook, GitHub, Gitea, Forgejo or GitLab reports each push at once. It must be able to reach your site. Without one, polling finds the push a little later.";
+        return [h("p", { class: "quiet" }, text), row(button("Set up a webhook", { kind: "primary", onclick: create }))];
+      }
+      return [
+        h("p", { class: "quiet" }, "In the settings of your repository, add a webhook for pushes. If your git host reaches your site under another name, put that into the URL."),
+        labelled("URL", url, "the URL"),
+        labelled("Secret", secret, "the secret"),
+        row(button("Make a new secret", { onclick: create }), button("Remove the webhook", { kind: "quiet", icon: "trash", onclick: () => api.delete(path).then(reload) })),
+      ];
+    });
+    return content;
+  });

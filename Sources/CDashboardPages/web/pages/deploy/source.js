@@ -1,0 +1,149 @@
+// The card of the repository or bucket that a site or an app follows.
+import { api } from "../../api.js";
+import { session } from "../../session.js";
+import { latest } from "../../stream.js";
+import { button, card, facts, format, h, notice, row, toast } from "../../ui/index.js";
+import { editEntry, removeEntryButton, unusedName } from "../settings/entries.js";
+import { commitLine } from "../sites/releases.js";
+import { bucketKeys, liveBadge, message } from "./parts.js";
+import { pathOf, showKey, showLog, showWebhook, trustHost } from "./source-dialogs.js";
+
+/** @typedef {import("./parts.js").Target} Target */
+/** @typedef {import("../../ui/dom.js").Child} Child */
+/** @typedef {"waiting" | "building" | "live" | "replaced" | "failed" | "unreachable"} State */
+/** @typedef {{id: string, subject: string, time?: number}} Commit */
+/** @typedef {{branch: string, state: State, commit: string, release?: string}} Preview */
+/**
+ * @typedef {import("./parts.js").Entry & {
+ *   address: string, branch?: string, state: State, commit?: Commit, published?: Commit, webhook?: string, previews?: Preview[],
+ * }} Source
+ */
+
+/** @type {Record<State, [string, import("./parts.js").Tone]>} */
+const states = {
+  waiting: ["Waiting", "neutral"],
+  building: ["Building", "accent"],
+  live: ["Up to date", "good"],
+  replaced: ["On hold", "warn"],
+  failed: ["Failed", "bad"],
+  unreachable: ["Can't be read", "bad"],
+};
+/** @type {Partial<typeof states>} */
+const previewStates = { live: ["Ready", "good"], replaced: ["No draft", "neutral"] };
+/** @type {[Record<string, string>, string][]} */
+const presets = [
+  [{ build: "", folder: "" }, "Plain files"],
+  [{ build: "hugo", folder: "public" }, "Hugo"],
+  [{ build: "jekyll build", folder: "_site" }, "Jekyll"],
+];
+
+/** @param {string} address */
+const isSSH = (address) => !/^(https?|git|s3):\/\//.test(address);
+
+/** @param {import("../../types.js").Status} status @param {Target} target @returns {Source | undefined} */
+export const findSource = (status, { site, app }) => status.sources?.find((/** @type {Source} */ source) => source.site === site && source.app === app);
+
+/** @param {Target} target @param {boolean} isBucket @returns {import("../settings/entries.js").Options} */
+function entry({ site, app }, isBucket) {
+  const name = unusedName(app ?? site?.replace(/[^a-z0-9]+/g, "-").slice(0, 44) ?? "main-site", latest("status").sources);
+  const common = { section: "source", noun: "source", initial: { name, site, app } };
+  if (isBucket) {
+    const text = "Another program fills the bucket, and the cluster publishes what is in it.";
+    return { ...common, title: "Follow a bucket", text, keys: [[...bucketKeys[0], "marker"], [...bucketKeys[1], "interval"]] };
+  }
+  return {
+    ...common,
+    title: "Follow a repository",
+    text: "For a private one, give a token, or its SSH address. You then get a deploy key.",
+    presets: app ? undefined : presets,
+    keys: [["repository", "branch", "build", "folder", "token", ...(app ? [] : ["previews"])], ["interval", "time_limit"]],
+  };
+}
+
+/** @param {Target} target */
+function invitation(target) {
+  /** @param {string} name @param {Record<string, any>} values */
+  const onsaved = (name, { repository }) => repository && isSSH(repository) && showKey(name);
+  const actions = [
+    button("Follow a repository", { onclick: () => editEntry({ ...entry(target, false), onsaved }) }),
+    button("Follow a bucket", { kind: "quiet", onclick: () => editEntry(entry(target, true)) }),
+  ];
+  return card({ key: "no source", icon: "branch", title: "Publish with each push", text: "The cluster fetches each new commit, builds it and publishes it. You open no port.", actions });
+}
+
+/** @param {string} name @param {boolean} [force] */
+async function deploy(name, force) {
+  await api.post(`${pathOf(name)}/deploy`, undefined, { query: { force } });
+  toast("The deployment has started.");
+}
+
+/**
+ * The buttons for the commands that a problem's message names. Their addresses may be those of submodules.
+ * @param {Source} source
+ */
+function fixes({ name, problem = "" }) {
+  const [key, host] = ["key", "trust"].map((verb) => new RegExp(`bramble source ${verb} ([^\\s\`]+)`).exec(problem)?.[1]);
+  const buttons = [
+    key && button("Deploy key", { small: true, icon: "key", onclick: () => void showKey(name, key) }),
+    host && button("Trust the new host key", { small: true, onclick: () => trustHost(name, host) }),
+    problem.includes("--force") && button("Publish anyway", { small: true, onclick: () => deploy(name, true) }),
+  ].filter(Boolean);
+  return buttons.length > 0 && buttons;
+}
+
+/** @param {Commit} commit */
+const describe = ({ id, subject, time }) => [commitLine(id, subject), time && h("span", { class: "quiet nowrap", title: format.dateTime(time) }, ` · ${format.since(time)}`)];
+
+/** @param {string} name @param {Preview} preview @param {Child} actions */
+const previewItem = (name, { branch, state, commit }, actions) =>
+  h(
+    "li",
+    { key: branch },
+    row(
+      h("div", { class: "grow row" }, h("strong", null, h("bdi", null, branch)), commitLine(commit), liveBadge(...(previewStates[state] ?? states[state]))),
+      session.isAdmin && [state === "failed" && button("Log", { small: true, label: `Log of ${branch}`, onclick: () => void showLog(name, true) }), actions],
+    ),
+  );
+
+/**
+ * The card, or for the admin an invitation to add a source.
+ * @param {import("../../types.js").Status} status @param {Target} target @param {(preview: Preview) => Child} [previewActions]
+ */
+export function sourceCard(status, target, previewActions) {
+  const source = findSource(status, target);
+  if (!source) return session.isAdmin && invitation(target);
+  const { name, address, branch, state, commit, published, problem, previews } = source;
+  const isBucket = address.startsWith("s3://");
+  const noun = isBucket ? "version" : "commit";
+  const actions = session.isAdmin && [
+    button("Edit", { small: true, label: `Edit ${name}`, onclick: () => editEntry(entry(target, isBucket), name) }),
+    removeEntryButton("source", name, "The cluster stops following it. What has been published stays."),
+  ];
+  return card(
+    {
+      key: "source",
+      class: "source",
+      icon: isBucket ? "bucket" : "branch",
+      title: [isBucket ? "Follows a bucket " : "Follows a repository ", liveBadge(...states[state])],
+      text: [h("code", null, address), branch && [", branch ", h("code", null, branch)]],
+      actions,
+    },
+    message("bad", problem, session.isAdmin && fixes(source)),
+    state === "replaced" && notice("warn", `Another release was made live. It stays until the next ${noun}, or until you deploy.`),
+    facts([
+      commit && commit.id !== published?.id && [state === "building" ? "Building" : `Latest ${noun}`, describe(commit)],
+      ["Published", published ? describe(published) : "Nothing yet"],
+      !isBucket && ["Finds new commits", source.webhook ? "By its webhook, and by polling" : "By polling"],
+    ]),
+    previews && [h("h3", { key: "previews" }, "Previews of other branches"), h("ul", { class: "plain-list items" }, previews.map((preview) => previewItem(name, preview, previewActions?.(preview))))],
+    session.isAdmin &&
+      h(
+        "div",
+        { class: "row", key: "buttons" },
+        button("Deploy now", { icon: "play", kind: "primary", small: true, onclick: () => deploy(name) }),
+        button("Build log", { icon: "terminal", small: true, onclick: () => void showLog(name) }),
+        !isBucket && button("Webhook", { icon: "bolt", small: true, onclick: () => void showWebhook(name) }),
+        isSSH(address) && !problem?.includes("source key") && button("Deploy key", { icon: "key", small: true, onclick: () => void showKey(name) }),
+      ),
+  );
+}
