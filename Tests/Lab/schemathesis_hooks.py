@@ -17,13 +17,16 @@ FIXED_FIELDS: dict[str, dict[str, object]] = {
 }
 # What replaces the simplest generated path parameter, so that requests get past the lookup.
 EXISTING = {"app": "shop", "node": "n1", "release": "1"}
+# The same for the parameter "name", by the path's segment after /api.
+EXISTING_NAMES = {"sources": {"name": "blog"}, "mirrors": {"name": "spare"}}
 
 
 @schemathesis.hook
 def before_call(_context: schemathesis.HookContext, case: schemathesis.Case, _options: dict[str, Any]) -> None:
     if isinstance(case.body, dict):
         case.body = case.body | FIXED_FIELDS.get(case.operation.label, {})
-    for name, value in EXISTING.items():
+    names = EXISTING_NAMES.get(case.operation.path.split("/")[2], {})
+    for name, value in (EXISTING | names).items():
         if case.path_parameters.get(name) in ("", "0"):
             case.path_parameters[name] = value
     # The run's own token. Schemathesis finds its name in the list of tokens.

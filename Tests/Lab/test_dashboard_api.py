@@ -7,14 +7,15 @@ import sys
 from pathlib import Path
 
 import pytest
+from alert_services import inline_table
 from api_client import call, error_code, result
 from cluster_settings import config
 from dashboard import PORT, READ_ONLY_PASSWORD, set_password, tool
 from dashboard_access import scoped_token, sign_in
+from dashboard_deploy import machine
 from dashboard_uploads import succeeds, zipped
 from lab import Lab
 from node import PROJECT, Node
-from system_helper import Helper
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
@@ -61,6 +62,18 @@ def test_every_route_refuses_a_request_without_a_token_or_with_a_lesser_scope(la
         assert result(call(lab, "GET", "/api/status", token))["node"]["name"] == "n1"
 
 
+def test_the_link_to_a_backup_comes_only_from_an_admin_and_works_once():
+    with Lab(1) as lab, machine(lab.nodes[0]) as pi:
+        pi.start()
+        set_password(lab.wait_formed())
+        admin = sign_in(pi.node)
+        result(call(lab, "POST", "/api/backup/key", admin))
+        path = result(call(lab, "POST", "/api/backup/downloads", admin))["path"]
+        assert call(lab, "GET", f"/api/backup/downloads/{'0' * 64}/file").status == 404
+        assert call(lab, "GET", path).body.startswith(b"age-encryption.org")
+        assert call(lab, "GET", path).status == 404
+
+
 def unroutable_packets(node: Node) -> int:
     """How often a node has tried to reach an address outside the lab, which includes this machine's name servers."""
     names, values = (line.split() for line in Path(f"/proc/{node.pid}/net/snmp").read_text().splitlines()[:2])
@@ -71,13 +84,21 @@ def unroutable_packets(node: Node) -> int:
 def test_schemathesis_finds_no_server_error_and_no_undescribed_response(tmp_path):
     # A home that invites another one looks up its public address.
     internet = {"stun_servers": ["10.77.0.200"], "echo_servers": ["https://10.77.0.200"]}
-    with Lab(1, {"internet": internet}) as lab, Helper(node := lab.nodes[0]) as helper:
-        helper.failure = "the test goes on"
-        helper.start_node()
+    with Lab(1, {"internet": internet}) as lab, machine(node := lab.nodes[0]) as pi:
+        pi.helper.failure = "the test goes on"
+        pi.start()
         set_password(lab.wait_formed())
         sign_in(node)
         token = scoped_token(node, "admin")
         config(node, "set", "app.shop", '{ path = "/shop", port = 8000 }')
+        # Nothing listens at the lab's client, so these fail at once.
+        bucket = {"bucket": "my-site", "endpoint": "http://10.77.0.200", "key_id": "id", "secret": "secret"}
+        config(node, "set", "source.blog", '{ repository = "git@10.77.0.200:blog.git", site = "blog.test" }')
+        config(node, "set", "mirror.spare", inline_table(bucket))
+        pi.storage.make_folder("/srv/backups")
+        config(node, "set", "backup.folder", "/srv/backups")
+        config(node, "set", "backup.to", "folder")
+        result(call(lab, "POST", "/api/backup/key", token, address=node.address))
         succeeds(node, token, "POST", "/api/site/archive", zipped({"index.html": b"one"}))
         # 503 is the API's answer while something isn't available, such as another node.
         (tmp_path / "schemathesis.toml").write_text(
