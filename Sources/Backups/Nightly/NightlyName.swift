@@ -16,8 +16,6 @@ public struct NightlyName: Hashable, Sendable, CustomStringConvertible {
     public let day: Int?
     /// A random value, so that two nodes never write the same file.
     public let tag: UInt16
-    /// Whether it has all apps' state. If not, `-incomplete` follows the tag.
-    public var isComplete = true
 
     private static let suffix = ".tar.age"
     /// The day of 9999-12-31.
@@ -31,9 +29,7 @@ public struct NightlyName: Hashable, Sendable, CustomStringConvertible {
 
     /// Parses a name; nil unless Bramble would write it exactly like this.
     public init?(_ text: String) {
-        var parts = text.dropLast(Self.suffix.count).split(separator: "-")
-        let isIncomplete = parts.last == "incomplete"
-        if isIncomplete { parts.removeLast() }
+        let parts = text.dropLast(Self.suffix.count).split(separator: "-")
         guard parts.count >= 5, let number = Int(parts[2]), let tag = UInt16(parts[parts.count - 1], radix: 16),
             parts[1].utf8.count == 8,
             parts[1].utf8.allSatisfy({ (0x30...0x39).contains($0) || (0x61...0x66).contains($0) })
@@ -41,7 +37,6 @@ public struct NightlyName: Hashable, Sendable, CustomStringConvertible {
         let date = parts[3...].dropLast().compactMap { UInt16($0) }.map { Int($0) }
         let day = date.count == 3 ? Self.day(year: date[0], month: date[1], day: date[2]) : nil
         self.init(series: String(parts[1]), number: number, day: day, tag: tag)
-        isComplete = !isIncomplete
         guard description.utf8.elementsEqual(text.utf8) else { return nil }
     }
 
@@ -58,7 +53,7 @@ public struct NightlyName: Hashable, Sendable, CustomStringConvertible {
     /// The file's name.
     public var description: String {
         let parts = [series, Self.pad(String(number), 6), date ?? "undated", Self.pad(String(tag, radix: 16), 4)]
-        return "bramble-" + parts.joined(separator: "-") + (isComplete ? "" : "-incomplete") + Self.suffix
+        return "bramble-" + parts.joined(separator: "-") + Self.suffix
     }
 
     /// The days since 1970 of a Gregorian date. It counts years from March, so that a leap day ends its year.

@@ -15,10 +15,12 @@ public struct RetentionPolicy: Hashable, Sendable {
     /// - the latest `daily` backups,
     /// - the first one of each of the latest `daily` days and `weekly` weeks that have one, so that a backup made after
     ///   an accident doesn't replace the one from the night before,
-    /// - the latest complete one.
+    /// - `lastComplete`, the latest one that has the state of all apps.
     ///
     /// Without dates, every seventh number counts as a week.
-    public func expired(among names: [NightlyName], after latest: NightlyName) -> [NightlyName] {
+    public func expired(among names: [NightlyName], after latest: NightlyName, lastComplete: NightlyName? = nil)
+        -> [NightlyName]
+    {
         let earlier = Set(names).filter { $0.series == latest.series && $0.number < latest.number }
         let all = earlier.sorted { ($0.number, $0.description) < ($1.number, $1.description) } + [latest]
         var kept = Set(all.suffix(daily))
@@ -30,8 +32,7 @@ public struct RetentionPolicy: Hashable, Sendable {
         let start = weeks.count >= weekly ? weeks.suffix(weekly).first?.number ?? 0 : 0
         let undated = Self.firsts(of: all) { $0.day == nil ? $0.number / 7 : nil }
         kept.formUnion(undated.filter { $0.number > start }.suffix(weekly))
-        kept.formUnion(all.filter(\.isComplete).suffix(1))
-        return all.filter { !kept.contains($0) }
+        return all.filter { !kept.contains($0) && $0 != lastComplete }
     }
 
     /// The first backup of each period, in their order.

@@ -74,8 +74,7 @@ enum RootOnlyRule {
             return "Nothing was changed. Only root may manage the SSH keys of sources. Use sudo."
         case .power where userID != 0 && userID != geteuid():
             return "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
-        case .nightly where userID != 0 && userID != geteuid():
-            return "Backups have all secrets, so only root may make, list or read them. Use sudo."
+        case .nightly: return refusalOfBackup(by: userID)
         default: return nil
         }
         guard userID != 0 else { return nil }

@@ -14,6 +14,7 @@ final class Jobs: Service, SettingsSubscriber {
             MirrorJob(context),
             BackupJob(context),
             RestoreJob(context),
+            NightlyJob(context),
         ]
     }
 

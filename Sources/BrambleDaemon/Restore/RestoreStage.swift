@@ -44,17 +44,6 @@ final class RestoreStage: Sendable {
         }
     }
 
-    /// Stages a backup from `next`, which may block, and returns nil at the end.
-    func stage(from next: () async throws -> [UInt8]?, key: String, isFromDashboard: Bool) async throws(RestoreFailure)
-        -> String
-    {
-        let values = await context.settings.store.values
-        return try await stage(key: key, isFromDashboard: isFromDashboard) { stager, store in
-            var reader = BackupStager(stager, store: store)
-            return try await reader.read(with: try Self.recoveryKey(key, values: values), from: next)
-        }
-    }
-
     /// Returns the staged file. `reserving` keeps it, and keeps other files out, until `release` is called.
     func file(_ id: String?, reserving: Bool = false) throws(RestoreFailure) -> File {
         try state.withLock { state throws(RestoreFailure) in

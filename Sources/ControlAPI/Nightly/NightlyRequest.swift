@@ -6,15 +6,13 @@ public struct NightlyRequest: Codable, Hashable, Sendable {
         case now
         /// Lists the backups at `place`, of all nodes.
         case list
-        /// Reads the backup `name` for a restore, and returns its preview.
+        /// Reads the backup `name` for a restore, and returns the ID of the staged file.
         case stage
         /// Between nodes: lists the backups on this node's stick or in its folder.
         case listLocal = "list_local"
-        /// Between nodes: returns the bytes of this node's file `name`, from `offset`.
-        case read
-        /// Between nodes: starts the backup `name`, unless one is running.
+        /// Between nodes: starts a backup with the ID `run`, unless one is running.
         case start
-        /// Between nodes: returns how the backup `name` has ended.
+        /// Between nodes: returns how the backup with the ID `run` has ended.
         case result
 
         /// Whether one node sends it to another.
@@ -28,16 +26,23 @@ public struct NightlyRequest: Codable, Hashable, Sendable {
     public var action: Action
     /// Where to look; nil for where backups go, and for the stick if there is no nightly backup.
     public var place: Place?
-    /// A file's name. For `stage`, nil is the latest backup.
+    /// For `stage`: a file's name; nil for the latest backup.
     public var name: String?
-    /// For `read`: 0, or where the last reply has ended.
-    public var offset: UInt64?
+    /// A random ID of one try.
+    public var run: UInt32?
     /// For `stage`: the recovery key, which is a secret; nil for the cluster's own.
     public var key: String?
+    /// For `stage`: whether the restore must not lock the user out of the dashboard.
+    public var isFromDashboard: Bool?
+
+    enum CodingKeys: String, CodingKey {
+        case action, place, name, run, key
+        case isFromDashboard = "from_dashboard"
+    }
 
     /// Creates a request.
-    public init(_ action: Action, place: Place? = nil, name: String? = nil) {
-        (self.action, self.place, self.name) = (action, place, name)
+    public init(_ action: Action, place: Place? = nil, name: String? = nil, run: UInt32? = nil) {
+        (self.action, self.place, self.name, self.run) = (action, place, name, run)
     }
 }
 
@@ -60,6 +65,12 @@ public struct NightlyListing: Codable, Hashable, Sendable {
         public init(name: String, bytes: UInt64, node: String?) {
             (self.name, self.bytes, self.node) = (name, bytes, node)
         }
+
+        /// Whether a file with this name is listed: `bramble-….tar.age`.
+        public static func isValidName(_ name: String) -> Bool {
+            name.hasPrefix("bramble-") && name.hasSuffix(".tar.age") && (17...116).contains(name.utf8.count)
+                && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+        }
     }
 
     /// The place, in the words of ``NightlyStatus/destination``.
@@ -81,10 +92,8 @@ public struct NightlyReply: Codable, Hashable, Sendable {
     public var listing: NightlyListing?
     /// For `listLocal`: why the node doesn't have it, as a clause.
     public var absence: String?
-    /// For `read`: the next bytes in Base64; empty at the end.
-    public var data: String?
-    /// For `start` and `result`: the name of the backup that is running.
-    public var running: String?
+    /// For `start` and `result`: the ID of the backup that is running.
+    public var running: UInt32?
     /// For `result`: the backup, if it is good.
     public var backup: NightlyStatus.Backup?
     /// For `result`: why it has failed, in full sentences.
@@ -92,10 +101,10 @@ public struct NightlyReply: Codable, Hashable, Sendable {
 
     /// Creates a reply.
     public init(
-        attempt: UInt64? = nil, listing: NightlyListing? = nil, absence: String? = nil, data: String? = nil,
-        running: String? = nil, backup: NightlyStatus.Backup? = nil, problem: String? = nil
+        attempt: UInt64? = nil, listing: NightlyListing? = nil, absence: String? = nil,
+        running: UInt32? = nil, backup: NightlyStatus.Backup? = nil, problem: String? = nil
     ) {
-        (self.attempt, self.listing, self.absence, self.data) = (attempt, listing, absence, data)
+        (self.attempt, self.listing, self.absence) = (attempt, listing, absence)
         (self.running, self.backup, self.problem) = (running, backup, problem)
     }
 }

@@ -26,6 +26,8 @@ public struct NightlyStatus: Codable, Hashable, Sendable {
         public var bytes: UInt64
         /// When it began, as Unix time in seconds; nil if the clock wasn't set.
         public var time: UInt64?
+        /// Whether it has the state of all apps on all nodes.
+        public var complete = true
         /// What it lacks, and what else has gone wrong, in full sentences; nil if nothing has.
         public var warning: String?
 

@@ -8,6 +8,9 @@ enum NightlyRoutes {
         let attempt: UInt64
     }
 
+    private static let from = Route.Parameter(
+        "from", .string, "`stick`, `folder` or `bucket`. Default: where backups go, or else the stick.")
+
     static let all: [Route] = [
         Route(
             .post, "/api/backups", scope: .admin, summary: "Starts a backup, as `bramble backup now` does.",
@@ -16,9 +19,21 @@ enum NightlyRoutes {
         Route(
             .get, "/api/backups", scope: .admin,
             summary: "Lists the backups on the stick, in the folder or the bucket.",
-            query: [.init("from", .string, "`stick`, `folder` or `bucket`. Default: where backups go, or the stick.")],
+            query: [from],
             returns: NightlyListing.self
         ) { call in try await call.send(.nightly(NightlyRequest(.list, place: place(call))), for: \.nightly?.listing) },
+        Route(
+            .post, "/api/backups/{name}/restore", scope: .admin,
+            summary:
+                "Verifies a listed backup, with its key in the header \(RestoreRoutes.keyHeader), and returns what "
+                + "restoring it would do. Nothing changes yet.",
+            query: [from], returns: RestorePreview.self
+        ) { call in
+            var request = NightlyRequest(.stage, place: try place(call), name: try call.required("name"))
+            (request.key, request.isFromDashboard) = (call.header(RestoreRoutes.keyHeader), true)
+            let id = try await call.send(.nightly(request), for: \.restore?.id)
+            return try await RestoreRoutes.preview(id, RestoreOptions(), call)
+        },
     ]
 
     private static func place(_ call: Call) throws(APIError) -> NightlyRequest.Place? {

@@ -30,10 +30,10 @@ public struct BackupVolume: Sendable {
         }
     }
 
-    /// Lists the files. Throws `.missing` if this node has no such stick or folder.
+    /// Lists the files. Throws `.missing` if this node has no such stick or folder. Gives up after 20 s.
     public func list() throws(StorageError) -> Listing {
         var listing = Listing()
-        for row in try helper.open(["list", "-", place]).readTable() where row.count == 2 {
+        for row in try helper.open(["list", "-", place], idleTimeoutSeconds: 20).readTable() where row.count == 2 {
             if row[0] == "free" {
                 listing.freeBytes = UInt64(row[1]) ?? 0
             } else {

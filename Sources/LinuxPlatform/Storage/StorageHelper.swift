@@ -49,14 +49,18 @@ public struct StorageHelper: Sendable {
     public func discardState(of app: String) throws(StorageError) { try open(["state-discard", app]).finish() }
 
     /// Starts a request. Only the last word may contain spaces.
-    func open(_ words: [String]) throws(StorageError) -> StorageStream {
+    /// - Parameter idleTimeoutSeconds: How long the helper may neither send nor accept a byte. A slow stick takes
+    ///   minutes to sync.
+    func open(_ words: [String], idleTimeoutSeconds: Int = 900) throws(StorageError) -> StorageStream {
         guard let path else {
             throw StorageError(.noHelper, "Bramble wasn't started by its systemd service, so it has no storage helper")
         }
         let request = words.joined(separator: " ")
         guard request.utf8.allSatisfy({ $0 >= 0x20 }), !words.dropLast().contains(where: { $0.utf8.contains(0x20) })
         else { throw StorageError(.failed, "that is no valid name") }
-        do throws(SystemError) { return try StorageStream(request, at: path) } catch {
+        do throws(SystemError) {
+            return try StorageStream(request, at: path, idleTimeoutSeconds: idleTimeoutSeconds)
+        } catch {
             throw StorageStream.failure(error)
         }
     }

@@ -6,16 +6,14 @@ internal import Synchronization
 ///
 /// Releasing the stream closes the connection, which ends the request.
 public final class StorageStream: Sendable {
-    /// How long the helper may neither send nor accept a byte, in seconds. A slow stick takes minutes to sync.
-    static let idleTimeoutSeconds = 900
     private static let chunkSize = 1 << 16
 
     private let socket: UnixStream
     private let response = Mutex(StorageResponse())
 
-    init(_ request: String, at path: String) throws(SystemError) {
+    init(_ request: String, at path: String, idleTimeoutSeconds: Int) throws(SystemError) {
         socket = try UnixStream(path: path)
-        var timeout = timeval(tv_sec: Self.idleTimeoutSeconds, tv_usec: 0)
+        var timeout = timeval(tv_sec: idleTimeoutSeconds, tv_usec: 0)
         for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
             setsockopt(socket.descriptor, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
         }

@@ -12,6 +12,8 @@ struct Backup: ParsableCommand {
               sudo bramble backup key
               sudo bramble backup key --saved
               sudo bramble backup create bramble-backup.tar.age
+              sudo bramble backup now
+              sudo bramble backup list
             """,
-        subcommands: [BackupKey.self, BackupCreate.self])
+        subcommands: [BackupKey.self, BackupCreate.self, BackupNow.self, BackupList.self])
 }

@@ -22,6 +22,7 @@ struct Restore: ParsableCommand {
             EXAMPLES
               sudo bramble restore backup.tar.age --key-file recovery.key
               sudo bramble restore backup.tar.age --key-file recovery.key --yes
+              sudo bramble restore --from stick --key-file recovery.key
               sudo bramble restore old-pi.tar
               sudo bramble restore confirm
             """,

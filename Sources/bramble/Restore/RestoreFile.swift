@@ -18,11 +18,19 @@ struct RestoreFile: ParsableCommand {
               sudo bramble restore backup.tar.age --key-file recovery.key --dry-run
               sudo bramble restore backup.tar.age --key-file recovery.key --credentials --app-state
               sudo bramble restore backup.tar.age --key-file recovery.key --assign pi-oak=pi-elm
+              sudo bramble restore --from stick --key-file recovery.key
               ssh root@pi-elm.local bramble restore - --yes < old-pi.tar
             """)
 
     @Argument(help: "A backup, or a tar of a data folder. Write - for standard input.")
-    var file: String
+    var file: String?
+
+    @Option(
+        name: .long,
+        help: .init(
+            "Take the backup from the stick, folder or bucket of nightly backups. Without a file's name, the latest one.",
+            valueName: "place"), transform: NightlyRequest.Place.parse)
+    var from: NightlyRequest.Place?
 
     @Option(
         name: .long,
@@ -59,6 +67,7 @@ struct RestoreFile: ParsableCommand {
     private static let pollMicroseconds: UInt32 = 200_000
 
     func validate() throws {
+        if file == nil, from == nil { throw ValidationError("Write the name of a file, or --from stick.") }
         if file == "-", keyFile == "-" { throw ValidationError("Only one of the two files can be standard input.") }
         if keyFile.flatMap({ RecoveryKey(parsing: $0) }) != nil {
             throw ValidationError("--key-file takes the name of a file with the key. Write - to paste the key.")
@@ -69,7 +78,8 @@ struct RestoreFile: ParsableCommand {
     func run() throws {
         // This fails early without root, and with a daemon that is older than this command.
         _ = try send(.status)
-        let id = try stage(key: try readKey())
+        let key = try readKey()
+        let id = try from.map { try stage(from: $0, key: key) } ?? stage(file ?? "", key: key)
         // After a restore there is nothing left to discard, and a running one can't be.
         defer {
             _ = try? ControlClient(path: daemon.controlPath, timeout: Restore.timeout).send(
@@ -107,7 +117,24 @@ struct RestoreFile: ParsableCommand {
         return key.secret
     }
 
-    private func stage(key: String) throws -> String {
+    private func stage(from place: NightlyRequest.Place, key: String) throws -> String {
+        var request = NightlyRequest(.stage, place: place, name: file)
+        request.key = key
+        let progress = ProgressLine()
+        progress.show("reading and verifying the backup")
+        let reply: ControlReply
+        do throws(ControlClient.Failure) {
+            defer { progress.clear() }
+            // The storage helper gives up after 12 hours, too.
+            reply = try ControlClient(path: daemon.controlPath, timeout: .seconds(12 * 3600)).send(.nightly(request))
+        } catch {
+            throw error.report()
+        }
+        guard let id = reply.restore?.id else { throw malformedResponse() }
+        return id
+    }
+
+    private func stage(_ file: String, key: String) throws -> String {
         let descriptor = file == "-" ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             let code = errno

@@ -1,0 +1,117 @@
+internal import Alerting
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import Deploying
+internal import Exchange
+internal import LinuxPlatform
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// `[backup]`: the worker schedules the nightly backup, and the node that reaches the destination makes it.
+final class NightlyJob: Job {
+    private let context: JobContext
+    private let runner: NightlyRunner
+    private let catalog: NightlyCatalog
+
+    init(_ context: JobContext) {
+        (self.context, runner) = (context, NightlyRunner(context))
+        catalog = NightlyCatalog(daemonState: context.daemonState)
+    }
+
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.backup.destination) { if $0 == .off { self.runner.cancel() } }]
+    }
+
+    func isEnabled(in configuration: Configuration) -> Bool { configuration.backup.destination != .off }
+
+    func stateKeys(in configuration: Configuration) -> [String] {
+        isEnabled(in: configuration) ? [NightlyState.key, NightlyState.requestKey] : []
+    }
+
+    func work() async {
+        var scheduler = NightlyScheduler(context)
+        await scheduler.run()
+    }
+
+    func run() async {
+        context.daemonState.exchange.value?.streams.setHandler(for: NightlyCatalog.service) { [catalog] request, send in
+            try await catalog.respond(to: request, send: send)
+        }
+        await runner.run()
+    }
+
+    func handles(_ request: ControlRequest) -> Bool { if case .nightly = request { true } else { false } }
+
+    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
+        guard case .nightly(let request) = request, request.action.isBetweenNodes == (caller == .node) else {
+            return .failure("Only nodes send this request to each other.")
+        }
+        let settings = context.daemonState.snapshot.configuration.backup
+        let place = request.place ?? settings.place ?? .stick
+        var reply = ControlReply.success()
+        do throws(BackupError) {
+            switch request.action {
+            case .now: reply.nightly = NightlyReply(attempt: try await requestBackup())
+            case .list: reply.nightly = NightlyReply(listing: try await catalog.list(place))
+            case .stage: return try await NightlyStager(daemonState: context.daemonState).stage(request, at: place)
+            case .listLocal: reply.nightly = try await catalog.listLocal(place)
+            case .start:
+                guard place == settings.place else {
+                    throw .failed("The nodes have different settings under [backup].")
+                }
+                try context.backups.checkReadiness()
+                reply.nightly = NightlyReply(running: runner.start(request.run ?? 0))
+            case .result: reply.nightly = runner.result(of: request.run ?? 0)
+            }
+        } catch {
+            return .failure(error.description)
+        }
+        return reply
+    }
+
+    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+        guard let nightly = self.report(snapshot) else { return }
+        report.backup = nightly.status
+        report.warnings += nightly.warnings
+    }
+
+    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
+        guard let state = report(snapshot)?.state else { return }
+        page.addGauge("bramble_backup_failures", "Nightly backups that have failed in a row.", Double(state.failures))
+        page.addGauge(
+            "bramble_backup_last_good_timestamp_seconds", "When the last good backup began; 0 if that isn't known.",
+            Double(state.lastGood?.time ?? 0))
+        page.addGauge(
+            "bramble_backup_last_good_bytes", "The size of the last good backup.", Double(state.lastGood?.bytes ?? 0))
+    }
+
+    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
+        report(snapshot).map { [$0.alertCondition] } ?? []
+    }
+
+    private func report(_ snapshot: DaemonState.Snapshot) -> NightlyReport? {
+        guard isEnabled(in: snapshot.configuration), let node = snapshot.node else { return nil }
+        return NightlyReport(
+            settings: snapshot.configuration.backup, state: NightlyState(node.records.jobState(NightlyState.key)),
+            isKeySaved: StoredRecoveryKey(node.settings.values).isSaved,
+            now: WallClock.unixMilliseconds.map { UInt64(clamping: $0 / 1000) })
+    }
+
+    /// Stores the request as a shared state, so that it survives a takeover. Returns the attempt to wait for.
+    private func requestBackup() async throws(BackupError) -> UInt64 {
+        guard let report = report(context.daemonState.snapshot) else {
+            throw .failed(
+                "There is no place for backups yet. Choose one, for example with "
+                    + "`sudo bramble config set backup.to stick`.")
+        }
+        guard report.isKeySaved else { throw .failed(NightlyReport.keyAdvice) }
+        // A backup that is running may lack the latest changes.
+        let attempt = (report.state.running?.attempt ?? report.state.attempts) &+ 1
+        guard await context.setState(Array("\(attempt)".utf8), for: NightlyState.requestKey) else {
+            throw .failed("This node couldn't store the request. Try again, or use another node.")
+        }
+        return attempt
+    }
+}

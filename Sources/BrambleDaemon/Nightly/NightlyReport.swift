@@ -1,0 +1,72 @@
+internal import Alerting
+internal import Backups
+internal import ControlAPI
+internal import Settings
+
+/// Derives the status, the warnings and the alert of the nightly backup from the shared state.
+struct NightlyReport {
+    let settings: Configuration.Backup
+    let state: NightlyState
+    let isKeySaved: Bool
+    /// Unix time in seconds; nil if the clock isn't set.
+    let now: UInt64?
+
+    /// The delay factor of the alert. A try may fail once, and its retry succeed.
+    private static let delayFactor = 10
+    /// How far the clocks of two nodes may differ, in seconds.
+    private static let maxSkew: UInt64 = 60
+
+    var status: NightlyStatus {
+        var status = NightlyStatus(phase, destination: settings.displayName(of: settings.destination))
+        (status.node, status.lastGood, status.ageSeconds) = (state.running?.nodeName, state.lastGood, age)
+        (status.problem, status.attempts) = (problem, state.attempts)
+        return status
+    }
+
+    var warnings: [String] {
+        let warning = state.lastGood?.warning.map { "The last backup has a problem. \($0)" }
+        let failure = problem.map { "The nightly backup has failed. \($0)" }
+        return [isKeySaved ? nil : Self.keyAdvice, failure, staleness, warning].compactMap { $0 }
+    }
+
+    var alertCondition: AlertCondition {
+        let stale = staleness.map { isKeySaved ? $0 : "\($0) \(Self.keyAdvice)" }
+        let details = [problem, stale, state.lastGood?.warning].compactMap { $0 }
+        var condition = AlertCondition(AlertSubject(.backup, ""), name: "", .ok, detail: details.joined(separator: " "))
+        if state.running != nil, problem == nil || state.failures < 2, !details.isEmpty {
+            // A cluster that was off is catching up, or the first retry is running.
+            condition.state = .unknown
+        } else if !details.isEmpty {
+            condition.state = .failing(delayFactor: Self.delayFactor)
+        }
+        return condition
+    }
+
+    /// What to say while the key isn't confirmed.
+    static let keyAdvice =
+        "The nightly backup waits for you to save the recovery key. Show it with `sudo bramble backup key`, keep it "
+        + "somewhere else, and confirm that with `sudo bramble backup key --saved`."
+
+    private var phase: NightlyStatus.State {
+        if state.running != nil { return .running }
+        if !isKeySaved { return .waitingForKey }
+        if state.problem != nil { return .failed }
+        return state.lastGood == nil ? .waiting : .ok
+    }
+
+    private var problem: String? {
+        state.problem.map {
+            "\($0) No earlier backup was deleted. Bramble tries again, and `sudo bramble backup now` does so at once."
+        }
+    }
+
+    private var age: UInt64? {
+        guard let now, let time = state.lastGood?.time, time <= now + Self.maxSkew else { return nil }
+        return now - min(now, time)
+    }
+
+    private var staleness: String? {
+        guard let age, Duration.seconds(age) > NightlySchedule.maxAge else { return nil }
+        return "The last good backup is \(HumanFormat.count(age / 86400, "day")) old."
+    }
+}

@@ -1,0 +1,128 @@
+internal import Backups
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Settings
+internal import Synchronization
+
+/// Makes one nightly backup at a time on this node, when the worker asks: write, read back, verify, rename, prune.
+///
+/// A backup goes on if the worker changes, and the new worker gets its result.
+final class NightlyRunner: Sendable {
+    private let context: JobContext
+    /// The ID of the backup that is running.
+    private let running = LatestValue<UInt32?>(nil)
+    private let lastResult = Mutex<(run: UInt32, reply: NightlyReply)?>(nil)
+
+    init(_ context: JobContext) { self.context = context }
+
+    /// Starts a backup unless one is running or this one has ended. Returns the ID to ask for.
+    func start(_ run: UInt32) -> UInt32 {
+        guard lastResult.withLock({ $0?.run }) != run else { return run }
+        var current = run
+        running.update { running in
+            current = running ?? run
+            running = current
+        }
+        return current
+    }
+
+    /// Returns that the backup is running, or how it has ended.
+    func result(of run: UInt32) -> NightlyReply {
+        if running.value == run { return NightlyReply(running: run) }
+        return lastResult.withLock { $0?.run == run ? $0?.reply : nil }
+            ?? NightlyReply(problem: "It was interrupted, because Bramble has restarted.")
+    }
+
+    /// Stops the running backup. The next one deletes its partial file.
+    func cancel() { running.publish(nil) }
+
+    /// Executes the backups, until the task is cancelled.
+    func run() async {
+        await running.run(forEach: { $0 }) { run in
+            let reply = await self.execute()
+            self.lastResult.withLock { $0 = (run, reply) }
+            self.running.update { if $0 == run { $0 = nil } }
+        }
+    }
+
+    private func execute() async -> NightlyReply {
+        let settings = context.daemonState.snapshot.configuration.backup
+        guard let place = settings.place else { return NightlyReply(problem: "It was turned off.") }
+        do {
+            let backup = try await BlockingThread.run(name: "bramble-nightly") {
+                try await makeBackup(at: place, settings)
+            }
+            return NightlyReply(backup: backup)
+        } catch {
+            return NightlyReply(problem: settings.explain(Task.isCancelled ? CancellationError() : error, at: place))
+        }
+    }
+
+    private func makeBackup(at place: NightlyRequest.Place, _ settings: Configuration.Backup) async throws
+        -> NightlyStatus.Backup
+    {
+        let series = try context.backups.checkReadiness().key.fingerprint
+        let store = try settings.store(at: place)
+        let (sizes, partial) = try await store.list()
+        for name in partial where NightlyName(name)?.series == series { try await store.delete(name, isPartial: true) }
+        let existing = sizes.keys.compactMap { NightlyName($0) }.filter { $0.series == series }
+        // With two sticks that take turns, the last backup isn't on this one.
+        let state = NightlyState(context.state(NightlyState.key))
+        let last = state.lastGood.flatMap { NightlyName($0.name) }.flatMap { $0.series == series ? $0.number : nil }
+        let name = NightlyName(
+            series: series, number: max(existing.map(\.number).max() ?? 0, last ?? 0) + 1,
+            day: WallClock.localSeconds.map { Int($0 / 86400) }, tag: .random(in: 0 ... .max))
+        let time = WallClock.unixMilliseconds.map { UInt64(clamping: $0 / 1000) }
+
+        let created = try await writeVerified(name, to: store)
+        var warnings = created.report.missing
+        let isComplete = warnings.isEmpty
+        do {
+            let policy = RetentionPolicy(daily: settings.daily, weekly: settings.weekly)
+            let lastComplete = isComplete ? nil : state.lastComplete.flatMap { NightlyName($0) }
+            for old in policy.expired(among: existing, after: name, lastComplete: lastComplete) {
+                try Task.checkCancellation()
+                try await store.delete(old.description, isPartial: false)
+            }
+        } catch {
+            warnings.append("Older backups weren't deleted. \(settings.explain(error, at: place))")
+        }
+        var backup = NightlyStatus.Backup(
+            name: name.description, destination: settings.displayName(of: place),
+            node: context.daemonState.snapshot.configuration.node.name, bytes: created.bytes, time: time)
+        (backup.complete, backup.warning) = (isComplete, warnings.isEmpty ? nil : warnings.joined(separator: " "))
+        return backup
+    }
+
+    private func writeVerified(_ name: NightlyName, to store: any NightlyStore) async throws -> CreatedBackup {
+        do {
+            let created = try await store.write(name.description, with: context.backups)
+            guard created.key.fingerprint == name.series else {
+                throw BackupError.failed("The recovery key was replaced meanwhile.")
+            }
+            try await verify(name.description, in: store, against: created)
+            try await store.commit(name.description)
+            return created
+        } catch {
+            if !Task.isCancelled { try? await store.delete(name.description, isPartial: true) }
+            throw error
+        }
+    }
+
+    private func verify(_ name: String, in store: any NightlyStore, against created: CreatedBackup) async throws {
+        let mismatch = BackupError.failed(
+            "What was read back isn't what was written. The stick, disk or provider is faulty: use another one.")
+        do {
+            let decoder = try BackupDecoder(key: created.key)
+            var count: UInt64 = 0
+            try await store.read(name, isPartial: true) { bytes in
+                count += UInt64(bytes.count)
+                guard count <= created.bytes else { throw mismatch }
+                _ = try decoder.read(bytes)
+            }
+            guard try decoder.finish().summary.checksum == created.summary.checksum else { throw mismatch }
+        } catch let error as BackupError where error.kind != .failed {
+            throw mismatch
+        }
+    }
+}

@@ -1,0 +1,43 @@
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import NodeCore
+internal import Settings
+
+/// Passes a stored backup to a restore, in place of an upload.
+struct NightlyStager {
+    let daemonState: DaemonState
+
+    /// Verifies and stages the backup that a request names. The reply has the ID of the staged file.
+    func stage(_ request: NightlyRequest, at place: NightlyRequest.Place) async throws(BackupError) -> ControlReply {
+        guard let stage = daemonState.restore?.stage, let pipe = try? ThreadPipe() else {
+            throw .failed("This node isn't ready. Try again in a few seconds.")
+        }
+        let snapshot = daemonState.snapshot
+        let (catalog, settings) = (NightlyCatalog(daemonState: daemonState), snapshot.configuration.backup)
+        let text = request.key ?? ""
+        let key =
+            text.isEmpty ? snapshot.node.flatMap { StoredRecoveryKey($0.settings.values).key } : .init(parsing: text)
+        let file = try await catalog.find(request.name, at: place, key: key)
+        let reading = Task { () -> String? in
+            defer { pipe.finishSending() }
+            do { try await catalog.read(file, at: place) { try await pipe.send(Array($0)) } } catch {
+                return Task.isCancelled ? nil : settings.explain(error, at: place)
+            }
+            return nil
+        }
+        var reply = ControlReply.success()
+        do throws(RestoreFailure) {
+            let input = RestoreInput(descriptor: pipe.descriptor) { true }
+            let id = try await stage.stage(input, key: text, isFromDashboard: request.isFromDashboard == true)
+            reply.restore = RestoreReport(id: id)
+        } catch {
+            reply = .failure("\(file.name): \(error)")
+        }
+        reading.cancel()
+        pipe.closeThreadEnd()
+        // To the restore, a file that couldn't be read only looks cut off.
+        if let problem = await reading.value, !reply.ok { throw .failed("\(problem) Nothing was changed.") }
+        return reply
+    }
+}

@@ -1,0 +1,42 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+
+struct BackupList: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
+        abstract: "List the backups on the USB stick, in the folder or in the bucket.",
+        discussion: """
+            The stick may be in any of the Pis. The list has the backups of other clusters, too: "key" is the \
+            fingerprint of the recovery key that opens a backup.
+
+            EXAMPLES
+              sudo bramble backup list
+              sudo bramble backup list --from stick --json
+            """)
+
+    @Option(
+        name: .long,
+        help: .init("stick, folder or bucket. Default: where backups go, or else the stick.", valueName: "place"),
+        transform: NightlyRequest.Place.parse)
+    var from: NightlyRequest.Place?
+
+    @OptionGroup var options: SettingsOptions
+
+    func run() throws {
+        let request = ControlRequest.nightly(NightlyRequest(.list, place: from))
+        guard let listing = try options.daemon.send(request, timeout: .seconds(300)).nightly?.listing else {
+            throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
+        }
+        try options.print(listing) { NightlyText.table($0, terminal: .detect(descriptor: STDOUT_FILENO)) }
+    }
+}
+
+extension NightlyRequest.Place {
+    /// Parses a place from the command line.
+    static func parse(_ text: String) throws -> Self {
+        guard let place = Self(rawValue: text) else { throw ValidationError("Write stick, folder or bucket.") }
+        return place
+    }
+}

@@ -1,0 +1,51 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+import Settings
+
+struct BackupNow: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "now",
+        abstract: "Make the nightly backup now, and wait until it is verified.",
+        discussion: """
+            It goes where [backup] says, as every night. If you stop this command, the backup goes on.
+
+            Exit status: 0 if the backup is good, 1 if not, 2 if the daemon on this machine can't be reached, 3 if no \
+            node starts it within three minutes.
+
+            EXAMPLES
+              sudo bramble backup now
+              sudo bramble backup now --json
+            """)
+
+    @OptionGroup var options: SettingsOptions
+
+    /// Long enough for a takeover, and for asking all nodes for their sticks.
+    private static let startTimeout = Duration.seconds(180)
+
+    func run() throws {
+        guard
+            let attempt = try options.daemon.send(.nightly(NightlyRequest(.now)), timeout: .seconds(30)).nightly?
+                .attempt
+        else { throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report() }
+        let status = try wait(for: attempt)
+        guard status.problem == nil, let backup = status.lastGood else {
+            throw Output.report(ValidationError("the backup has failed. " + TerminalText.escape(status.problem ?? "")))
+        }
+        try options.print(backup, as: NightlyText.result)
+    }
+
+    private func wait(for attempt: UInt64) throws -> NightlyStatus {
+        var deadline = ContinuousClock.now + Self.startTimeout
+        while ContinuousClock.now < deadline {
+            guard let status = try options.daemon.send(.status, timeout: .seconds(30)).status?.backup else {
+                throw Output.report(ValidationError("the nightly backup was turned off meanwhile."))
+            }
+            if status.attempts >= attempt { return status }
+            if status.state == .running { deadline = .now + Self.startTimeout }
+            usleep(250_000)
+        }
+        throw Output.report(ValidationError("no node has started the backup. `bramble status` shows why."), code: 3)
+    }
+}
