@@ -202,6 +202,19 @@ CLUSTER_CASES = {
     "alerts.heartbeat_interval": Case("20s", None),
     # Its effects need a repository: see test_deploy_sources.py.
     "source": Case({"repository": f"http://{CLIENT}/a"}, lambda node: report(node).get("sources"), path="source.blog"),
+    "backup.to": Case("stick", lambda node: report(node).get("backup")),
+    # Their effects need a confirmed recovery key: see test_deploy_nightly.py.
+    "backup.time": Case("04:30", None),
+    "backup.daily": Case(3, None),
+    "backup.weekly": Case(0, None),
+    "backup.folder": Case("/mnt/nas", None),
+    "backup.bucket": Case("backups", None),
+    "backup.prefix": Case("home/", None),
+    "backup.endpoint": Case("https://s3.example.org", None),
+    "backup.region": Case("garage", None),
+    "backup.key_id": Case("key", None),
+    "backup.secret": Case("token", None, shown="<secret>"),
+    "backup.addressing": Case("path", None),
     "lights.quiet": Case(hours(-2, 4), lambda node: shown(node) == "○○○○", {"lights.output": "terminal"}),
     "lights.quiet_shows_trouble": Case(True, None, {"lights.quiet": hours(-2, 4)}),
 }
