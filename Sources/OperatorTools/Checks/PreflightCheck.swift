@@ -50,6 +50,7 @@ public enum PreflightCheck {
         findings += checkPeerReleasePorts(daemon.report, configuration)
         findings += serviceUser.withFilePermissions { HookChecks.findings(configuration.hooks) }
         findings += SourceChecks.findings(configuration.sources)
+        findings += BackupCheck.findings(configuration.backup)
         let leasedAddress =
             daemon.report?.lease?.address.flatMap { IPAddress($0) }
             ?? serviceUser.withFilePermissions {

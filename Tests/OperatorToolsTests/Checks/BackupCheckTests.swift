@@ -1,0 +1,17 @@
+import ControlAPI
+import Testing
+
+@testable import OperatorTools
+@testable import Settings
+
+@Suite("bramble check: backups")
+struct BackupCheckTests {
+    @Test("a missing age is only a problem if there are nightly backups")
+    func missingProgram() {
+        var backup = Configuration.Backup()
+        #expect(BackupCheck.findings(backup, hasAge: false).isEmpty)
+        backup.destination = .stick
+        #expect(BackupCheck.findings(backup, hasAge: true).isEmpty)
+        #expect(BackupCheck.findings(backup, hasAge: false).map(\.severity) == [.problem])
+    }
+}
