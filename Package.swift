@@ -182,7 +182,9 @@ let tests: [Target] = [
         name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],
         swiftSettings: tested),
     .testTarget(
-        name: "BackupsTests", dependencies: ["Backups", "Releases", "ClusterState", "Wire"], swiftSettings: tested),
+        name: "BackupsTests",
+        dependencies: ["Backups", "LinuxPlatform", "Publishing", "Releases", "ClusterState", "Wire"],
+        exclude: ["Fixtures"], swiftSettings: tested),
     .testTarget(name: "DNSSimulationTests", dependencies: ["Homes", "Wire"], swiftSettings: simulated),
     .testTarget(
         name: "HomeLinkTests",

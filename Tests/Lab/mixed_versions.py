@@ -6,6 +6,7 @@ Every test runs in both directions: the first node acts, and the second one has 
 import os
 import subprocess
 
+import backups
 import pytest
 from bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
 from dashboard import PASSWORD
@@ -13,6 +14,7 @@ from dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
 from garage import garage
 from lab import Lab
 from node import BRAMBLE
+from programs import SETTINGS as APP
 from programs import ask, running
 from test_cluster_state import wait_app
 from test_dashboard_first_password import assert_closed, gather
@@ -192,3 +194,15 @@ def test_an_update_does_not_open_a_cluster_that_nobody_has_used():
             node.program = BRAMBLE
             power_on(node)
             assert_closed(node, "existing_cluster")
+
+
+def test_a_backup_names_an_older_node_whose_apps_state_it_lacks(tmp_path):
+    with Lab(2) as lab:
+        new, old = lab.nodes
+        old.program = os.environ["BRAMBLE_OLD"]
+        with backups.cluster_with_apps(lab, APP) as helpers:
+            os.makedirs(helpers[new].state_of("guestbook"))
+            backups.key_file(new, tmp_path)
+            report = backups.create(new, tmp_path / "backup", status=4)
+            assert report["missing"] == ["The state of the apps on n2 is missing: n2 runs an older version of Bramble."]
+            assert report["state_folders"] == 1

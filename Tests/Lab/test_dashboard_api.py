@@ -24,6 +24,7 @@ from pc import Pc  # noqa: E402
 pytestmark = pytest.mark.dashboard
 
 PUBLIC = {("GET", "/api/openapi.json"), ("GET", "/api/setup"), ("POST", "/api/setup"), ("POST", "/api/session")}
+PUBLIC.add(("GET", "/api/backup/downloads/{id}/file"))
 # The scopes of tokens that a route with a scope refuses. The requests are about the main site, or about x.test.
 OTHERS = ["sites", "site:other.test", "app:other"]
 LESSER = {"read": [*OTHERS, "site"], "publish": [*OTHERS, "read"], "admin": [*OTHERS, "site", "read"]}

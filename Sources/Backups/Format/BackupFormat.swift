@@ -70,5 +70,5 @@ public enum BackupFormat {
         return value
     }
 
-    private static let maxJSONValues = 300_000
+    private static let maxJSONValues = 500_000
 }

@@ -48,6 +48,7 @@ public enum BackupInventory {
         "home-problems": .leftOut("found again at the next sync"),
         "dns": .leftOut("the worker's report"),
         "worker": .leftOut("names a node by its ID"),
+        "working-home": .leftOut("the homes elect one again"),
         "drained": .leftOut("names a node by its ID"),
         "app-drained": .leftOut("names a node by its ID"),
         "hardware": .leftOut("describes a machine"),

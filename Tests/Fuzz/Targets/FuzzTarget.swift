@@ -47,6 +47,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         settingsMessage, sharedSettings, storedSettings,
         dashboardTarget,
         syncState, syncRecords, objectMessage,
+        backupTar, backupEntries, ageHeader, recoveryKey,
         journalEntry, logReply,
     ]
 }

@@ -1,1 +1,0 @@
-// SwiftPM needs a source file in each target. Delete this one with the first real one.
