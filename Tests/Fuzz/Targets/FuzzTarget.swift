@@ -36,6 +36,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         dnsMessage, xmlDocument, providerResponse,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
         connectorReports, tunnelInputs,
+        restoreInputs,
         gitAddress, fetchResponse,
         webhook, jobsMessage, bucketKeys,
         alertInputs,
