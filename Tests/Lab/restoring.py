@@ -6,7 +6,6 @@ import os
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 from cluster_settings import run
 from dashboard_access import PLACEHOLDER
@@ -16,7 +15,7 @@ from storage_helper import StorageHelper
 from test_releases import write
 
 
-def command(node: Node, *words: str) -> Any:
+def command(node: Node, *words: str) -> dict | list:
     """What a command that must succeed prints with --json."""
     done = run(node, *words, "--json")
     assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}\n{node.lab.describe()}"

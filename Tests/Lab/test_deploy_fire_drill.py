@@ -82,7 +82,16 @@ def fill(node: Node, services, issuer: Issuer) -> dict:
 def visitors_see(node: Node, secrets: dict) -> dict:
     """The answers of a node, without what names the node or the time."""
     ann = {"Authorization": "Basic " + base64.b64encode(b"ann:plum").decode()}
-    paths = ["/", "/private/", "/papers/", "/papers/%C3%A4%20b.txt", "/old", "/_headers", "/nothing", "/.bramble/authority"]
+    paths = [
+        "/",
+        "/private/",
+        "/papers/",
+        "/papers/%C3%A4%20b.txt",
+        "/old",
+        "/_headers",
+        "/nothing",
+        "/.bramble/authority",
+    ]
     asked = [(path, {}) for path in paths] + [
         ("/private/", ann),
         ("/big.css", {"Accept-Encoding": "br"}),
@@ -96,7 +105,9 @@ def visitors_see(node: Node, secrets: dict) -> dict:
         seen[f"{path} {headers}"] = (answer.status, kept, answer.body)
     app = node.lab.http("/guestbook/", node.address)
     seen["app"] = (app.status, b'"two"' in app.body)
-    showing = f"openssl s_client -connect {node.address}:443 -servername {NAME} </dev/null | openssl x509 -noout -serial"
+    showing = (
+        f"openssl s_client -connect {node.address}:443 -servername {NAME} </dev/null | openssl x509 -noout -serial"
+    )
     seen["certificate"] = shell(node.lab, showing).stdout
     return seen
 
@@ -125,7 +136,11 @@ def commands_see(node: Node, secrets: dict) -> dict:
 
 def as_typed(node: Node, text: str) -> list[str]:
     """A command line that runs a block of the manual on a node."""
-    return ["bash", "-ec", f'sudo() {{ shift; {shlex.join(node.command())} "$@" --config {node.config_path}; }}\n{text}']
+    return [
+        "bash",
+        "-ec",
+        f'sudo() {{ shift; {shlex.join(node.command())} "$@" --config {node.config_path}; }}\n{text}',
+    ]
 
 
 def test_blank_nodes_become_what_the_destroyed_cluster_was():
@@ -187,7 +202,9 @@ def test_blank_nodes_become_what_the_destroyed_cluster_was():
         assert not lab.holders() and get(n4, "floating.mdns") == "bramble"
         assert len(services.requests) == message_count
 
-        with Terminal(as_typed(n4, block("restore.md", "sudo bramble restore confirm")), directory=lab.directory) as terminal:
+        with Terminal(
+            as_typed(n4, block("restore.md", "sudo bramble restore confirm")), directory=lab.directory
+        ) as terminal:
             assert terminal.wait() == 0, terminal.end()
         lab.wait_formed(n2, n3, n4)
         for node in (n2, n3, n4):

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from cluster_settings import PEAR, PLUM, config, get, history, run, status_at, values, warnings
 from dashboard import PASSWORD, PORT, set_password
-from dashboard_access import call, role, scoped_token, sign_in, try_password
+from dashboard_access import call, new_cluster, role, scoped_token, sign_in, try_password
 from dhcp import Dnsmasq
 from gitea import Gitea
 from lab import Lab, new_key
@@ -159,7 +159,11 @@ def test_state_without_a_node_is_kept_also_in_the_next_backup_until_a_person_dec
             report = command(three, "restore", *arguments, "--yes", *options)
             return {entry["from"]: entry.get("to") for entry in report["preview"]["app_state"]}
 
-        assert restore_on_a_new_card("--assign", "pi-yew=pi-elm") == {"pi-ash": None, "pi-oak": None, "pi-yew": "pi-elm"}
+        assert restore_on_a_new_card("--assign", "pi-yew=pi-elm") == {
+            "pi-ash": None,
+            "pi-oak": None,
+            "pi-yew": "pi-elm",
+        }
         assert state(folder)["db/entries"][0] == b"pi-yew" and "pi-oak from the backup waits" in warnings(three)
 
         back_up(three)
@@ -179,7 +183,9 @@ def test_state_without_a_node_is_kept_also_in_the_next_backup_until_a_person_dec
         assert not waiting(three) and not lab.holders()
 
         def has_copy() -> bool:
-            return subprocess.run(["grep", "-rqs", "db/entries", f"{three.data_path}/store"], check=False).returncode == 0
+            return (
+                subprocess.run(["grep", "-rqs", "db/entries", f"{three.data_path}/store"], check=False).returncode == 0
+            )
 
         lab.wait_until(lambda: not has_copy(), "the copies are deleted")
 
@@ -214,6 +220,26 @@ def test_a_trial_takes_the_lease_and_the_name_only_when_it_is_confirmed():
         assert wait_leased(lab, trial) == address
 
 
+def test_new_nodes_that_pair_with_a_restored_one_get_everything():
+    with new_cluster(4) as lab:
+        first, *others = lab.nodes
+        first.start()
+        wait_serving(first)
+        publish(first, {"index.html": "old"})
+        token = scoped_token(first, "read")
+        arguments = back_up(first)
+        flash(first, "")
+        del first.configuration["cluster"]
+        first.start()
+        wait_serving(first)
+        command(first, "restore", *arguments, "--yes")
+        key = first.status().report["cluster"]["key_fingerprint"]
+        lab.start(*others)
+        for node in others:
+            lab.wait_until(lambda node=node: page(node) == b"old" and role(node, token) == "read", "it has everything")
+        assert {node.status().report["cluster"]["key_fingerprint"] for node in lab.nodes} == {key}
+
+
 def upload(node: Node, session: str, content: bytes, key: str) -> tuple[int, dict]:
     """Sends a file to the API."""
     headers = {"Authorization": f"Bearer {session}", "Bramble-Recovery-Key": key}
@@ -238,7 +264,11 @@ def test_the_dashboard_keeps_its_user_signed_in(single):
     session = sign_in(node, chosen)
 
     assert upload(node, old_session, b"", key)[0] == 401
-    for body, sent_key, code in ((content, "", "needs_key"), (content, "x", "wrong_key"), (content[:-9], key, "cut_off")):
+    for body, sent_key, code in (
+        (content, "", "needs_key"),
+        (content, "x", "wrong_key"),
+        (content[:-9], key, "cut_off"),
+    ):
         status, answer = upload(node, session, body, sent_key)
         assert (status, answer["error"]["code"]) == (422, code)
     for options, password, other in (({}, chosen, PASSWORD), ({"credentials": True}, PASSWORD, chosen)):
@@ -301,6 +331,8 @@ def test_a_restored_home_links_after_the_confirmation_and_takes_the_later_change
     wait_page(home, "new")
     internet.wait_until(lambda: "laptop" not in tokens(home) and not get(node, "site.listings"), "it has caught up")
     assert page(there) == b"new" and "laptop" not in tokens(parents)
-    assert [(get(each, "site.listings"), get(each, "site.fallback")) for each in (node, there)] == [(False, "index.html")] * 2
+    assert [(get(each, "site.listings"), get(each, "site.fallback")) for each in (node, there)] == [
+        (False, "index.html")
+    ] * 2
     home.publish({"index.html": "after"})
     wait_page(parents, "after")

@@ -1,4 +1,4 @@
-"""`bramble restore` takes the plain tar of a data folder, of every version and from the card's and the package's paths."""
+"""`bramble restore` takes the tar of a data folder, of every version, from the card's and the package's paths."""
 
 import json
 import os
@@ -35,7 +35,7 @@ def make_tar(root: Path) -> str:
     for name in ("bin", "lib", "lib64"):
         (root / name).symlink_to(f"usr/{name}")
     inside = 'mount --bind -o ro /usr "$0/usr" && exec chroot "$0" "$@"'
-    ssh = f"ssh() {{ shift; unshare --mount sh -c {shlex.quote(inside)} {root} \"$@\"; }}\n"
+    ssh = f'ssh() {{ shift; unshare --mount sh -c {shlex.quote(inside)} {root} "$@"; }}\n'
     subprocess.run(["bash", "-ec", ssh + block("restore.md", "tar --create")], cwd=root.parent, check=True, timeout=60)
     return f"{root.parent}/old-pi.tar"
 
@@ -49,7 +49,9 @@ def start_blank(node: Node, environment: dict[str, str] | None = None) -> None:
 
 
 @pytest.mark.parametrize(
-    ("program", "place"), [(BRAMBLE_OLD, CARD), (BRAMBLE_OLD, PACKAGE), (BRAMBLE, CARD)], ids=["old-card", "old-package", "today"]
+    ("program", "place"),
+    [(BRAMBLE_OLD, CARD), (BRAMBLE_OLD, PACKAGE), (BRAMBLE, CARD)],
+    ids=["old-card", "old-package", "today"],
 )
 def test_the_manuals_commands_move_a_single_pi(single, program, place):
     if not program:
@@ -76,7 +78,9 @@ def test_the_manuals_commands_move_a_single_pi(single, program, place):
         start_blank(node, helper.environment)
         ssh = f'ssh() {{ shift 2; {shlex.join(node.command())} "$@" --config {node.config_path}; }}\n'
         script = ssh + block("restore.md", "bramble restore - --yes")
-        done = subprocess.run(["bash", "-ec", script], cwd=single.directory, capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            ["bash", "-ec", script], cwd=single.directory, capture_output=True, text=True, check=False
+        )
         assert done.returncode == 0 and "floating.priority" in done.stdout and single.key not in done.stdout, done
         assert state(helper.state_of("guestbook")) == state(f"{root}/{STATE}")
         assert not os.path.exists(helper.state_of("shop"))
@@ -104,7 +108,9 @@ def test_each_stored_format_is_restored(single, name):
     draft = {"Cookie": f"bramble-draft={known['draft']}"}
     single.wait_until(lambda: single.http("/", node.address, headers=draft).body == b"draft", "the draft opens")
     single.wait_until(lambda: page(node, "/.bramble/authority").hex() == known["authority"], "the same authority")
-    showing = f"openssl s_client -connect {node.address}:443 -servername {NAME} </dev/null | openssl x509 -noout -serial"
+    showing = (
+        f"openssl s_client -connect {node.address}:443 -servername {NAME} </dev/null | openssl x509 -noout -serial"
+    )
     single.wait_until(lambda: shell(single, showing).stdout.strip() == known["serial"], "the same certificate")
     assert "restore confirm" in node.run_command("certificate", "renew", "--config", node.config_path).stderr
     numbers = [release.get("number") for release in command(node, "releases")]
