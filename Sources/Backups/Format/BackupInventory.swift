@@ -47,6 +47,7 @@ public enum BackupInventory {
         "home-downloads": .leftOut("transfers in progress"),
         "home-problems": .leftOut("found again at the next sync"),
         "dns": .leftOut("the worker's report"),
+        "restored": .leftOut("each restore writes it again"),
         "worker": .leftOut("names a node by its ID"),
         "working-home": .leftOut("the homes elect one again"),
         "drained": .leftOut("names a node by its ID"),

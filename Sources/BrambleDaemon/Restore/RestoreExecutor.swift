@@ -36,6 +36,7 @@ struct RestoreExecutor {
         try await prepare()
         if plan.isBlank { try await restoreSourceStates() }
         let undoSettings = try await restoreSettings()
+        try await updateSite { site, now in ((), site.updateRecords(at: now) { $0.markRestored() }) }
         try await restoreCredentials()
         for site in plan.saved.sites where !site.isProgram { try await restore(site) }
         try await restoreState()

@@ -95,8 +95,11 @@ extension Node {
         let pairingActions = pairing?.updateMemberCounts(
             total: membershipView.peerCount, present: membershipView.presentPeers.count, at: now)
         if let pairingActions, !pairingActions.isEmpty { perform(pairingActions, at: now, into: &actions) }
-        // Joining another group would discard the password, and let anyone set a new one.
-        if pairing?.mayGiveWay == true, records.isAdminPasswordChosen, let stored = pairing?.establish() {
+        // Joining another group would discard the password, and let anyone set a new one. It would discard what a
+        // restore has brought, too.
+        if pairing?.mayGiveWay == true, records.isAdminPasswordChosen || records.isRestored,
+            let stored = pairing?.establish()
+        {
             perform(stored, at: now, into: &actions)
         }
         // A record staged in `init` is written on the first event.
