@@ -30,7 +30,7 @@ class Stick:
         options = {"ext4": ["-q", "-m", "0", "-L", label], "vfat": ["-n", label], "exfat": ["-L", label]}
         if kind:
             _run(f"mkfs.{kind}", *options[kind], path)
-        self.device = _run("losetup", "--find", "--show", path)
+        self.device = _run("losetup", "--find", "--show", "--partscan", path)
 
     def __enter__(self) -> "Stick":
         return self
@@ -39,11 +39,11 @@ class Stick:
         _run("losetup", "--detach", self.device)
 
     @contextlib.contextmanager
-    def mounted(self, folder: str = "") -> Iterator[str]:
+    def mounted(self, folder: str = "", partition: str = "") -> Iterator[str]:
         """Mounts the stick as a PC would, and yields the folder."""
         folder = folder or self.path + ".mounted"
         os.makedirs(folder, exist_ok=True)
-        _run("mount", self.device, folder)
+        _run("mount", self.device + partition, folder)
         try:
             yield folder
         finally:

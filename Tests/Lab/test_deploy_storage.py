@@ -148,6 +148,20 @@ def test_only_one_unused_stick_with_a_file_system_is_taken(helper, tmp_path):
         assert (one.names(), other.names()) == ([], [f"{NAME}.partial"])
 
 
+def test_the_largest_partition_is_taken_unless_any_is_mounted(helper, tmp_path):
+    with Stick(f"{tmp_path}/stick") as stick:
+        # The signature of the earlier file system stays. Not every kernel reads partition tables.
+        for number, start, sectors in ((1, 2048, 8192), (2, 10240, 40960)):
+            subprocess.run(["addpart", stick.device, str(number), str(start), str(sectors)], check=True)
+            subprocess.run(["mkfs.ext4", "-qF", f"{stick.device}p{number}"], check=True)
+        helper.plug(stick)
+        assert helper.ask(f"write {NAME} stick", bytes(8 << 20))[0] == "ok"
+        with stick.mounted(partition="p1"):
+            assert "only a disk that is mounted" in helper.ask("list - stick")[0]
+        with stick.mounted(partition="p2") as folder:
+            assert f"{NAME}.partial" in os.listdir(folder)
+
+
 def test_a_folder_must_exist_be_mounted_and_be_no_system_folder(helper, tmp_path):
     def status(folder: str) -> str:
         return helper.ask(f"write {NAME} {folder}", b"data")[0]
