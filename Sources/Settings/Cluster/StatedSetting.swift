@@ -31,7 +31,7 @@ struct StatedSetting {
         settings += sections("app", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.app.key) }
         settings += sections("tunnel", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.tunnel.key) }
         settings += sections("mirror", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.mirror.key) }
-        settings += sections("source", in: SourceRules.addingNames(to: root), identifiedBy: "name") {
+        settings += sections("source", in: SourceRules.completing(root), identifiedBy: "name") {
             $0.text.flatMap(EntryKind.source.key)
         }
         settings += sections("alert", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.alert.key) }

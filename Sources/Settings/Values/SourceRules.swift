@@ -54,14 +54,16 @@ enum SourceRules {
         return table.merging(["repository": .string(split.address), "token": .string(split.token)]) { $1 }
     }
 
-    /// Returns a document in which each `[[source]]` has its name, which identifies it among the cluster's settings.
-    static func addingNames(to root: [String: TOMLNode]) -> [String: TOMLNode] {
+    /// Returns a document in which each `[[source]]` has its name, which identifies it among the cluster's settings, and
+    /// has the credential of its address as its token, so that the current token isn't kept instead.
+    static func completing(_ root: [String: TOMLNode]) -> [String: TOMLNode] {
         guard let elements = root["source"]?.elements else { return root }
         let named = elements.map { element -> TOMLNode in
-            guard var table = element.fields, table["name"] == nil else { return element }
+            guard var table = element.fields else { return element }
+            if table["token"] ?? SecretMask.node == SecretMask.node { table = movingCredential(in: table) }
             let site = table["site"]?.text.flatMap { HostName($0) }
             let app = table["app"].flatMap { try? Configuration.App.parseName($0) }
-            table["name"] = .string(Source.defaultName(site: site, app: app ?? ""))
+            table["name"] = table["name"] ?? .string(Source.defaultName(site: site, app: app ?? ""))
             return .table(table)
         }
         return root.merging(["source": .array(named)]) { $1 }
@@ -130,8 +132,8 @@ enum SourceRules {
 
     private static func repositoryProblems(_ source: Source) -> [(String, SettingProblem)] {
         guard !source.repository.isEmpty else {
-            let advice = "Add it, such as repository = \"https://github.com/you/blog\". Or add a bucket."
-            return [("repository", SettingProblem("is missing", advice: advice))]
+            let advice = "Add one, such as repository = \"https://github.com/you/blog\"."
+            return [("repository", SettingProblem("is missing, and so is bucket", advice: advice))]
         }
         var problems: [(String, SettingProblem)] = []
         if source.bucket != Configuration.Bucket() || !source.marker.isEmpty {
