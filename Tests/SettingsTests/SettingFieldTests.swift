@@ -15,6 +15,9 @@ struct SettingFieldTests {
         "check": "\"/up\"", "check_host": "\"example.org\"", "backup": "[\"https://example.org\"]",
         "env": "{ TOKEN = \"x\" }", "token": "\"x\"", "files": "{ key = \"x\" }",
         "trusted_headers": "[\"X-Real-IP\"]", "chat": "\"@name\"",
+        "name": "\"x\"", "site": "\"example.org\"", "app": "\"y\"", "previews": "[\"*\"]", "marker": "\"done\"",
+        "webhook_secret": "\"0123456789abcdef\"", "bucket": "\"abc\"", "prefix": "\"x\"", "region": "\"x\"",
+        "endpoint": "\"https://example.org\"", "key_id": "\"x\"", "secret": "\"x\"",
     ]
 
     private func parse(_ text: String) -> Configuration.LoadResult {
@@ -78,7 +81,9 @@ struct SettingFieldTests {
                 let invalid = field.key == "chat" ? "true" : "-1"
                 let problems = parse("\(header)\n\(field.key) = \(invalid)").problems
                 let problem = try #require(problems.first { $0.line == 2 }, "\(header) \(field.key)")
-                #expect(problem.value == (field.isSecret ? nil : invalid), "\(header) \(field.key)")
+                // An address may have a password.
+                let isHidden = field.isSecret || field.key == "repository"
+                #expect(problem.value == (isHidden ? nil : invalid), "\(header) \(field.key)")
             }
         }
     }

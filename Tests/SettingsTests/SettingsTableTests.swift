@@ -79,7 +79,7 @@ struct SettingsTableTests {
         #expect(
             all.filter(\.isSecret).map(\.path) == [
                 "cluster.key", "https.eab_hmac_key", "protect", "app", "tunnel", "dns.secret", "alert",
-                "alerts.heartbeat",
+                "alerts.heartbeat", "backup.secret", "source", "mirror",
             ])
         let secrets = [
             KeyCommandSupport.NewKey().text, "c2VjcmV0LWhtYWM",

@@ -18,12 +18,16 @@ struct CanonicalValueTests {
         "check": "/other", "service.5432.check": "http://:8008", "check_host": "example.org", "fallback": "index.html",
         "backup": "https://Example.org/", "env": "{ B = \"2\", A = \"1\" }",
         "alerts.heartbeat": "https://example.org/ping",
+        "backup.time": "04:30", "backup.folder": "/srv/backups", "backup.bucket": "other", "backup.prefix": "/a",
+        "backup.endpoint": "https://example.org/", "backup.region": "x", "backup.key_id": "other",
+        "backup.secret": "other",
         "internet.address": "203.0.113.7", "stun_servers": "STUN.example.org", "echo_servers": "https://example.org/",
     ]
 
     private static let base = """
         floating.address = "192.168.1.250"
         git.folder = "public"
+        backup = { folder = "/mnt/backups", bucket = "abc", key_id = "id", secret = "\(Sample.hmacKey)" }
         lights.quiet = "22:00-07:00"
         https = { eab_key_id = "id", eab_hmac_key = "\(Sample.hmacKey)" }
         sites."blog.example.org" = {}
@@ -59,6 +63,7 @@ struct CanonicalValueTests {
             let shown = after.render(includingDefaults: true, includingNodeSettings: true) { _ in nil }
             #expect(try after.apply(shown, name: "f").edits == [], "\(path)")
             guard !edits.contains(where: { [.eabHMACKey, .dnsSecret, .heartbeat].contains($0.key) }),
+                path != "backup.secret",
                 !path.hasSuffix(".env")
             else {
                 continue
