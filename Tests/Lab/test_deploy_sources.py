@@ -46,7 +46,7 @@ def follow(cluster: Cluster, gitea: Gitea, *options: str) -> Builds:
     builds = Builds(gitea.repository("blog"))
     builds.push("one")
     cluster.start()
-    cluster.lab.wait_settled()
+    cluster.lab.wait_formed()
     cluster.bramble("source", "add", builds.repository.url, *BUILD, *options)
     assert cluster.page() == "one"
     return builds
@@ -252,8 +252,8 @@ def test_adding_a_private_repository_leads_through_its_key_and_webhook(one):
     builds.push("one")
     cluster.start()
     node = cluster.lab.wait_formed()
-    words = ("source", "add", builds.repository.ssh_url, *BUILD[:4], "--interval", "1h", "--config", node.config_path)
-    with Terminal(node.command(*words), columns=200) as terminal:
+    words = ("source", "add", builds.repository.ssh_url, *BUILD[:4], "--interval", "60min")
+    with Terminal(node.command(*words, "--config", node.config_path), columns=200) as terminal:
         cluster.lab.wait_until(lambda: terminal.read() or "Press Enter" in terminal.output, "it shows the key")
         builds.repository.add_deploy_key(re.findall(r"ssh-ed25519 \S+", terminal.output)[0])
         terminal.type("\n")
