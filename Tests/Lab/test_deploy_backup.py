@@ -18,6 +18,7 @@ from dashboard_access import sign_in
 from dashboard_uploads import make_folder
 from lab import Lab
 from node import PROJECT, Node
+from restoring import page
 from test_maintenance import at_terminal, command
 from test_programs import program  # noqa: F401
 from test_shared_files import MEMBER
@@ -284,6 +285,15 @@ def test_a_browser_gets_a_link_that_works_once_and_then_the_result(node, tmp_pat
     assert error_code(call(lab, "GET", download["path"])) == "not_found"
     done = result(call(lab, "GET", f"/api/backup/downloads/{download['id']}", admin))
     assert (done["state"], done["bytes"], done["backup"]["missing"]) == ("done", len(by_link.body), [])
+
+
+def test_the_fixture_of_the_first_format_is_restored_on_a_blank_node(node):
+    fixture = f"{PROJECT}/Tests/BackupsTests/Fixtures/version-1"
+    succeeds(node, "restore", f"{fixture}.tar.age", "--key-file", f"{fixture}.key", "--yes")
+    assert (page(node), page(node, host="blog.example.org")) == (b"current", b"blog")
+    assert node.lab.http("/private/", node.address).status == 401
+    key = json.loads(succeeds(node, "backup", "key", "--json"))
+    assert (key["file_text"], key["saved"]) == (Path(f"{fixture}.key").read_text(), True)
 
 
 def test_the_manuals_commands_work(node, tmp_path):
