@@ -102,7 +102,7 @@ def visitors_see(node: Node, secrets: dict) -> dict:
     for path, headers in asked:
         answer = node.lab.http(path, node.address, headers=headers)
         kept = {name: value for name, value in answer.headers.items() if name not in ("date", "x-served-by")}
-        seen[f"{path} {headers}"] = (answer.status, kept, answer.body)
+        seen[f"{path} {headers}"] = (answer.status, kept, answer.body.replace(f"node {node.name}".encode(), b""))
     app = node.lab.http("/guestbook/", node.address)
     seen["app"] = (app.status, b'"two"' in app.body)
     showing = (

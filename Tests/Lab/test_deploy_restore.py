@@ -89,6 +89,28 @@ def test_each_bad_file_has_its_own_error_and_changes_nothing(single):
     assert page(node) == b"old" and get(node, "site.listings")
 
 
+def test_memory_does_not_grow_with_the_file(single):
+    node, size = single.nodes[0], 120 << 20
+
+    def peak() -> int:
+        return int(Path(f"/proc/{node.pid}/status").read_text(encoding="ascii").split("VmHWM:")[1].split()[0]) << 10
+
+    with storage(single) as helpers:
+        node.start(environment=helpers[node].environment)
+        wait_serving(node)
+        config(node, "set", "app.guestbook", GUESTBOOK)
+        database = Path(helpers[node].state_of("guestbook"), "database")
+        database.parent.mkdir(parents=True)
+        database.write_bytes(content := os.urandom(size))
+        arguments = back_up(node)
+        flash(node, new_key())
+        node.start(environment=helpers[node].environment)
+        wait_serving(node)
+        before = peak()
+        command(node, "restore", *arguments, "--yes")
+        assert peak() - before < size / 3 and database.read_bytes() == content
+
+
 def test_in_a_running_cluster_it_can_be_undone_and_credentials_and_state_stay():
     with Lab(2) as lab, storage(lab) as helpers:
         one, two = lab.nodes
