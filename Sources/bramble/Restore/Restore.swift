@@ -7,17 +7,7 @@ struct Restore: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Restore a backup, or the data folder of an earlier version.",
         discussion: """
-            It verifies the whole file, shows what is inside, and asks. A wrong key, a cut-off file or a full card \
-            changes nothing. One blank node is enough: the others get everything from it.
-
-            In a cluster that is in use, the restore becomes new releases and a change of the settings, and it says \
-            how to undo them. Credentials and apps' state stay, unless you add --credentials or --app-state. The \
-            cluster key always stays.
-
-            The floating address, DNS, tunnels, links to other homes and whatever else would disturb the cluster \
-            in the backup wait for `bramble restore confirm`.
-
-            This needs root. `bramble restore file --help` lists all options.
+            This needs root. `bramble restore --help` explains a restore, and lists its options.
 
             EXAMPLES
               sudo bramble restore backup.tar.age --key-file recovery.key

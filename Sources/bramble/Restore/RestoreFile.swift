@@ -9,15 +9,26 @@ import Settings
 struct RestoreFile: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "file",
-        abstract: "Restore a file. You can leave out the word `file`.",
+        abstract: "Restore a backup, or the data folder of an earlier version. The word `file` is optional.",
         discussion: """
-            Exit status: 0 when it is restored, 1 if it is refused or has failed, 2 if the daemon on this machine \
-            can't be reached.
+            It verifies the whole file, shows what is inside, and asks. A wrong key, a cut-off file or a full card \
+            changes nothing. One blank node is enough: the others get everything from it.
+
+            In a cluster that is in use, the restore becomes new releases and a change of the settings, and it says \
+            how to undo them. Credentials and apps' state stay, unless you add --credentials or --app-state. The \
+            cluster key always stays.
+
+            The floating address, DNS, tunnels, links to other homes and whatever else would disturb the cluster \
+            in the backup wait for `bramble restore confirm`. `bramble restore status` shows what waits, and \
+            `bramble help restore` lists the other commands.
+
+            This needs root. Exit status: 0 when it is restored, 1 if it is refused or has failed, 2 if the daemon \
+            on this machine can't be reached.
 
             EXAMPLES
-              sudo bramble restore backup.tar.age --key-file recovery.key --dry-run
-              sudo bramble restore backup.tar.age --key-file recovery.key --credentials --app-state
-              sudo bramble restore backup.tar.age --key-file recovery.key --assign pi-oak=pi-elm
+              sudo bramble restore backup.tar.age --key-file recovery.key
+              sudo bramble restore backup.tar.age --credentials --app-state
+              sudo bramble restore backup.tar.age --assign pi-oak=pi-elm
               sudo bramble restore --from stick --key-file recovery.key
               ssh root@pi-elm.local bramble restore - --yes < old-pi.tar
             """)
