@@ -36,14 +36,6 @@ final class RestoreStage: Sendable {
         }
     }
 
-    /// Stages a backup or the tar of a data folder, and returns its ID. An empty `key` tries the cluster's own.
-    func stage(_ input: RestoreInput, key: String, isFromDashboard: Bool) async throws(RestoreFailure) -> String {
-        let values = await context.settings.store.values
-        return try await stage(key: key, isFromDashboard: isFromDashboard) { stager, store in
-            try await input.read(into: stager, of: store) { try Self.recoveryKey(key, values: values) }
-        }
-    }
-
     /// Returns the staged file. `reserving` keeps it, and keeps other files out, until `release` is called.
     func file(_ id: String?, reserving: Bool = false) throws(RestoreFailure) -> File {
         try state.withLock { state throws(RestoreFailure) in
@@ -66,9 +58,8 @@ final class RestoreStage: Sendable {
         await release(discarding: true)
     }
 
-    private func stage(
-        key: String, isFromDashboard: Bool, _ read: (ObjectStager, ObjectStore) async throws -> SavedCluster
-    ) async throws(RestoreFailure) -> String {
+    /// Stages a backup or the tar of a data folder, and returns its ID. An empty `key` tries the cluster's own.
+    func stage(_ input: RestoreInput, key: String, isFromDashboard: Bool) async throws(RestoreFailure) -> String {
         if let rule = FollowerRule(context.daemonState) {
             throw RestoreFailure(.refused, rule.publishRefusal.prefix(1).uppercased() + rule.publishRefusal.dropFirst())
         }
@@ -79,9 +70,9 @@ final class RestoreStage: Sendable {
         }
         if hadFile { await removeFile() }
         do {
-            let store = context.releaseManager.store
+            let (store, values) = (context.releaseManager.store, await context.settings.store.values)
             let cluster = try await BlockingThread.run(name: "bramble-restore") {
-                try await read(ObjectStager(store), store)
+                try await input.read(into: ObjectStager(store), of: store) { try Self.recoveryKey(key, values: values) }
             }
             let file = File(cluster: cluster, isFromDashboard: isFromDashboard)
             state.withLock { $0 = (file, false) }
