@@ -15,6 +15,8 @@ actor MirrorSync {
         var refusalCount = 0
         /// A clause about the first of them.
         var firstRefusal: String?
+        /// Whether a page couldn't be replaced, so that the files of its old version are still needed.
+        var hasOldPages = false
     }
 
     /// The max number of objects under the prefix: two releases of the max size.
@@ -23,6 +25,8 @@ actor MirrorSync {
     private static let maxBytesInFlight = 2 * S3Upload.partSize
     /// After so many refusals, the provider is taken to refuse all files.
     private static let maxRefusals = 50
+    /// The max size of a key that all providers take, in bytes. Garage answers 503 for much longer ones.
+    private static let maxSafeKeySize = 400
 
     private let client: S3Client
     private let store: ObjectStore
@@ -66,7 +70,7 @@ actor MirrorSync {
                 file throws(MirrorFailure) in try await self.send(file, with: uploader)
             }
         }
-        try await deleteOwn(plan.obsolete, isNameSecret: false)
+        if !findings.hasOldPages { try await deleteOwn(plan.obsolete, isNameSecret: false) }
         return findings
     }
 
@@ -104,8 +108,11 @@ actor MirrorSync {
             (progress.sent.files, progress.sent.bytes) = (progress.sent.files + 1, progress.sent.bytes + file.size)
         } catch {
             // One name that the provider doesn't take must not hold back the whole site.
-            guard case .bucket(let cause) = error, cause.kind == .rejected, findings.refusalCount < Self.maxRefusals
+            let isLong = inventory.prefix.utf8.count + file.key.utf8.count > Self.maxSafeKeySize
+            guard case .bucket(let cause) = error, cause.kind == .rejected || isLong && cause.kind == .unavailable,
+                findings.refusalCount < Self.maxRefusals
             else { throw error }
+            if file.isPage, inventory.origin(of: file.key) != nil { findings.hasOldPages = true }
             recordRefusal(of: file.key, "can't be written, because \(cause)")
         }
     }

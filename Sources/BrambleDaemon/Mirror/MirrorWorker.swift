@@ -145,7 +145,7 @@ struct MirrorWorker {
             context.daemonState.events.record(.mirror, text, level: .warning)
         } else if status.state == .current, previous.state != .current || status.lastChange != previous.lastChange {
             let change = status.lastChange.flatMap { $0 == previous.lastChange ? nil : $0 }
-            let counts = change.map { " It got \(HumanFormat.count($0.sent.files, "file")), and lost \($0.deleted)." }
+            let counts = change.map { " Files sent: \($0.sent.files), deleted: \($0.deleted)." }
             let text = "The mirror \(mirror.name) has release \(status.release ?? "").\(counts ?? "")"
             context.logger.info("\(text)")
             context.daemonState.events.record(.mirror, text)
