@@ -203,7 +203,8 @@ def test_a_bucket_only_keeps_what_was_read_back_and_another_node_takes_over(lab,
         server.proxy.fault = flip_a_bit
         assert "What was read back isn't what was written" in fails(node, "backup", "now")
         server.proxy.fault = lambda request: error(403, "AccessDenied") if "partNumber=2" in request.query else None
-        assert SECRET not in fails(node, "backup", "now") + succeed(node, "status", "--json") + node.log()
+        shown = [fails(node, "backup", "now"), node.status().report, *(each.log() for each in lab.nodes)]
+        assert "AccessDenied" in shown[0] and SECRET not in str(shown)
         assert server.objects() == before
 
         # The node dies when it has uploaded a backup, but not yet verified it.
@@ -221,7 +222,9 @@ def test_a_bucket_only_keeps_what_was_read_back_and_another_node_takes_over(lab,
         listed = json.loads(succeed(other, "backup", "list", "--json"))
         assert [file["name"] for file in listed["files"]] == [first["name"], FOREIGN] and len(server.objects()) == 4
         last = json.loads(succeed(other, "backup", "now", "--json"))
-        assert last["node"] != worker.name and set(server.objects()) == {*before, f"home/{last['name']}"}
+        # After midnight, the first one has expired.
+        assert set(server.objects()) - {f"home/{first['name']}"} == {f"home/{FOREIGN}", f"home/{last['name']}"}
+        assert last["node"] != worker.name
 
 
 def test_a_new_cluster_is_restored_from_a_stick_in_another_node(lab, tmp_path):
