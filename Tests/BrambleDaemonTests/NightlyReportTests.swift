@@ -1,4 +1,5 @@
 import Alerting
+import ClusterState
 import ControlAPI
 import Settings
 import Testing
@@ -42,6 +43,14 @@ import Testing
         #expect(old.alertCondition.state == .failing(delayFactor: 10))
         #expect(report(hoursLater: 75) { $0.running = Self.run }.alertCondition.state == .unknown)
         #expect(report(hoursLater: 75, isKeySaved: false).alertCondition.detail.hasSuffix(NightlyReport.keyAdvice))
+    }
+
+    @Test func theGroupBrambleMayNeitherUseNorRedirectBackups() {
+        let edits = [SettingEdit(SettingKey(["backup", "endpoint"]), to: nil)]
+        for (userID, isAllowed) in [(UInt32(0), true), (54321, false)] {
+            #expect((RootOnlyRule.refusal(of: edits, by: userID) == nil) == isAllowed)
+            #expect((RootOnlyRule.refusal(of: .nightly(.init(.list)), by: userID, settings: nil) == nil) == isAllowed)
+        }
     }
 
     @Test func anIncompleteBackupIsReportedAndTheLastCompleteOneIsRemembered() {

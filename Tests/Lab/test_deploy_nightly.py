@@ -13,7 +13,9 @@ from collections.abc import Iterator
 
 import pytest
 from alert_services import inline_table, stand_ins
+from api_client import call, result
 from cluster_settings import config, run, warnings
+from dashboard_access import scoped_token
 from garage import S3_PORT, SECRET, Request, error, garage
 from lab import Answer, Lab
 from node import PROJECT, Node
@@ -249,5 +251,14 @@ def test_a_new_cluster_is_restored_from_a_stick_in_another_node(lab, tmp_path):
             with stick.mounted() as folder:
                 os.truncate(f"{folder}/{first['name']}", first["bytes"] // 2)
             assert "cut off" in fails(node, *command, first["name"])
+
+            token = scoped_token(node, "admin")
+            latest, _ = result(call(lab, "GET", "/api/backups", token, address=node.address))["files"]
+            assert latest["node"] == "n3"
+            path = f"/api/backups/{latest['name']}/restore"
+            refused = call(lab, "POST", path, token, address=node.address)
+            assert refused.status == 409 and b"needs its recovery key" in refused.body
+            headers = {"Bramble-Recovery-Key": key.split()[-1]}
+            assert result(call(lab, "POST", path, token, address=node.address, headers=headers))["id"]
             succeed(node, *command)
             lab.wait_until(lambda: lab.http("/").body == b"the latest page", "the site is back")
