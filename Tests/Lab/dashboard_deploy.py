@@ -10,6 +10,7 @@ from sandboxes import Sandboxes
 from storage_helper import StorageHelper
 from system_helper import Helper
 from test_lights import WITH_THE_TIME
+from test_programs import System
 
 
 class Machine:
@@ -20,10 +21,12 @@ class Machine:
         self.storage = stack.enter_context(StorageHelper(node))
         self.helper = stack.enter_context(Helper(node))
         self.sandboxes = stack.enter_context(Sandboxes(node))
+        self.system = stack.enter_context(contextlib.closing(System(node)))
 
     def start(self) -> None:
         """Starts the daemon, with a clock that counts as set."""
-        environment = self.storage.environment | self.sandboxes.environment | {"BRAMBLE_HELPER": self.helper.path}
+        environment = self.storage.environment | self.sandboxes.environment
+        environment |= {"BRAMBLE_HELPER": self.helper.path, "BRAMBLE_STARTED_APPS": self.system.started}
         self.node.start(through=WITH_THE_TIME, environment=environment)
 
 
@@ -36,9 +39,8 @@ def machine(node: Node) -> Iterator[Machine]:
 
 def fill(dashboard: Dashboard, values: dict[str, str]) -> None:
     """Types into the controls with these names."""
-    scope = dashboard.dialog if dashboard.dialog.count() else dashboard.main
     for name, value in values.items():
-        scope.locator(f'[name="{name}"]').fill(value)
+        dashboard.page.locator(f'[name="{name}"]').fill(value)
 
 
 def submit(dashboard: Dashboard, button: str) -> None:

@@ -11,6 +11,7 @@ from dashboard_deploy import fill, machine, submit
 from dashboard_uploads import MARKUP, confirm, succeeds, zipped
 from garage import error, garage
 from gitea import Gitea
+from test_programs import RUN
 
 pytestmark = pytest.mark.dashboard
 
@@ -43,7 +44,7 @@ def test_a_site_follows_a_repository_with_a_token_a_webhook_and_previews(single,
         expect(dialog.get_by_label("Repository")).to_have_attribute("aria-invalid", "true")
         dashboard.check("source-new")
         dialog.get_by_text("More", exact=True).click()
-        values = {"repository": blog.url, "build": "sh build.sh", "previews": "*", "interval": "1h"}
+        values = {"repository": blog.url, "build": "sh build.sh", "previews": "*", "interval": "60min"}
         fill(dashboard, values | {"token": gitea.token()})
         submit(dashboard, "Save")
         expect(state(card)).to_have_text("Up to date")
@@ -114,7 +115,8 @@ def test_an_app_follows_a_repository_with_a_deploy_key(single, node):
         dialog, card = dashboard.dialog, dashboard.main.locator(".source")
         code = gitea.repository("guestbook", private=True)
         (code.folder / "run").touch(0o755)
-        code.push({"run": "#!/bin/sh\n"}, "Greet the guests")
+        program = Path(__file__).with_name("app.py").read_bytes()
+        code.push({"run": RUN.format(name="one"), "app.py": program}, "Greet the guests")
         dashboard.go("apps/guestbook")
         dashboard.button("Follow a repository").click()
         fill(dashboard, {"repository": code.ssh_url})
@@ -123,6 +125,7 @@ def test_an_app_follows_a_repository_with_a_deploy_key(single, node):
         dashboard.check("source-key")
         code.add_deploy_key(key)
         submit(dashboard, "I've added it")
+        expect(state(card)).to_have_text("Up to date")
         expect(dashboard.main.get_by_role("table", name="Releases")).to_contain_text("Greet the guests")
 
         gitea.stop()

@@ -35,7 +35,7 @@ function summary(nightly) {
     return verdict({ tone: "accent", icon: "archive", title: "No nightly backup yet.", text: "The Pis copy each other, and your mistakes, too. Choose below where a backup goes every night." });
   }
   const { state, destination, node, last_good: last, age_seconds: age, problem } = nightly;
-  const good = last && `The last good backup is from ${age === undefined ? "an unknown time" : format.ago(age)}.`;
+  const good = last && (age === undefined ? "There is a good backup, of unknown age." : `The last good backup was made ${format.ago(age)}.`);
   const facts = last && `${format.bytes(last.bytes)}, made by ${last.node}, and read back from ${last.destination}.`;
   const isWell = state === "ok" && !last?.warning && (age ?? 0) <= maxAgeSeconds;
   /** @type {Record<Nightly["state"], [import("../ui/layout.js").Tone, string | undefined, string | undefined]>} */
@@ -63,7 +63,7 @@ function backupView(signal) {
     const version = `${backup?.destination} ${backup?.attempts}`;
     if (backup && kept && kept.version !== version) kept.list.reload();
     kept = backup && { version, list: kept?.list ?? backupList(undefined, signal, href("backups", "restore")) };
-    update(element, summary(backup), cards, kept && card({ key: "kept", title: "Kept backups", text: `Place: ${backup?.destination}` }, kept.list.element), settings);
+    update(element, summary(backup), cards, kept && card({ key: "kept", title: "Kept backups", text: `They go to ${backup?.destination}.` }, kept.list.element), settings);
   }
   update(element, loadingState());
   subscribe("status", render, signal);

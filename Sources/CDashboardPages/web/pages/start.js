@@ -32,7 +32,7 @@ export function show({ root, path, signal }) {
   root.classList.add("start");
   if (path[0] === "restore") {
     const header = pageHeader("Restore a backup", { text: "One Pi is enough. The others get everything from it." });
-    return update(root, header, restoreView(signal), button("Start afresh instead", { href: "#/start", kind: "quiet" }));
+    return update(root, header, restoreView(signal));
   }
   const upload = keep(publisher({ onpublished: () => render(true) }, signal));
 

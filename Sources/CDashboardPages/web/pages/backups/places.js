@@ -1,5 +1,6 @@
 // Where backups are kept: the settings for a stick, a folder or a bucket, and the files there.
-import { api } from "../../api.js";
+import { advice } from "../../advice.js";
+import { APIError, api } from "../../api.js";
 import { navigate } from "../../router.js";
 import { button, card, details, emptyState, format, h, load, segmented, table, update } from "../../ui/index.js";
 import { bucketKeys, message } from "../deploy/parts.js";
@@ -24,7 +25,7 @@ export const placeEditor = (signal, place, onsaved) =>
     onsaved,
     layout(table, controls, textOf) {
       const [open, folded] = placeKeys[place ?? textOf("backup.to")] ?? [undefined, []];
-      const keys = place ? open : ["to", ...(open ? ["time", "daily", "weekly", ...open] : [])];
+      const keys = place ? open : ["to", ...(open ? [...open, "time", "daily", "weekly"] : [])];
       /** @param {string[]} names */
       const list = (names) => controls(select(table, names.map((name) => `backup.${name}`)));
       return [list(keys), folded.length > 0 && details("More", list(folded))];
@@ -40,13 +41,19 @@ export function backupList(from, signal, page) {
   /** @param {BackupFile} file */
   const restoreButton = ({ name }) =>
     button("Restore", { small: true, icon: "undo", label: `Restore ${name}`, onclick: () => [page && navigate(page), stageKept(name, from)] });
-  const reload = load(element, () => api.get("/api/backups", { query: { from }, signal, timeout: 120_000 }), (/** @type {{files: BackupFile[], problems: string[]}} */ { files, problems }) => [
+  const fetchList = () =>
+    api.get("/api/backups", { query: { from }, signal, timeout: 120_000 }).catch((error) => {
+      // A stick that isn't plugged in is no fault of the page.
+      if (error instanceof APIError && error.status === 409) return { files: [], problems: [], absence: error.message };
+      throw error;
+    });
+  const reload = load(element, fetchList, (/** @type {{files: BackupFile[], problems: string[], absence?: string}} */ { files, problems, absence }, again) => [
     problems.map((text) => message("warn", text)),
     table({
       label: "Backups",
       rows: files,
       key: ({ node, name }) => `${node} ${name}`,
-      empty: emptyState({ icon: "archive", title: "No backup is there" }),
+      empty: emptyState({ icon: "archive", title: "No backup was found", text: absence && advice(absence), actions: button("Look again", { icon: "refresh", onclick: again }) }),
       columns: [
         { title: "Backup", cell: ({ name, date }) => h("div", null, date && h("div", null, h("strong", null, format.date(Date.parse(`${date}T12:00`) / 1000))), h("code", { class: date && "quiet" }, name)) },
         files.some(({ node }) => node) && { title: "On", cell: ({ node }) => node },
@@ -72,7 +79,7 @@ export function placeCard(signal) {
     lifetime = new AbortController();
     const list = place ? backupList(place, lifetime.signal) : undefined;
     const actions = segmented("Where to look", [["stick", "USB stick"], ["folder", "Folder"], ["bucket", "Bucket"]], place, render);
-    const settings = list && place !== "stick" && details(`Settings of the ${place}`, placeEditor(lifetime.signal, place, list.reload));
+    const settings = list && place !== "stick" && placeEditor(lifetime.signal, place, list.reload);
     update(element, card({ icon: "search", title: "Or let the Pis read it", text: "From where the nightly backups are, with no upload.", actions }, list?.element, settings));
   }
   render("");

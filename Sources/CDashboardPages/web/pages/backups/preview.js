@@ -27,7 +27,7 @@ import { stateTable } from "./waiting.js";
 /** @param {string} name @param {Preview} preview */
 const contents = (name, { data_folder: isTar, time, version, sites, settings }) =>
   card(
-    { key: "inside", icon: "archive", title: ["What's inside ", badge("Checked", "good", "check")], text: [h("code", null, name), isTar && ", a data folder", version && `, made by Bramble ${version}`] },
+    { key: "inside", icon: "archive", title: ["What's inside ", badge("Checked", "good")], text: [h("code", null, name), isTar && ", a data folder", version && `, made by Bramble ${version}`] },
     figures([time && ["Made", format.dateTime(time)], ["Sites and programs", sites.length], ["Settings that change", settings.length]]),
     table({
       label: "Sites and programs",
@@ -59,7 +59,7 @@ export function previewView({ name, options, error }, preview) {
     card(
       { key: "options", title: "What comes back", text: blank ? "This cluster is new, so it gets everything. Only its cluster key stays." : "Sites, programs and settings, and what you choose here. The cluster key always stays." },
       credentials.length > 0 && option("Credentials", "credentials", chosen.credentials, format.sentence(format.list(credentials, 9))),
-      states.length > 0 && option("What the apps have stored", "app_state", chosen.app_state, "Each Pi has its own, so each gets that of one Pi in the backup."),
+      states.length > 0 && option("What the apps have stored", "app_state", chosen.app_state, "Each Pi gets the state of one Pi in the backup."),
       hasState && stateTable(states, nodes, options.nodes ?? {}, (id, node) => choose({ nodes: { [id]: node } })),
       waiting.length > 0 && notice("accent", `So that a trial disturbs nothing, this waits until you confirm it afterwards: ${format.list(waiting, 20)}.`),
       notes.map((note) => message("warn", note)),

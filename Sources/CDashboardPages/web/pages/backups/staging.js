@@ -81,8 +81,11 @@ async function stage(name, read, key) {
   notify();
 }
 
-/** @param {unknown} error */
-export const needsKey = (error) => error instanceof APIError && ["needs_key", "wrong_key"].includes(error.code);
+/**
+ * Whether another key may help. The refusal of a kept backup has no code of its own.
+ * @param {unknown} error
+ */
+export const needsKey = (error) => error instanceof APIError && (["needs_key", "wrong_key"].includes(error.code) || error.message.includes("recovery key"));
 
 /** Reads the file again, after asking for another key. */
 export async function retryWithKey() {

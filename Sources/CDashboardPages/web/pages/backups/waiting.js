@@ -1,6 +1,5 @@
 // What is left to do after a restore: the confirmation, and the apps' state that has no Pi yet.
 import { APIError, api } from "../../api.js";
-import { latest } from "../../stream.js";
 import { button, card, confirmDialog, form, format, formDialog, h, notice, row, table, toast } from "../../ui/index.js";
 import { differenceList } from "../settings/differences.js";
 
@@ -37,20 +36,20 @@ export function stateTable(states, nodes, chosen, onchange) {
 
 async function confirm() {
   const { status, settings = [] } = await api.get(path);
-  const own = latest("status").cluster.members.find((/** @type {{self: boolean}} */ member) => member.self);
-  const url = new URL(`${location.protocol}//${own.address.replace(/\d+$/, location.port)}/`);
-  const mayMove = status?.waiting.includes("the floating address") && url.origin !== location.origin;
+  const mayMove = status?.waiting.some((/** @type {string} */ topic) => /floating address|dashboard/.test(topic));
+  const hint = "If this page loses its connection, open the dashboard at the old cluster's address.";
   async function onsubmit() {
-    const reply = await api.post(path, undefined, { timeout: mayMove ? 15_000 : undefined }).catch((error) => {
+    try {
+      toast(format.sentence((await api.post(path, undefined, { timeout: mayMove ? 20_000 : undefined })).message));
+    } catch (error) {
       // The address may have moved before the reply was sent.
       if (!(mayMove && error instanceof APIError && error.status === 0)) throw error;
-    });
-    if (reply) toast(format.sentence(reply.message));
-    if (mayMove) toast(["If this address stops working, go on at ", h("a", { href: url.href }, url.host), "."], "warn");
+      toast(`No answer came. ${hint}`, "warn");
+    }
   }
   await formDialog(
     { title: "Does this cluster replace the old one?", submit: "Confirm", danger: true, wide: settings.length > 0, onsubmit },
-    notice("warn", "Switch the old cluster off first. Otherwise both use the same address, names and tunnels."),
+    notice("warn", "Switch the old cluster off first. Otherwise both use the same address, names and tunnels. ", mayMove && hint),
     settings.length > 0 && differenceList(settings),
   );
 }

@@ -12,10 +12,11 @@ export const pathOf = (name) => `/api/sources/${encodeURIComponent(name)}`;
 const current = (name) => latest("status").sources?.find((/** @type {Source} */ source) => source.name === name);
 
 /**
- * Tries a source again that couldn't be read. Deploying any other might undo a rollback.
+ * Deploys a source that has never been published, or whose build has failed. Deploying any other might undo a
+ * rollback, so it waits for the next poll.
  * @param {string} name
  */
-const retry = (name) => (current(name)?.problem || !current(name)?.published) && api.post(`${pathOf(name)}/deploy`);
+const retry = (name) => (current(name)?.state === "failed" || !current(name)?.published) && api.post(`${pathOf(name)}/deploy`);
 
 /** @param {string} name @param {boolean} [preview] */
 export const showLog = (name, preview) =>

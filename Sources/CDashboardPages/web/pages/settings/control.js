@@ -10,7 +10,7 @@ import { field, format, h } from "../../ui/index.js";
 export const mask = "<secret>";
 
 /**
- * The choices that are names of services.
+ * The choices that are names of services or devices.
  * @type {Record<string, string>}
  */
 export const serviceNames = {
@@ -24,6 +24,7 @@ export const serviceNames = {
   route53: "Route 53",
   rfc2136: "RFC 2136",
   duckdns: "DuckDNS",
+  stick: "USB stick",
 };
 
 /** @param {string} key */

@@ -97,17 +97,19 @@ export function siteView(site, signal) {
     /** @param {import("../deploy/source.js").Preview} preview */
     const branchButtons = ({ branch, release }) => drafts.filter((draft) => draft.release === release).map((draft) => previewButton(draft, branch));
 
+    const isMirrorFailing = status.mirrors?.some((/** @type {import("../deploy/mirror.js").Mirror} */ mirror) => mirror.site === site && (mirror.state === "failing" || mirror.warning));
     const problems = site ? [] : [status.site.problem, ...(status.site.differences ?? [])].filter(Boolean);
     update(
       element,
       problems.length > 0 && h("div", { key: "problems" }, notice("warn", problems.map((text) => h("p", null, advice(format.sentence(text)))))),
       h("div", { class: "pair", key: "top" }, liveCard(site, live, status.site), upload),
       sourceCard(status, { site }, branchButtons),
+      isMirrorFailing && mirrorCards(status, site),
       drafts.length > 0 &&
         card({ key: "drafts", title: "Drafts", text: "Only those who have its address see a draft." }, releaseTable("Drafts", drafts, isAdmin && actions)),
       releases.length > 0 &&
         card({ key: "releases", title: "Releases", text: "The last ten stay on every Pi, so you can go back at once." }, releaseTable("Releases", releases, isAdmin && actions)),
-      mirrorCards(status, site),
+      !isMirrorFailing && mirrorCards(status, site),
       isAdmin && site && all.length > 0 && button("Remove this site", { icon: "trash", onclick: () => removeSite(site) }),
     );
   }
