@@ -2,14 +2,18 @@
 
 import os
 import subprocess
+import sys
 
 import pytest
-from blocks import block
 from dashboard_access import scoped_token
 from lab import FLOATING
+from node import PROJECT
 from programs import ask
 from test_programs import cluster, program  # noqa: F401
 from test_upload import new_token
+
+sys.path.append(f"{PROJECT}/Tests/Manual")
+from blocks import block  # noqa: E402
 
 pytestmark = pytest.mark.deploy
 
@@ -32,7 +36,8 @@ def test_only_a_token_for_the_app_publishes_its_program(single, program):  # noq
         script += f"TOKEN=$({block('upload.md', 'app:guestbook').strip()})\necho $TOKEN\n"
         script += block("upload.md", "api/apps").replace("bramble.local", FLOATING)
         command = ["nsenter", f"--net=/run/netns/{single.client}", "--", "bash", "-ec", script]
-        done = subprocess.run(command, cwd=os.path.dirname(folder), capture_output=True, text=True, check=True)
+        done = subprocess.run(command, cwd=os.path.dirname(folder), capture_output=True, text=True, check=False)
+        assert done.returncode == 0, done.stdout + done.stderr
         token, answer = done.stdout.splitlines()
         assert answer.startswith("Release 1 of guestbook is published.")
         single.wait_until(lambda: single.http("/guestbook/").status == 200, "it runs")

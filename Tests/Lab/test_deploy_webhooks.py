@@ -5,12 +5,12 @@ import contextlib
 import os
 import socket
 import subprocess
+import sys
 import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from blocks import block
 from bucket_sources import HOOK, add_source, source, webhook
 from cluster_settings import config
 from dashboard import set_password
@@ -18,9 +18,12 @@ from dashboard_access import call, scoped_token, sign_in
 from gitea import Gitea
 from lab import FLOATING, Lab
 from namespace import socket_in, within
-from node import Node
+from node import PROJECT, Node
 from sandboxes import Sandboxes
 from webhook_samples import Sample, all_samples, github, gitlab
+
+sys.path.append(f"{PROJECT}/Tests/Manual")
+from blocks import block  # noqa: E402
 
 pytestmark = pytest.mark.deploy
 CLIENT = "10.77.0.200"
