@@ -17,8 +17,9 @@ struct TokenUpload: Sendable {
 
     /// Blocks until the upload has its response.
     func run() {
+        // The safety checks are about the pages of a site.
         let options = PublishOptions(
-            isForced: request.isForced, origin: "upload with the token \(token.name)",
+            isForced: request.isForced || request.app != nil, origin: "upload with the token \(token.name)",
             site: request.app.flatMap(AppSite.host(of:)) ?? request.site.flatMap { HostName($0) })
         let session = UploadSession(
             options: options, body: body, isAuthorized: { service.isValid(token) }, service: service)
