@@ -57,9 +57,9 @@ def fails(node: Node, *words: str) -> str:
     return done.stderr
 
 
-def follow(node: Node, words: str) -> list[str]:
+def follow(node: Node, text: str) -> list[str]:
     """Runs a block of the manual, and returns the output of each line."""
-    return [succeed(node, *shlex.split(line)[2:]) for line in block("backup-nightly.md", words).splitlines()]
+    return [succeed(node, *shlex.split(line)[2:]) for line in text.splitlines()]
 
 
 def nightly(node: Node) -> dict:
@@ -122,8 +122,8 @@ def test_the_node_with_the_stick_makes_the_backups_and_a_failure_is_reported_and
                 pathlib.Path(folder, name).write_text("not this cluster's")
         others = stick.names()
         helpers[1].plug(stick)
-        follow(first, "backup.to stick")
-        _, made, listed = follow(first, "backup now")
+        follow(first, block("backup-nightly.md", "backup.to stick"))
+        _, made, listed = follow(first, block("backup-nightly.md", "backup now"))
         assert "Made and verified" in made and "the USB stick of n2" in made and FOREIGN in listed
         for node in (third, second, first):
             last = json.loads(succeed(node, "backup", "now", "--json"))
