@@ -69,7 +69,8 @@ class Garage:
             f'metadata_dir = "{self.folder}/meta"\ndata_dir = "{self.folder}/data"\nreplication_factor = 1\n'
             f'compression_level = "none"\nrpc_bind_addr = "127.0.0.1:3901"\nrpc_public_addr = "127.0.0.1:3901"\n'
             f'rpc_secret = "{os.urandom(32).hex()}"\n'
-            f'[s3_api]\ns3_region = "{REGION}"\napi_bind_addr = "{address}:{S3_PORT}"\nroot_domain = ".s3.test"\n'
+            f'[s3_api]\ns3_region = "{REGION}"\napi_bind_addr = "{address}:{S3_PORT}"\n'
+            'root_domain = ".s3.example.org"\n'
             f'[s3_web]\nbind_addr = "{address}:{WEB_PORT}"\nroot_domain = ".web.test"\n'
         )
         self.proxy = within(namespace, lambda: Proxy(self))
@@ -234,7 +235,7 @@ class _Handler(BaseHTTPRequestHandler):
         headers = {name.lower(): value for name, value in self.headers.items()}
         body = self.rfile.read(int(headers.get("content-length", 0)))
         path, _, query = self.path.partition("?")
-        key = unquote(path[1:] if ".s3.test" in headers["host"] else path[1:].partition("/")[2])
+        key = unquote(path[1:] if ".s3.example.org" in headers["host"] else path[1:].partition("/")[2])
         answer = self.server.answer(Request(self.command, key, query, headers, body, self.client_address), self.path)
         if answer.status <= 0:
             self.close_connection = True

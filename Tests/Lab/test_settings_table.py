@@ -197,6 +197,11 @@ CLUSTER_CASES = {
     "tunnel": Case({"command": "sleep 600"}, lambda node: report(node).get("tunnels"), path="tunnel.vps"),
     # Their effects need a receiver: see test_dashboard_alerts.py.
     "alert": Case({"url": f"http://{FLOATING}/"}, lambda node: report(node).get("alerts"), path="alert.hook"),
+    "mirror": Case(
+        {"bucket": "my-site", "endpoint": f"http://{CLIENT}:9", "key_id": "id", "secret": "hush"},
+        lambda node: report(node).get("mirrors"),
+        path="mirror.spare",
+    ),
     "alerts.delay": Case("10s", None),
     "alerts.heartbeat": Case(f"http://{FLOATING}/", None, shown="<secret>"),
     "alerts.heartbeat_interval": Case("20s", None),
