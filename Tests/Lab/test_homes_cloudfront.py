@@ -30,10 +30,12 @@ def test_the_commands_are_accepted_and_the_bucket_gets_only_public_pages(interne
     me.paste(block("internet.md", "aws s3 mb"))
 
     hidden = {"family/a.html": "private", "_headers": "/*\n  X-A: b\n", "_redirects": "/a /b\n"}
+    home.bramble("password", "ann", "--protect", "/family", typed="a long password")
     home.publish({"index.html": "first", "old.html": "old"} | hidden)
-    me.paste(block("internet.md", "aws s3 sync"))
+    words = block("internet.md", "mirror add copy").split()[2:]
+    home.bramble(*words, "--endpoint", f"http://{moto.address}", typed="b")
     home.publish({"index.html": "again", "style.css": "a {}"} | hidden)
-    me.paste(block("internet.md", "aws s3 sync"))
+    home.bramble("mirror", "sync")
     keys = me.paste("aws s3api list-objects-v2 --bucket example-copy --query 'Contents[].Key'")
     assert json.loads(keys) == ["index.html", "style.css"]
     page = internet.visitor.get(f"http://{moto.address}/example-copy/index.html")
