@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -196,6 +196,10 @@ bench-publish: setup-bench $(MEASURED) ## a new site on all nodes, beside rsync,
 
 bench-settings: setup-bench $(MEASURED) ## a changed setting on ten nodes, beside nginx, a minute (NODES=3 RUNS=10)
 	@exec $(BENCH) Tests/Lab/bench_settings.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
+
+bench-mirror: setup-bench $(MEASURED) ## a first and a one-file sync to a bucket, beside rclone, a minute (FILES=2000 RUNS=3)
+	@.ci/setup-tools garage
+	@exec $(BENCH) Tests/Lab/bench_mirror.py $(if $(FILES),--files $(FILES)) $(if $(RUNS),--runs $(RUNS))
 
 bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies beside rsync, an idle link, 15 minutes (SHORT=1, ONLY="page copy idle failover")
 	@exec $(BENCH) Tests/Lab/bench_homes.py $(if $(SHORT),--short) $(if $(ONLY),--only $(ONLY))
