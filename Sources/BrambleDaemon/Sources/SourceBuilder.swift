@@ -37,7 +37,8 @@ final class SourceBuilder: Sendable {
             guard mayPublish(revision, listing) else { return .outdated }
             return try await publish(revision, archive)
         } catch {
-            note(error.message)
+            // The build script may have said it already.
+            if !BuildLog.text(of: log).hasSuffix(error.message + "\n") { note(error.message) }
             return .failed(error)
         }
     }
