@@ -305,6 +305,12 @@ def test_a_wrong_clock_throttling_and_lost_answers_only_delay_a_sync(node, bucke
     wait_state(node)
     assert bucket.objects() == tags(many(100)) and "out of date" not in node.log()
 
+    # Garage itself refuses a time that is days behind.
+    bucket.proxy.clock_offset = -3 * 86400
+    assert "Date is too old" in " ".join(run(node, "mirror", "sync").stdout.split())
+    bucket.proxy.clock_offset = 0
+    succeed(node, "mirror", "sync")
+
 
 def test_a_bucket_that_goes_away_half_way_raises_an_alert_and_gets_the_rest_later(single, node, bucket):
     old, new = many(0, "old") | {"old.css": "old"}, many(300, "new")
