@@ -197,7 +197,7 @@ bench-publish: setup-bench $(MEASURED) ## a new site on all nodes, beside rsync,
 bench-settings: setup-bench $(MEASURED) ## a changed setting on ten nodes, beside nginx, a minute (NODES=3 RUNS=10)
 	@exec $(BENCH) Tests/Lab/bench_settings.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
 
-bench-mirror: setup-bench $(MEASURED) ## a first and a one-file sync to a bucket, beside rclone, a minute (FILES=2000 RUNS=3)
+bench-mirror: setup-bench $(MEASURED) ## a first and a one-file sync to a bucket, beside rclone, a minute (FILES=1500 RUNS=3)
 	@.ci/setup-tools garage
 	@exec $(BENCH) Tests/Lab/bench_mirror.py $(if $(FILES),--files $(FILES)) $(if $(RUNS),--runs $(RUNS))
 

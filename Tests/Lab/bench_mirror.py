@@ -114,7 +114,7 @@ def compare(count: int, runs: int) -> dict[str, list[list[float]]]:
 def main() -> int:
     """Measures, and prints the table."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--files", type=int, default=2000, help="of 20 kB on average, 2 to 100000 (2000)")
+    parser.add_argument("--files", type=int, default=1500, help="of 20 kB on average, 2 to 100000 (1500)")
     parser.add_argument("--runs", type=int, default=3, help="first syncs of each, 1 to 100 (3)")
     parser.add_argument("--output", default=OUTPUT, help="where the JSON goes")
     options = parser.parse_args()
