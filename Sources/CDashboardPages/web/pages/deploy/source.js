@@ -115,10 +115,6 @@ export function sourceCard(status, target, previewActions) {
   const { name, address, branch, state, commit, published, problem, previews } = source;
   const isBucket = address.startsWith("s3://");
   const noun = isBucket ? "version" : "commit";
-  const actions = session.isAdmin && [
-    button("Edit", { small: true, label: `Edit ${name}`, onclick: () => editEntry(entry(target, isBucket), name) }),
-    removeEntryButton("source", name, "The cluster stops following it. What has been published stays."),
-  ];
   return card(
     {
       key: "source",
@@ -126,7 +122,6 @@ export function sourceCard(status, target, previewActions) {
       icon: isBucket ? "bucket" : "branch",
       title: [isBucket ? "Follows a bucket " : "Follows a repository ", liveBadge(...states[state])],
       text: [h("code", null, address), branch && [", branch ", h("code", null, branch)]],
-      actions,
     },
     message("bad", problem, session.isAdmin && fixes(source)),
     state === "replaced" && notice("warn", `Another release was made live. It stays until the next ${noun}, or until you deploy.`),
@@ -135,7 +130,6 @@ export function sourceCard(status, target, previewActions) {
       ["Published", published ? describe(published) : "Nothing yet"],
       !isBucket && ["Finds new commits", source.webhook ? "By its webhook, and by polling" : "By polling"],
     ]),
-    previews && [h("h3", { key: "previews" }, "Previews of other branches"), h("ul", { class: "plain-list items" }, previews.map((preview) => previewItem(name, preview, previewActions?.(preview))))],
     session.isAdmin &&
       h(
         "div",
@@ -144,6 +138,9 @@ export function sourceCard(status, target, previewActions) {
         button("Build log", { icon: "terminal", small: true, onclick: () => void showLog(name) }),
         !isBucket && button("Webhook", { icon: "bolt", small: true, onclick: () => void showWebhook(name) }),
         isSSH(address) && !problem?.includes("source key") && button("Deploy key", { icon: "key", small: true, onclick: () => void showKey(name) }),
+        button("Edit", { small: true, icon: "edit", label: `Edit ${name}`, onclick: () => editEntry(entry(target, isBucket), name) }),
+        removeEntryButton("source", name, "The cluster stops following it. What has been published stays."),
       ),
+    previews && [h("h3", { key: "previews" }, "Previews of other branches"), h("ul", { class: "plain-list items" }, previews.map((preview) => previewItem(name, preview, previewActions?.(preview))))],
   );
 }
