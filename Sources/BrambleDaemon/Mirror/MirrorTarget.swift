@@ -1,4 +1,5 @@
 internal import Deploying
+internal import Homes
 internal import Publishing
 internal import Releases
 internal import Settings
@@ -13,6 +14,8 @@ struct MirrorTarget: Hashable, Sendable {
     /// The path prefixes that apps get on the site's host.
     let appPaths: [String]
     let options: SiteOptions
+    /// Whether a linked home may have a later release or more private pages, so that nothing may be sent.
+    let isBehindOtherHome: Bool
 
     /// Takes the target from what this node serves; nil while it may lack the latest release or settings.
     init?(of mirror: Configuration.Mirror, in context: JobContext) {
@@ -20,6 +23,10 @@ struct MirrorTarget: Hashable, Sendable {
         guard context.site.suspensionReason == nil, site?.notServingReason == nil else { return nil }
         (release, options) = (site?.release, site?.options ?? SiteOptions())
         (privatePaths, appPaths) = Self.paths(of: mirror, in: context)
+        let links = context.daemonState.homeLinks
+        isBehindOtherHome = links.connected.value.subtracting(links.caughtUp.value).contains {
+            links.homes?.other($0)?.followsOnly == false
+        }
     }
 
     /// A hash that is the same on all nodes while they have the same release and private pages.

@@ -89,7 +89,9 @@ struct MirrorWorker {
         do {
             // A blank cluster with the old settings must not replace the copy with its welcome page.
             let content = try await MirrorUploader.onThread {
-                export.flatMap { $0.isPlaceholder ? nil : MirrorContent($0, prefix: mirror.bucket.prefix) }
+                export.flatMap {
+                    $0.isPlaceholder || target.isBehindOtherHome ? nil : MirrorContent($0, prefix: mirror.bucket.prefix)
+                }
             }
             let findings = try await sync.run(
                 content, privatePaths: target.privatePaths, isThorough: isThorough, isCurrent: isCurrent)
@@ -107,6 +109,10 @@ struct MirrorWorker {
         _ content: MirrorContent?, _ findings: MirrorSync.Findings, _ target: MirrorTarget,
         _ progress: MirrorStatus.Progress, in duration: Duration
     ) {
+        guard !target.isBehindOtherHome || findings.firstRefusal != nil else {
+            (record.status.state, record.status.problem) = (.syncing, nil)
+            return
+        }
         let warning =
             "The bucket has \(HumanFormat.count(findings.exposed.count, "object")) that your site keeps private. Bramble "
             + "didn't write them, so it leaves them there. Delete them at the provider: `bramble logs` names some."

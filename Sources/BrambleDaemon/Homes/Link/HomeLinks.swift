@@ -39,6 +39,8 @@ final class HomeLinks: Sendable {
     let awaitsFirstCopy = LatestValue(false)
     /// The homes to which this node has a link.
     let connected = LatestValue(Set<HomeID>())
+    /// The connected homes whose latest sites and private paths this home has. Only set on the worker.
+    let caughtUp = LatestValue(Set<HomeID>())
     /// This home's public addresses, if a service has looked them up. The worker tells them to the other homes.
     let publicAddresses = LatestValue([IPAddress]())
     /// The public addresses that each home last reported. Only set on the worker, and kept while the link is down.

@@ -55,6 +55,7 @@ actor SyncWorker {
             group.addTask { await isOutstanding.run(forEach: { $0 ? true : nil }) { _ in await Self.poll(wake) } }
             for await _ in steps.stream { isOutstanding.publish(await step()) }
         }
+        daemonState.homeLinks.caughtUp.publish([])
         await downloads.stop()
     }
 
@@ -83,6 +84,11 @@ actor SyncWorker {
         }
         failures.keep(only: Set(offers.flatMap(\.plan.updates).map(\.key)))
         report(local, offers: offers, connected: connected, homes: homes)
+        stores.daemonState.homeLinks.caughtUp.update { caughtUp in
+            // A release that has been stored counts only once it is served.
+            let ahead = offers.filter { $0.plan.isBehind || !caughtUp.contains($0.home.id) && !$0.plan.servesAllSites }
+            caughtUp = Set(connected.keys).subtracting(ahead.map(\.home.id))
+        }
         if await storeNext(of: offers, local: local, homes: homes) {
             steps.continuation.yield()
             return false

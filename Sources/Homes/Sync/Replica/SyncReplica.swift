@@ -64,6 +64,10 @@ public struct SyncReplica: Sendable {
             return registers[site]?.isChanging == true || update.key.isSuperseded && changing.contains(site)
         }
         plan.servesAllSites = !lacksSite(of: incoming)
+        plan.isBehind = updates.contains { update in
+            let isSite = update.key.isSite && update.key.host.flatMap(AppSite.app) == nil
+            return update.changesValue && (isSite || update.key.protectedPath != nil && update.entry.value != nil)
+        }
         // A connector brings visitors, who must not get the site that this home had before.
         if !plan.servesAllSites { plan.updates.removeAll(where: addsTunnel) }
         return plan
@@ -117,6 +121,8 @@ public struct SyncPlan: Sendable {
     public internal(set) var isReleaseHeld = false
     /// Whether this home serves a shared release of each site that the other home has.
     public internal(set) var servesAllSites = false
+    /// Whether the other home has a later release of a site, or a private path that this home lacks.
+    public internal(set) var isBehind = false
 }
 
 extension [SyncKey: SyncEntry] {
