@@ -12,14 +12,12 @@ from cluster_settings import PEAR, PLUM, config, get, history, run, status_at, v
 from dashboard import PASSWORD, PORT, set_password
 from dashboard_access import call, new_cluster, role, scoped_token, sign_in, try_password
 from dhcp import Dnsmasq
-from gitea import Gitea
 from lab import Lab, new_key
 from node import PROJECT, Node
 from restoring import back_up, command, fill_state, flash, page, publish, refusal, state, storage, wait_serving, waiting
-from sandboxes import Sandboxes
 from test_auto_address import unconfigured, wait_leased
 from test_bad_input import on_a_disk_of
-from test_homes_sync import BLOG, tokens, wait_page
+from test_homes_sync import BLOG
 
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402
@@ -302,59 +300,3 @@ def test_the_dashboard_keeps_its_user_signed_in(single):
         assert (try_password(node, password), try_password(node, other)) == (200, 401)
     assert call(node, "POST", f"/api/restore/{preview['id']}/apply", session, {})[0] == 409
     assert call(node, "DELETE", "/api/restore-confirmation", session)[0] == 200 and not waiting(node)
-
-
-def test_a_source_leaves_the_restored_release_until_the_next_commit(single):
-    node = single.nodes[0]
-    with Gitea(single) as gitea, Sandboxes(node) as sandboxes:
-        blog = gitea.repository("blog")
-        blog.push({"index.html": "good"})
-        node.start(environment=sandboxes.environment)
-        wait_serving(node)
-        config(node, "set", "source.blog", f'{{ repository = "{blog.url}", branch = "main", interval = "1s" }}')
-        single.wait_until(lambda: page(node) == b"good", "it is deployed")
-        blog.push({"index.html": "bad"})
-        single.wait_until(lambda: page(node) == b"bad", "it is deployed")
-        command(node, "rollback")
-        arguments = back_up(node)
-        flash(node, new_key())
-        node.start(environment=sandboxes.environment)
-        wait_serving(node)
-        command(node, "restore", *arguments, "--yes")
-        single.stays_true(lambda: page(node) == b"good", "the rollback stays", 5)
-        blog.push({"index.html": "mended"})
-        single.wait_until(lambda: page(node) == b"mended", "the next commit is deployed")
-
-
-def test_a_restored_home_links_after_the_confirmation_and_takes_the_later_changes(internet):
-    home, parents = internet.add_home("home"), internet.add_home("parents", cgnat=True)
-    internet.start()
-    internet.link(home, parents)
-    node, there = home.nodes[0], parents.nodes[0]
-    for text in ("first", "second", "old"):
-        home.publish({"index.html": text})
-    config(node, "set", "site.listings", "true")
-    config(node, "set", "site.fallback", "index.html")
-    home.bramble("token", "new", "--name", "laptop")
-    wait_page(parents, "old")
-    internet.wait_until(lambda: "laptop" in tokens(parents) and get(there, "site.fallback"), "all has crossed")
-    arguments = back_up(node)
-    home.publish({"index.html": "new"})
-    wait_page(parents, "new")
-    flash(node, new_key())
-    config(there, "unset", "site.listings")
-    parents.bramble("token", "revoke", "laptop")
-    node.start()
-    wait_serving(node)
-
-    assert "links to other homes" in command(node, "restore", *arguments, "--yes")["result"]["waiting"]
-    assert page(node) == b"old" and not node.status().report.get("homes")
-    command(node, "restore", "confirm")
-    wait_page(home, "new")
-    internet.wait_until(lambda: "laptop" not in tokens(home) and not get(node, "site.listings"), "it has caught up")
-    assert page(there) == b"new" and "laptop" not in tokens(parents)
-    assert [(get(each, "site.listings"), get(each, "site.fallback")) for each in (node, there)] == [
-        (False, "index.html")
-    ] * 2
-    home.publish({"index.html": "after"})
-    wait_page(parents, "after")

@@ -14,11 +14,14 @@ internal import Wire
 /// Carries out a `RestorePlan`, through the same mechanisms as the owner's commands.
 ///
 /// The settings go first, so that private pages fail closed. Programs go last, so that an app starts with its state.
+/// A blank cluster gets its sources after that, so that no new commit is published before the restored releases.
 struct RestoreExecutor {
     private let plan: RestorePlan
     private let context: JobContext
     private let reportStep: @Sendable (String) -> Void
     private var result = RestoreResult()
+    /// Whether a site was restored that has no earlier release to go back to.
+    private var hasSiteWithoutUndo = false
 
     /// How long a step waits for the nodes, on top of the time for the transfer.
     private static let timeout = Duration.seconds(60)
@@ -34,17 +37,27 @@ struct RestoreExecutor {
         result.notes = RestorePreviewBuilder(plan: plan).notes
         result.waiting = SettingsRestore.topics(of: plan.held)
         try await prepare()
-        if plan.isBlank { try await restoreSourceStates() }
-        let undoSettings = try await restoreSettings()
+        let sourceEdits = plan.isBlank ? plan.edits.filter(\.key.isSource) : []
+        let undoSettings = try await restoreSettings(plan.edits.filter { !sourceEdits.contains($0) }, "settings")
         try await updateSite { site, now in ((), site.updateRecords(at: now) { $0.markRestored() }) }
         try await restoreCredentials()
         for site in plan.saved.sites where !site.isProgram { try await restore(site) }
         try await restoreState()
         for site in plan.saved.sites where site.isProgram { try await restore(site) }
         if let links = plan.links { try await updateSite { ((), links.storeReceipts(in: &$0, at: $1)) } }
+        if plan.isBlank { try await restoreSourceStates() }
+        _ = try await restoreSettings(sourceEdits, "sources")
         await waitForOtherNodes()
-        // Releases go back first, because undoing the settings may remove their protection.
-        result.undo = plan.isBlank ? [] : result.undo + undoSettings
+        if plan.isBlank {
+            result.undo = []
+        } else if hasSiteWithoutUndo, plan.edits.contains(where: { $0.key.isProtectedArea && $0.value != nil }) {
+            result.notes.append(
+                "Undoing the settings would make private pages public, because the main site has no earlier release. "
+                    + "Publish another site before you undo them.")
+        } else {
+            // Releases go back first, because undoing the settings may remove their protection.
+            result.undo += undoSettings
+        }
         return result
     }
 
@@ -74,15 +87,17 @@ struct RestoreExecutor {
     }
 
     /// Returns the command that undoes the change, if there is one.
-    private mutating func restoreSettings() async throws(RestoreFailure) -> [String] {
-        guard !plan.edits.isEmpty else { return [] }
-        reportStep("restoring the settings")
-        let proposal = SettingsProposal(plan.edits, source: .command, time: SettingsProposal.now)
+    private mutating func restoreSettings(_ edits: [SettingEdit], _ name: String) async throws(RestoreFailure)
+        -> [String]
+    {
+        guard !edits.isEmpty else { return [] }
+        reportStep("restoring the \(name)")
+        let proposal = SettingsProposal(edits, source: .command, time: SettingsProposal.now)
         let outcome = await context.settings.submit(proposal)
         guard case .applied(let number, _) = outcome else { throw RestoreFailure(message: outcome.problem ?? "") }
         let history = SettingsHistory(await context.settings.store.shared)
         guard let change = history.changes.first(where: { $0.stamp.number == number }) else { return [] }
-        result.done.append("The settings are restored, as change \(history.id(of: change.stamp)).")
+        result.done.append("The \(name) are restored, as change \(history.id(of: change.stamp)).")
         return ["bramble config undo \(history.id(of: change.stamp))"]
     }
 
@@ -109,6 +124,9 @@ struct RestoreExecutor {
             if let release = site.current, release.edition.release != before?.release {
                 let local = context.daemonState.snapshot.site?.release
                 try await store([release], staging: site.host == nil)
+                let undo = Self.undo(of: site, before: before, local: plan.node.site.hasOwnLocalSite ? local : nil)
+                result.undo += undo
+                if undo.isEmpty, !site.isProgram { hasSiteWithoutUndo = true }
                 let time = SettingsProposal.now
                 guard await apply({ site.publishCurrent(in: &$0, time: time, at: $1) }),
                     let node = await wait(
@@ -121,7 +139,6 @@ struct RestoreExecutor {
                         "The release of \(site.displayName) isn't live yet. The nodes keep trying.")
                 }
                 result.done.append("Release \(edition) of \(site.displayName) is live.")
-                result.undo += Self.undo(of: site, before: before, local: plan.node.site.hasOwnLocalSite ? local : nil)
             }
             let others = site.othersToList(wasNew: isNew)
             try await store(others)

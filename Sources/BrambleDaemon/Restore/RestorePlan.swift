@@ -38,6 +38,7 @@ struct RestorePlan: Sendable {
         let isBlank =
             node.site.target == nil && node.site.allReleases.isEmpty && node.records.tokens.isEmpty && !isLinked
             && (!node.site.hasOwnLocalSite || store.shared.changedKeys.isEmpty)
+            && !store.shared.changedKeys.contains { ["app", "service"].contains($0.parts.first) && values[$0] != nil }
         let credentials = options.credentials ?? isBlank
         (self.saved, self.node, self.values, self.isBlank) = (saved, node, values, isBlank)
         restoresCredentials = credentials

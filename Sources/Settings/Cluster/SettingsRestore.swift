@@ -39,6 +39,8 @@ public struct SettingsRestore: Sendable {
         let valid = droppingInvalid(wanted)
         edits = valid.filter {
             Self.disturbance(by: $0.key) == nil && !(mode.keepsDashboardAccess && $0.key.canLockOut)
+                // A source that comes back or changes would publish over the restored release at once.
+                && (mode.isBlank || !$0.key.isSource)
         }
         // What is only valid together with a held value waits with it.
         while case let broken = Set(editor.check(edits).errors.map(\.key)),
@@ -55,7 +57,10 @@ public struct SettingsRestore: Sendable {
     /// Names what waits, for messages: "DNS", "tunnels".
     public static func topics(of held: HeldSettings) -> [String] {
         let keys = (held.leaseIdentity == nil ? [] : [SettingKey.floatingAddresses]) + held.edits.map(\.key)
-        let topics = keys.map { disturbance(by: $0) ?? ($0.canLockOut ? "access to the dashboard" : "other settings") }
+        let topics = keys.map { key in
+            disturbance(by: key)
+                ?? (key.isSource ? "sources" : key.canLockOut ? "access to the dashboard" : "other settings")
+        }
         return topics.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
     }
 
@@ -177,4 +182,9 @@ public struct SettingsRestore: Sendable {
         }
         return edits
     }
+}
+
+extension SettingKey {
+    /// Whether the key names a `[[source]]`.
+    public var isSource: Bool { parts.first == "source" }
 }
