@@ -29,7 +29,7 @@ struct NodeSuccessorTests {
         var bench = Bench(configuration: configuration)
         if isReloadedAfterStop { bench.call { node, now in node.stopNow(at: now) } }
         bench.call { node, now in node.setPrivatePagesFingerprint(fingerprint, at: now) }
-        #expect(try gossipedInfo(of: successor(of: bench)).protectedPathsHash == fingerprint)
+        #expect(try gossipedInfo(of: successor(of: bench)).protectedPathsHash == fingerprint ?? 0)
     }
 
     @Test("it has the keys of the last reload")
