@@ -30,7 +30,7 @@ struct DataFolderStager {
             switch (DataFolderEntry(entry.path), entry.fileSize) {
             case (.object(let id)?, let size?):
                 // A damaged file gets another ID, so its releases count as incomplete.
-                guard try !stager.keep(id, size: size) else { continue }
+                if try stager.keep(id, size: size) { continue }
                 try tar.copyContent { try stager.write($0) }
                 try stager.finishObject()
             case (.file?, let size?):
