@@ -44,7 +44,7 @@ def test_a_site_is_published_over_ssh_and_rolled_back(reader):
 
 
 def test_a_site_is_uploaded_with_a_token(reader):
-    printed = reader.on_pi(block("upload.md", "token new"))
+    printed = reader.on_pi(block("upload.md", "token new --name laptop"))
     reader.variables["TOKEN"] = re.search(r"bramble_\S+", printed).group()
     reader.write("public/index.html", "From the zip")
     reader.paste("cd public; python3 -m zipfile -c ../site.zip index.html")
