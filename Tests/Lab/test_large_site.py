@@ -29,8 +29,8 @@ def serve_again_and_again(lab, pages: int, reloads: int) -> tuple[list[float], f
 
 def test_publishing_again_and_again_takes_no_more_memory(single):
     sizes, most = serve_again_and_again(single, pages=3_000, reloads=10)
-    # A debug build is 63 by itself, and the site's names are 300 kB.
-    assert most < 86
+    # The peak includes the 12 MB of the startup. The site's names are 300 kB.
+    assert most < sizes[0] + 25
     # The first few reloads may still find memory that was never used before.
     assert sizes[-1] < max(sizes[2:4]) + 3
 
