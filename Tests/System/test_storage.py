@@ -39,7 +39,8 @@ def test_an_app_owns_the_state_that_it_gets_and_a_backup_has_it(installed: Machi
     assert publish(installed, "one")[0] == 0
     assert asked(installed)["starts"] == 41
     replace_state(installed, 70)
-    installed.lab.wait_until(lambda: asked(installed)["starts"] == 71, "the app runs with the new state")
+    installed.lab.wait_until(lambda: installed.lab.http("/guestbook/", installed.address).status == 200, "it runs")
+    assert asked(installed)["starts"] == 71
 
     installed.run("mkdir", "/srv/backups", check=True)
     for words in ("config set backup.folder /srv/backups", "config set backup.to folder", "backup key"):
