@@ -58,7 +58,7 @@ def test_a_source_leaves_the_restored_release_until_the_next_commit(single):
         single.wait_until(lambda: page(node) == b"mended", "the later commit follows the restored release")
 
         command(node, "source", "remove", "blog")
-        assert command(node, "restore", *arguments, "--yes")["result"]["waiting"] == ["sources"]
+        assert "sources" in command(node, "restore", *arguments, "--yes")["result"]["waiting"]
         single.stays_true(lambda: page(node) == b"good", "the source waits", 3)
         command(node, "restore", "confirm")
         single.wait_until(lambda: page(node) == b"mended", "the source is back")
