@@ -64,6 +64,9 @@ def test_each_page_shows_that_it_loads_and_why_it_failed(single):
             expect(main.get_by_role("alert").first).to_contain_text("The card is busy.")
             dashboard.wait_loaded()
         dashboard.check("failed")
+        # A page that polls could recover before the click.
+        dashboard.go("settings/tokens")
+        expect(main.get_by_role("alert").first).to_contain_text("The card is busy.")
         page.unroute(requests)
         dashboard.button("Try again").click()
         expect(main.get_by_role("alert")).to_have_count(0)
