@@ -59,4 +59,23 @@ final class LatestValue<Value: Equatable & Sendable>: Sendable {
         running?.task.cancel()
         await running?.task.value
     }
+
+    /// Runs `body` for all keys of the value concurrently, until the task is cancelled. The bodies of removed keys are
+    /// cancelled and awaited before new ones start.
+    func run<Key: Hashable & Sendable>(
+        forAll keys: (Value) -> [Key], _ body: @escaping @Sendable (Key) async -> Void
+    ) async {
+        var running: [Key: Task<Void, Never>] = [:]
+        func stop(except wanted: [Key]) async {
+            let tasks = running.keys.filter { !wanted.contains($0) }.compactMap { running.removeValue(forKey: $0) }
+            for task in tasks { task.cancel() }
+            for task in tasks { await task.value }
+        }
+        for await value in values() {
+            let wanted = keys(value)
+            await stop(except: wanted)
+            for key in wanted where running[key] == nil { running[key] = Task { await body(key) } }
+        }
+        await stop(except: [])
+    }
 }

@@ -29,22 +29,10 @@ final class MirrorJob: Job {
 
     /// Runs a task for each mirror. A change of its settings restarts only that one.
     func work() async {
-        var running: [Configuration.Mirror: Task<Void, Never>] = [:]
-        func stop(except mirrors: [Configuration.Mirror]) async {
-            let tasks = running.keys.filter { !mirrors.contains($0) }.compactMap { running.removeValue(forKey: $0) }
-            for task in tasks { task.cancel() }
-            for task in tasks { await task.value }
+        await settings.run(forAll: { $0 }) { [context, requests] mirror in
+            var worker = MirrorWorker(mirror, context: context, requests: requests)
+            await worker.run()
         }
-        for await mirrors in settings.values() {
-            await stop(except: mirrors)
-            for mirror in mirrors where running[mirror] == nil {
-                running[mirror] = Task { [context, requests] in
-                    var worker = MirrorWorker(mirror, context: context, requests: requests)
-                    await worker.run()
-                }
-            }
-        }
-        await stop(except: [])
     }
 
     // MARK: - Commands

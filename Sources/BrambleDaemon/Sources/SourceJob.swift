@@ -29,19 +29,8 @@ final class SourceJob: Job {
 
     /// Runs one worker for each source, and restarts it when the source's settings change.
     func work() async {
-        var running: [Configuration.Source: Task<Void, Never>] = [:]
-        for await list in sources.values() {
-            // A new webhook must not interrupt a build.
-            let wanted = Set(list.map(\.withoutWebhook))
-            for (source, task) in running where !wanted.contains(source) {
-                task.cancel()
-                await task.value
-                running[source] = nil
-            }
-            for source in wanted where running[source] == nil { running[source] = Task { await self.follow(source) } }
-        }
-        for task in running.values { task.cancel() }
-        for task in running.values { await task.value }
+        // A new webhook must not interrupt a build.
+        await sources.run(forAll: { $0.map(\.withoutWebhook) }) { await self.follow($0) }
     }
 
     private func follow(_ source: Configuration.Source) async {
