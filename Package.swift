@@ -41,7 +41,8 @@ let layers: [Target] = [
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            "Backups", "Deploying", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            "Backups", "Deploying", "Updates", "Imager",
+            .product(name: "ArgumentParser", package: "swift-argument-parser"),
         ],
         swiftSettings: strict,
         // Swift exports every function, so none can be left out. Nobody links to this program.
@@ -52,7 +53,7 @@ let layers: [Target] = [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals, "Backups", "Deploying",
+            signals, "Backups", "Deploying", "Updates",
         ],
         swiftSettings: strict),
     .target(
@@ -60,7 +61,7 @@ let layers: [Target] = [
         dependencies: [
             "ControlAPI", "Settings", "Outside", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
             "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes",
-            "Alerting", "Wire", "Deploying",
+            "Alerting", "Wire", "Deploying", "Imager",
             crypto,
             system, .product(name: "Subprocess", package: "swift-subprocess"),
         ],
@@ -132,6 +133,8 @@ let layers: [Target] = [
         name: "LinuxPlatform",
         dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system],
         swiftSettings: strict),
+    .target(name: "Imager", dependencies: ["Wire", .product(name: "Yams", package: "Yams")], swiftSettings: strict),
+    .target(name: "Updates", dependencies: ["ClusterState", "Wire"], swiftSettings: simulated),
     .target(
         name: "Backups", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire", crypto],
         swiftSettings: strict),
@@ -299,7 +302,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "Telemetry", "Backups", "Deploying",
+    "Telemetry", "Backups", "Deploying", "Updates", "Imager",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",
@@ -341,6 +344,7 @@ let package = Package(
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
         .package(url: "https://github.com/LebJe/TOMLKit", from: "0.6.0"),
+        .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
     ],
     targets: layers + (isFuzzing ? [] : simulator + tests) + fuzzing
 )

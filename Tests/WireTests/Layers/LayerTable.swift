@@ -63,6 +63,8 @@ struct Layer: Sendable {
             name: "Exchange", butNot: ["LinuxPlatform", "NodeCore", "Membership", "VRRP", "DHCP", "Archives"],
             others: ["Crypto", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
         Layer(name: "LinuxPlatform", others: cModules.union(["Glibc", "Synchronization", "SystemPackage"])),
+        Layer(name: "Imager", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Yams"]),
+        Layer(name: "Updates", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(
             name: "Backups", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto", "FoundationEssentials"]),
         Layer(name: "Deploying", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto"]),
