@@ -96,6 +96,8 @@ public struct Node: Sendable {
     var identifyTracker = IdentifyTracker()
     /// Whether the node has working status lights. Reported in responses to identify requests.
     public var hasLights = true
+    /// Whether the daemon installs or tries a new system. Only the lights depend on it.
+    var isUpdating = false
     /// The signal that the lights show.
     var currentSignal: Signal?
     /// Counts of the messages that had no effect, by reason.

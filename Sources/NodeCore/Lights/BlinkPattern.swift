@@ -40,6 +40,8 @@ public struct BlinkPattern: Hashable, Sendable {
     public static let tripleHeartbeat = BlinkPattern("limping heartbeat", onOff: 100, 150, 100, 150, 100, 1050)
     /// Lit for two seconds, dark for two.
     public static let long = BlinkPattern("long blink", onOff: 2000, 2000)
+    /// A long flash and a short one.
+    public static let longShort = BlinkPattern("long and short", onOff: 1000, 300, 200, 300)
     /// Lit, with a short dark moment every two seconds.
     public static let wink = BlinkPattern("wink", onOff: 1800, 200)
 

@@ -12,6 +12,12 @@ extension Node {
     /// When a node that has found no peers switches from `joining` to `alone`.
     var joinDeadline: Instant { startup.time.advanced(by: configuration.joinTimeout) }
 
+    /// Shows or ends the signal `updating`.
+    public mutating func setUpdating(_ isUpdating: Bool, at now: Instant) -> [Action] {
+        self.isUpdating = isUpdating
+        return reconcileActions(at: now)
+    }
+
     /// Shows the highest-priority signal that applies, if it has changed.
     mutating func updateSignal(at now: Instant, into actions: inout [Action]) {
         let signal = signal(at: now)
@@ -27,6 +33,7 @@ extension Node {
     private func applies(_ signal: Signal, at now: Instant) -> Bool {
         switch signal {
         case .identify: identifyTracker.blinksUntil != nil
+        case .updating: isUpdating
         case .duplicateIdentity: duplicateIdentity != nil
         // The foreign host may be the very cluster that this node has not joined yet, or has lost.
         case .addressConflict: !conflicts.isEmpty && !isOutsideCluster

@@ -1,10 +1,13 @@
 /// The node state that the status lights show. Cases are in priority order, and the first that applies is shown.
 ///
-/// Operator requests come first, then cluster-wide faults (causes before consequences), local faults, intended or
-/// transient states, and healthy states. Fixing one fault reveals the next.
+/// Operator requests and updates come first, then cluster-wide faults (causes before consequences), local faults,
+/// intended or transient states, and healthy states. Fixing one fault reveals the next.
 public enum Signal: Int, CaseIterable, Comparable, Sendable {
     /// An operator asked this node to identify itself. Lasts for the requested time.
     case identify
+    /// The node installs or tries a new system. It hides faults, which are normal while a node restarts and would
+    /// invite a power cycle.
+    case updating
     /// Another running machine has this node's ID. It is the first fault because it causes the others.
     case duplicateIdentity
     /// UDP is blocked: a member is reachable over TCP only. Both nodes then become leader, and each reports an address

@@ -1,7 +1,7 @@
 /// The light patterns and the meaning of each signal. Tests check that the manual (docs/lights.md) matches this table.
 ///
 /// - Green is this node: steady is serving, heartbeat is leading, slow is out of service.
-/// - Yellow is the cluster: steady is complete, slow is incomplete, fast is joining, off is no peers.
+/// - Yellow is the cluster: steady is complete, slow is incomplete, fast is joining or updating, off is no peers.
 /// - Red is a fault: steady is a node, slow is the network, fast is a duplicate (yellow then shows of what).
 public enum SignalTable {
     /// The table row for one signal.
@@ -26,6 +26,10 @@ public enum SignalTable {
         switch signal {
         case .identify:
             makeRow(signal, "identify", .fast, .fast, .fast, act: .fast, "This is the Pi that you asked for.")
+        case .updating:
+            makeRow(
+                signal, "updating", .slow, .fast, .off, act: .longShort,
+                "Installs or tries a new system. Don't unplug it. `bramble update status` shows how far it is.")
         case .duplicateIdentity:
             makeRow(
                 signal, "duplicate identity", .off, .off, .fast, act: .flashes(7),

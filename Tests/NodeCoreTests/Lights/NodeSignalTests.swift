@@ -93,6 +93,20 @@ struct NodeSignalTests {
         #expect(bench.take().shown == [.draining, .cannotServe, .identify, .cannotServe, .draining, .member, .leader])
     }
 
+    @Test("an update hides the drain and the faults, but not identify, and uncovers them when it ends")
+    func updating() {
+        var bench = Bench(peers: [1])
+        bench.run(for: .seconds(2))
+        _ = bench.take()
+        bench.call { node, now in node.setUpdating(true, at: now) }
+        bench.call { node, now in node.setDraining(true, at: now) }
+        bench.call { node, now in node.update(health: Health([.noSite("gone")]), release: 0, at: now) }
+        bench.call { node, now in node.identify(nil, at: now)?.actions ?? [] }
+        bench.run(for: .seconds(31))
+        bench.call { node, now in node.setUpdating(false, at: now) }
+        #expect(bench.take().shown == [.updating, .identify, .updating, .cannotServe])
+    }
+
     @Test("what needs a person and does not stand against serving is shown, and the node leads on")
     func attention() {
         var bench = Bench(peers: [1])
