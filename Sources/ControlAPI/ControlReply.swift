@@ -70,6 +70,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var logs: LogReport?
     /// The result of a `nightly` request.
     public var nightly: NightlyReply?
+    /// The result of an `update` request.
+    public var update: UpdateReply?
     /// The support file, if requested.
     public var support: SupportFile?
     /// The code of a new invitation, which is a secret.

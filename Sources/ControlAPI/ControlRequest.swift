@@ -85,6 +85,8 @@ public enum ControlRequest: Hashable, Sendable {
     case power(PowerRequest)
     /// Starts a nightly backup, or lists or reads the stored ones.
     case nightly(NightlyRequest)
+    /// Starts, follows, cancels or rolls back an update of the cards' system.
+    case update(UpdateRequest)
     /// Returns the support file.
     case support
 

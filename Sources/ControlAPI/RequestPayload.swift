@@ -33,6 +33,7 @@ struct RequestPayload: Codable {
     var logs: LogRequest?
     var power: PowerRequest?
     var nightly: NightlyRequest?
+    var update: UpdateRequest?
 
     enum CodingKeys: String, CodingKey {
         case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest, config
@@ -40,7 +41,7 @@ struct RequestPayload: Codable {
         case home, source
         case logs, power, restore
         case pairingAction = "wish"
-        case telemetry, nightly
+        case telemetry, nightly, update
     }
 
     /// The maximum length in bytes of a node, app or address argument.
@@ -95,6 +96,10 @@ struct RequestPayload: Codable {
         case "nightly":
             guard let nightly else { throw ParseError(description: "the \"nightly\" with its \"action\" is missing") }
             return .nightly(nightly)
+        case "update":
+            guard let update else { throw ParseError(description: "the \"update\" with its \"action\" is missing") }
+            if let problem = update.problem { throw ParseError(description: problem) }
+            return .update(update)
         case "support": return .support
         case "forget": return .forget(node: try Self.validateNode(node))
         case "roll_back": return .rollBack(release: try release.map(Self.validateRelease))
@@ -242,6 +247,7 @@ extension RequestPayload {
         case .webhook(let source): self.init(command: "webhook", name: source)
         case .power(let request): self.init(command: "power", power: request)
         case .nightly(let request): self.init(command: "nightly", nightly: request)
+        case .update(let request): self.init(command: "update", update: request)
         case .support: self.init(command: "support")
         case .logs(let request): self.init(command: "logs", logs: request)
         case .testAlert(let name): self.init(command: "test_alert", name: name)

@@ -106,6 +106,7 @@ final class CommandDispatcher {
         case .source, .webhook: return .failure("the node thread doesn't handle sources")
         case .logs, .power, .support: return .failure("the node thread doesn't handle maintenance")
         case .nightly: return .failure("the node thread doesn't handle backups")
+        case .update: return .failure("the node thread doesn't handle updates")
         case .reload:
             reloader.requestReload()
             return .success("reloading the settings; the log shows the result")

@@ -16,6 +16,7 @@ enum RemoteRequestPolicy {
         case .logs(let request): request.isLocal == true
         case .access(.setupReport): true
         case .nightly(let request): request.action.isBetweenNodes
+        case .update(let request): request.action.isBetweenNodes
         default: false
         }
     }

@@ -25,6 +25,9 @@ enum RootOnlyRule {
         if edits.contains(where: { $0.key.parts.first == "backup" }) {
             return "Nothing was changed. Backups have all secrets, so only root may change [backup]. Use sudo."
         }
+        if edits.contains(where: { $0.key.parts.first == "update" }) {
+            return "Nothing was changed. An update restarts the nodes, so only root may change [update]. Use sudo."
+        }
         if edits.contains(where: { $0.key.parts.first == "source" }) {
             return "Nothing was changed. A source's address decides who gets its token, so only root may change it. "
                 + "Use sudo."
@@ -47,6 +50,13 @@ enum RootOnlyRule {
     /// Returns why this user may not restore; nil if they may. A backup can add SSH keys and admin tokens.
     static func refusalOfRestore(by userID: UInt32?) -> String? {
         userID == 0 ? nil : "Nothing was changed, because only root may restore. Use sudo."
+    }
+
+    /// Returns why this user may neither hand over a bundle nor control an update; nil if they may.
+    static func refusalOfUpdate(by userID: UInt32?) -> String? {
+        // The daemon's own user can use the update helper anyway.
+        userID == 0 || userID == geteuid()
+            ? nil : "Nothing was changed. An update restarts the nodes, so this needs root. Use sudo."
     }
 
     /// Returns why this user may not send this request; nil if they may.
@@ -75,6 +85,7 @@ enum RootOnlyRule {
         case .power where userID != 0 && userID != geteuid():
             return "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
         case .nightly: return refusalOfBackup(by: userID)
+        case .update(let update) where update.action != .status: return refusalOfUpdate(by: userID)
         default: return nil
         }
         guard userID != 0 else { return nil }

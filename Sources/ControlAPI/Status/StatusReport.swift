@@ -47,6 +47,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var restore: RestoreStatus?
     /// The nightly backup; nil if there is none.
     public var backup: NightlyStatus?
+    /// The cards' systems and their update; nil if no member has slots.
+    public var update: UpdateStatus?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -93,7 +95,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
-        case forwarding, backup, mirrors
+        case forwarding, backup, mirrors, update
         case tunnels, sources
         case problems = "troubles"
         case dns, dashboard, alerts, restore

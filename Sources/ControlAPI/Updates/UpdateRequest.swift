@@ -1,0 +1,102 @@
+/// A request about updates of the cards' system. Any node can handle it, and each is answered within seconds.
+public struct UpdateRequest: Codable, Hashable, Sendable {
+    /// What to do. The reply to each of a user's actions has ``UpdateReply/status``, which already shows the change.
+    public enum Action: String, CaseIterable, Codable, Hashable, Sendable {
+        /// Returns the status.
+        case status
+        /// Starts an update to the stored bundle `digest`, or to the bundle at `url`. With neither, it installs
+        /// ``UpdateStatus/available``. A download continues in the background.
+        case start
+        /// Answers the question of the state ``UpdateStatus/State/asking`` with yes.
+        case proceed = "continue"
+        /// Stops the download or the rollout.
+        case cancel
+        /// Starts the other slot on the nodes, one after the other, and blocks the version that they leave.
+        case rollback
+        /// Between nodes: returns whether this node has the bundle `digest`.
+        case bundle
+        /// Between nodes: returns this node's own entry of the status.
+        case local
+
+        /// Whether one node sends it to another.
+        public var isBetweenNodes: Bool { [.bundle, .local].contains(self) }
+    }
+
+    /// The maximum length of `url` in bytes.
+    public static let maxURLLength = 2048
+
+    /// What to do.
+    public var action: Action
+    /// The SHA-256 of a bundle, as 64 lowercase hexadecimal digits.
+    public var digest: String?
+    /// The `http` or `https` URL of a bundle. It can contain a secret.
+    public var url: String?
+    /// For `start` and `rollback`: whether the last healthy node may go out of service without the question.
+    public var allowsDowntime: Bool?
+
+    enum CodingKeys: String, CodingKey {
+        case action, digest, url
+        case allowsDowntime = "allow_downtime"
+    }
+
+    /// Creates a request.
+    public init(_ action: Action, digest: String? = nil, url: String? = nil, allowsDowntime: Bool? = nil) {
+        (self.action, self.digest, self.url, self.allowsDowntime) = (action, digest, url, allowsDowntime)
+    }
+
+    /// Whether `text` begins like the URL of a bundle, as opposed to a path.
+    public static func isURL(_ text: String) -> Bool {
+        ["http://", "https://"].contains { text.prefix(8).lowercased().hasPrefix($0) }
+    }
+
+    /// Why the request is invalid; nil if it is valid.
+    public var problem: String? {
+        if let digest, digest.utf8.count != 64 || !digest.allSatisfy("0123456789abcdef".contains) {
+            return "the \"digest\" must be a SHA-256: 64 hexadecimal digits in lower case"
+        }
+        if action == .bundle, digest == nil { return "the \"digest\" is missing" }
+        guard let url else { return nil }
+        guard digest == nil else { return "give either a \"digest\" or a \"url\"" }
+        guard url.utf8.count <= Self.maxURLLength else { return "the URL is longer than \(Self.maxURLLength) bytes" }
+        guard Self.isURL(url), url.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
+            return "the URL must begin with https:// or http://, and have only ASCII characters and no spaces"
+        }
+        return nil
+    }
+}
+
+/// The line that hands a bundle to the daemon on the publish socket. The file's descriptor comes with it, and the
+/// answer is a ``ControlReply`` with ``UpdateReply/digest``. Nothing is installed until a `start` request.
+public struct BundleUpload: Codable, Hashable, Sendable {
+    /// Always true. Its key tells this line from the others on the socket.
+    public var isBundle = true
+
+    enum CodingKeys: String, CodingKey {
+        case isBundle = "update_bundle"
+    }
+
+    /// Creates the line.
+    public init() {}
+}
+
+/// The result of an ``UpdateRequest`` or a ``BundleUpload``.
+public struct UpdateReply: Codable, Hashable, Sendable {
+    /// For a user's request: the status afterwards.
+    public var status: UpdateStatus?
+    /// For an upload: the SHA-256 of the stored bundle. For `bundle`: the digest if the node has it, otherwise nil.
+    public var digest: String?
+    /// For `local`: the node's own entry.
+    public var node: UpdateStatus.Node?
+
+    /// Creates a reply.
+    public init(status: UpdateStatus? = nil, digest: String? = nil, node: UpdateStatus.Node? = nil) {
+        (self.status, self.digest, self.node) = (status, digest, node)
+    }
+}
+
+extension ControlReply {
+    /// Makes the success reply to an update request.
+    public static func update(_ update: UpdateReply, message: String? = nil) -> ControlReply {
+        ControlReply(ok: true, message: message, update: update)
+    }
+}
