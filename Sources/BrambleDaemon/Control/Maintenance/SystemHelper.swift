@@ -11,21 +11,29 @@ struct SystemHelper: Sendable {
     /// Why a command wasn't executed.
     struct Failure: Error, Hashable, CustomStringConvertible {
         let description: String
-        /// Whether the helper itself has reported the failure. Otherwise it may have executed the command.
-        var isReported = false
+        /// The reason that the helper itself has reported. Without one, it may have executed the command.
+        var reportedReason: String?
+
+        /// Whether the helper itself has reported the failure.
+        var isReported: Bool { reportedReason != nil }
     }
 
-    /// How long a call may take.
+    /// How long a call may take by default.
     static let timeout = Duration.seconds(6)
 
     /// The helper's socket. Only `bramble.service` sets the variable, and there is no default, so that a daemon that
     /// was started by hand or by a test never restarts its host.
     var path = getenv("BRAMBLE_HELPER").map { String(cString: $0) }
+    /// The systemd unit of the socket, for messages.
+    var unit = "bramble-helper.socket"
+    /// How long a call may take.
+    var timeout = Self.timeout
 
     /// Executes a command that has no output.
     func call(_ command: String) async throws(Failure) { _ = try await call(command) { $0 } }
 
-    /// Executes a command on a thread of its own, and returns the lines of its output that `parse` accepts.
+    /// Executes a command on a thread of its own, and returns the lines of its output that `parse` accepts. `parse`
+    /// gets each line as it arrives. Cancelling the task closes the connection.
     func call<Value: Sendable>(_ command: String, parse: @escaping @Sendable (String) -> Value?) async throws(Failure)
         -> [Value]
     {
@@ -33,40 +41,47 @@ struct SystemHelper: Sendable {
             throw Failure(
                 description: "Bramble wasn't started by its systemd service there, so it has no helper for this")
         }
+        let channel: UnixChannel
         let thread: NamedThread<Result<[Value], Failure>>
-        do {
-            thread = try NamedThread(name: "bramble-helper") { Self.exchange(command, at: path, parse: parse) }
+        do throws(SystemError) {
+            let connected = try UnixChannel(path: path)
+            thread = try NamedThread(name: "bramble-helper") { exchange(command, on: connected, parse: parse) }
+            channel = connected
         } catch {
-            throw Failure(description: "\(error)")
+            throw noAnswer(error.reason)
         }
-        return try await thread.value().get()
+        let result = await withTaskCancellationHandler(
+            operation: { await thread.value() }, onCancel: { channel.close() })
+        return try result.get()
     }
 
-    private static func exchange<Value>(_ command: String, at path: String, parse: (String) -> Value?) -> Result<
+    private func exchange<Value>(_ command: String, on channel: UnixChannel, parse: (String) -> Value?) -> Result<
         [Value], Failure
     > {
         let deadline = MonotonicClock.now().advanced(by: timeout)
-        var reason = "it gave no result"
         do throws(SystemError) {
-            let channel = try UnixChannel(path: path)
             try channel.send(line: command, until: deadline)
             var values: [Value] = []
-            for _ in 0...LogRequest.maxLimit {
-                guard let line = try channel.receiveLine(until: deadline) else { break }
+            while values.count <= LogRequest.maxLimit, MonotonicClock.now() < deadline,
+                let line = try channel.receiveLine(until: deadline)
+            {
                 if line == "ok" { return .success(values) }
                 if line.hasPrefix("error ") {
                     let text = LogLine.sanitize(String(line.dropFirst(6)))
                     return .failure(
-                        Failure(description: "Bramble's helper has failed there: \(text)", isReported: true))
+                        Failure(description: "Bramble's helper has failed there: \(text)", reportedReason: text))
                 }
                 if let value = parse(line) { values.append(value) }
             }
         } catch {
-            reason = error.reason
+            return .failure(noAnswer(error.reason))
         }
-        return .failure(
-            Failure(
-                description: "Bramble's helper doesn't answer there (\(reason)). "
-                    + "`systemctl status bramble-helper.socket` on that node shows why"))
+        return .failure(noAnswer("it gave no result"))
+    }
+
+    private func noAnswer(_ reason: String) -> Failure {
+        Failure(
+            description: "Bramble's helper doesn't answer there (\(reason)). "
+                + "`systemctl status \(unit)` on that node shows why")
     }
 }

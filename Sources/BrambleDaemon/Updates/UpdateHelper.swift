@@ -1,0 +1,99 @@
+internal import Glibc
+
+/// The client of the root helper that installs systems, and chooses the slot that starts. Only a card has one.
+struct UpdateHelper: Sendable {
+    /// Why a command has failed.
+    struct Failure: Error, Hashable, CustomStringConvertible {
+        /// The reason, in plain English.
+        let description: String
+        /// Whether the helper has refused the command. Otherwise it didn't answer, and may have executed it.
+        var isReported = false
+    }
+
+    /// The state of the card's slots.
+    struct Status: Hashable, Sendable {
+        /// The running slot: `a` or `b`.
+        let slot: String
+        /// The version of the running system.
+        let version: String
+        /// The hardware that a bundle must be made for.
+        let compatible: String
+        /// Whether the running system is unconfirmed, so that the next start is the other one.
+        let isTrial: Bool
+        /// The version in the other slot; nil unless that has a complete system.
+        let otherVersion: String?
+        /// The version of the last trial, if that ended without a confirmation.
+        let failedVersion: String?
+        /// The time until an unconfirmed trial ends with a restart.
+        let timeLeft: Duration?
+    }
+
+    /// What a valid bundle says about itself.
+    struct BundleInfo: Hashable, Sendable {
+        let version: String
+        let compatible: String
+    }
+
+    private let path: String
+
+    /// Returns nil unless this node is a card.
+    init?(path: String? = getenv("BRAMBLE_UPDATE_HELPER").map { String(cString: $0) }) {
+        guard let path, !path.isEmpty else { return nil }
+        self.path = path
+    }
+
+    /// Reads the state of the slots.
+    func status() async throws(Failure) -> Status {
+        let fields = try await call("status", timeout: .seconds(30))
+        guard let slot = fields["slot"], let version = fields["version"], let compatible = fields["compatible"],
+            let trial = fields["trial"]
+        else { throw Self.incomplete }
+        return Status(
+            slot: slot, version: version, compatible: compatible, isTrial: trial != "no",
+            otherVersion: fields["other"].flatMap { $0 == "none" ? nil : $0 }, failedVersion: fields["failed"],
+            timeLeft: fields["deadline"].flatMap { UInt32($0) }.map { .seconds($0) })
+    }
+
+    /// Verifies the signature, the hardware, the version and all bytes of `updates/DIGEST.raucb` in the data folder.
+    func check(_ digest: String) async throws(Failure) -> BundleInfo {
+        let fields = try await call("check \(digest)", timeout: .seconds(1800))
+        guard let version = fields["version"], let compatible = fields["compatible"] else { throw Self.incomplete }
+        return BundleInfo(version: version, compatible: compatible)
+    }
+
+    /// Writes a bundle into the other slot, and reports the progress in percent. The same system starts afterwards.
+    func install(_ digest: String, progress: @escaping @Sendable (Int) -> Void) async throws(Failure) {
+        _ = try await call("install \(digest)", timeout: .seconds(3600)) { key, value in
+            if key == "progress", let percent = Int(value), (0...100).contains(percent) { progress(percent) }
+        }
+    }
+
+    /// Restarts into the other slot, once.
+    func tryOtherSlot() async throws(Failure) { _ = try await call("try", timeout: .seconds(120)) }
+
+    /// Makes the running trial permanent.
+    func confirm() async throws(Failure) { _ = try await call("confirm", timeout: .seconds(120)) }
+
+    /// Ends the running trial with a restart.
+    func revert() async throws(Failure) { _ = try await call("revert", timeout: .seconds(120)) }
+
+    private static let incomplete = Failure(description: "the answer of the card's update helper is incomplete")
+
+    /// Executes a command, and returns its `KEY VALUE` lines. With `onField`, they go there as they arrive instead.
+    private func call(_ command: String, timeout: Duration, onField: (@Sendable (String, String) -> Void)? = nil)
+        async throws(Failure) -> [String: String]
+    {
+        let helper = SystemHelper(path: path, unit: "bramble-update-helper.socket", timeout: timeout)
+        do throws(SystemHelper.Failure) {
+            let fields = try await helper.call(command) { line -> (String, String)? in
+                let words = line.split(separator: " ", maxSplits: 1).map(String.init)
+                guard words.count == 2 else { return nil }
+                onField?(words[0], words[1])
+                return onField == nil ? (words[0], words[1]) : nil
+            }
+            return Dictionary(fields) { first, _ in first }
+        } catch {
+            throw Failure(description: error.reportedReason ?? error.description, isReported: error.isReported)
+        }
+    }
+}
