@@ -20,6 +20,8 @@ public struct AlertSubject: Hashable, Comparable, Sendable {
         case mirror
         /// The nightly backup fails.
         case backup
+        /// An update has failed, and has stopped.
+        case update
         /// A node gets too little power.
         case undervoltage
         /// A node is too hot.
@@ -34,7 +36,7 @@ public struct AlertSubject: Hashable, Comparable, Sendable {
 
     /// The way in which it fails.
     public let kind: Kind
-    /// The ID of the node or home, or the name of the app, source or mirror; empty for the certificate and the backup.
+    /// The ID of the node or home, or the name of the app, source or mirror; empty for the other kinds.
     public let id: String
 
     /// Creates a subject.

@@ -76,6 +76,7 @@ public struct Alert: Hashable, Sendable {
         case .source: ("The source \(name) can't be deployed.", "", "The source \(name) works again.")
         case .mirror: ("The mirror \(name) is out of date.", "", "The mirror \(name) is up to date again.")
         case .backup: ("The nightly backup has failed.", "", "The nightly backup works again.")
+        case .update: ("The update to version \(name) has failed.", "", "Updates need no more attention.")
         default: ("The certificate needs attention.", "", "The certificate is fine again.")
         }
     }
