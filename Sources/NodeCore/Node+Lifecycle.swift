@@ -6,8 +6,10 @@ public import Wire
 
 /// Where a node is in its startup, drain and shutdown.
 struct NodeLifecycleState: Sendable {
-    /// Whether the node is draining or drained.
-    var isDraining = false
+    /// Whether an operator has drained the node.
+    var isDrainedByOperator = false
+    /// Whether the node is drained for an update of its system. The daemon derives this anew after each start.
+    var isDrainedForUpdate = false
     /// Whether an operator has resumed the node, and it has not rejoined the election yet.
     var wasJustResumed = false
     /// Whether the startup delay is over, and the shared records have synced or timed out.
@@ -23,8 +25,10 @@ struct NodeLifecycleState: Sendable {
 /// The latest operator command wins. It is kept in the shared records and, as in earlier versions, on the node's own
 /// disk.
 extension Node {
-    /// Whether the node is draining or drained.
-    public var isDraining: Bool { lifecycle.isDraining }
+    /// Whether the node is draining or drained, by an operator or for an update.
+    public var isDraining: Bool { isDrainedByOperator || lifecycle.isDrainedForUpdate }
+    /// Whether an operator has drained the node.
+    public var isDrainedByOperator: Bool { lifecycle.isDrainedByOperator }
     /// Whether the node is shutting down. It hands its addresses over first.
     var isStopping: Bool { lifecycle.isStopping }
     /// Whether the node has stopped and ignores further events.
@@ -38,7 +42,7 @@ extension Node {
     /// Drains or resumes this node.
     public mutating func setDraining(_ draining: Bool, at now: Instant) -> [Action] {
         // A node that was never drained has no record, and resuming it creates none.
-        guard !isStopped, draining || isDraining || drainRecord != nil else { return [] }
+        guard !isStopped, draining || isDrainedByOperator || drainRecord != nil else { return [] }
         var actions: [Action] = []
         // This order makes the daemon store its local drain flag before the shared record: see `restoreDraining`.
         changeDraining(to: draining, at: now, into: &actions)
@@ -54,7 +58,7 @@ extension Node {
     /// it.
     public mutating func restoreDraining(_ draining: Bool, at now: Instant) -> [Action] {
         guard drainRecord == nil else { return setDraining(draining, at: now) }
-        guard !isStopped, draining != isDraining else { return [] }
+        guard !isStopped, draining != isDrainedByOperator else { return [] }
         var actions: [Action] = []
         changeDraining(to: draining, at: now, into: &actions)
         reconcile(at: now, into: &actions)
@@ -68,10 +72,20 @@ extension Node {
     }
 
     private mutating func changeDraining(to draining: Bool, at now: Instant, into actions: inout [Action]) {
-        guard draining != isDraining else { return }
-        (lifecycle.isDraining, lifecycle.wasJustResumed) = (draining, !draining)
+        guard draining != isDrainedByOperator else { return }
+        (lifecycle.isDrainedByOperator, lifecycle.wasJustResumed) = (draining, !draining)
         actions.append(.log(.draining(draining)))
         updateMemberInfo(at: now, into: &actions)
+    }
+
+    /// Drains this node for an update of its system, or ends that drain. An operator's drain stays as it is.
+    public mutating func setDrainedForUpdate(_ isDrained: Bool, at now: Instant) -> [Action] {
+        guard !isStopped, isDrained != lifecycle.isDrainedForUpdate else { return [] }
+        var actions: [Action] = []
+        lifecycle.isDrainedForUpdate = isDrained
+        updateMemberInfo(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
+        return actions
     }
 
     /// When a drain or resume command takes effect on its target.

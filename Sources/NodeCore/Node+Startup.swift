@@ -95,6 +95,7 @@ extension Node {
     /// Takes over what the daemon has reported to `previous`, and reports again only if it changes.
     public mutating func inheritReports(from previous: Node) {
         drain = previous.drain
+        lifecycle.isDrainedForUpdate = previous.lifecycle.isDrainedForUpdate
         settings = previous.settings
         settings.renew(session)
         apps.programs = previous.apps.programs

@@ -93,6 +93,8 @@ public struct NodeSnapshot: Sendable {
     public let siteAccess: SiteAccess
     /// Whether the node is draining or drained.
     public let isDraining: Bool
+    /// Whether an operator has drained the node. Otherwise a drain is for an update.
+    public let isDrainedByOperator: Bool
     /// Absent members that will be drained when they return.
     public let drainedAbsentMembers: Set<NodeID>
     /// The signal that the lights show.
@@ -144,7 +146,7 @@ extension Node {
             session: session, keyRing: keys.ring, groupKey: keys.groupKey, keysAreConverged: keys.isConverged,
             keysArePending: keys.pending != nil, membersLackingKey: membersLackingKey, startedAt: startup.time,
             health: health,
-            siteAccess: siteAccess ?? .awaitingPeers, isDraining: isDraining,
+            siteAccess: siteAccess ?? .awaitingPeers, isDraining: isDraining, isDrainedByOperator: isDrainedByOperator,
             drainedAbsentMembers: Set(
                 membership.members.lazy.filter {
                     !$0.state.isPresent && site.records[.drain(of: $0.id)]?.isDrained == true

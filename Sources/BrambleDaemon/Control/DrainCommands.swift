@@ -19,7 +19,7 @@ struct DrainCommands {
         let name = members.first { $0.id == target }?.info.name
         let displayName = target == driver.node.session.node ? "this node" : name ?? target.short
         // Only checked for this node, because the known state of another may be stale.
-        let isUnchanged = target == driver.node.session.node && driver.node.isDraining == draining
+        let isUnchanged = target == driver.node.session.node && driver.node.isDrainedByOperator == draining
         let (delivery, actions) = driver.node.setDraining(draining, of: target, at: now)
         driver.perform(actions)
         switch delivery {
@@ -31,6 +31,9 @@ struct DrainCommands {
                 "\(displayName) runs an older version of Bramble and can't be reached, so it can't be "
                     + "\(draining ? "taken out of service" : "put back into service"). The other nodes carry on without it. "
                     + "Start it, then try again.")
+        }
+        if !draining, target == driver.node.session.node, driver.node.isDraining {
+            return .success("this node is being updated. It goes back into service when that is done")
         }
         let text =
             isUnchanged

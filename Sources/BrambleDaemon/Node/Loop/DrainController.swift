@@ -46,6 +46,12 @@ final class DrainController {
         fileWriter.save(isDraining: isDraining)
     }
 
+    /// Starts or ends the drain for an update of the system. Nothing is stored.
+    func setDrainedForUpdate(_ isDrained: Bool, at now: Instant) {
+        driver.perform(driver.node.setDrainedForUpdate(isDrained, at: now))
+        updateMode()
+    }
+
     /// Sets whether an address has moved to another node but still has connections here (`LingeringAddress`).
     func setLingering(_ isLingering: Bool) {
         self.isLingering = isLingering

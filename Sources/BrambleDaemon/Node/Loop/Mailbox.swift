@@ -70,6 +70,8 @@ final class Mailbox: Sendable {
         case trafficReports([UpstreamTraffic])
         /// Whether this node can't download releases from any other node.
         case setReleasesUnreachable(Bool)
+        /// Whether an update of the system needs this node out of service.
+        case setDrainedForUpdate(Bool)
         /// A request from the control socket, with the callback for its reply.
         case controlRequest(ControlRequest, respond: @Sendable (ControlReply) -> Void)
         /// Resign, leave the cluster and exit.

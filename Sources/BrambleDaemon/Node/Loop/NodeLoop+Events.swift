@@ -52,6 +52,9 @@ extension NodeLoop {
         case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
         case .setReleasesUnreachable(let areUnreachable):
             driver.perform(driver.node.setReleaseSourcesUnreachable(areUnreachable, at: now))
+        case .setDrainedForUpdate(let isDrained):
+            drain.setDrainedForUpdate(isDrained, at: now)
+            publishState(at: now)
         case .controlRequest(let request, let reply):
             commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
         case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)
@@ -62,7 +65,7 @@ extension NodeLoop {
     private func restartNode(_ identity: RenewedIdentity, at now: Instant) {
         // Don't restart during shutdown.
         guard !drain.isStopping else { return }
-        let wasDraining = driver.node.snapshot.isDraining
+        let wasDraining = driver.node.isDrainedByOperator
         keys.renewPairingSecret(identity.pairingSecret)
         driver.node = setup.makeNode(identity, after: driver.node, at: now)
         if let record = driver.node.pairingRecord { keys.store(record) }

@@ -199,7 +199,10 @@ enum StatusBuilder {
     }
 
     private static func healthStatus(_ node: NodeSnapshot) -> HealthStatus {
-        let drained = node.isDraining ? ["out of service until you run `bramble resume`"] : []
+        let drained =
+            node.isDrainedByOperator
+            ? ["out of service until you run `bramble resume`"]
+            : node.isDraining ? ["out of service for an update"] : []
         let reasons = node.health.reasons.map(\.text) + [node.siteAccess.unavailableReason].compactMap { $0 } + drained
         return HealthStatus(serving: reasons.isEmpty, reasons: reasons)
     }
