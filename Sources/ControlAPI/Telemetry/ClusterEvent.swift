@@ -30,6 +30,8 @@ public struct ClusterEvent: Codable, Hashable, Sendable {
         case mirror
         /// A backup was made or restored, or has failed.
         case backup
+        /// An update of the cards' system is available, or has started, ended or failed.
+        case update
         /// An alert was sent, or couldn't be sent.
         case alert
         /// Someone has signed in, or has failed to.

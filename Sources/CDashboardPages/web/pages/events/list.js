@@ -27,14 +27,14 @@ const pageSize = 100;
 const icons = {
   takeover: "swap", node_gone: "error", node_back: "good", start: "power", release: "upload", settings: "settings", drain: "pause",
   app: "box", certificate: "shield", home: "home", hardware: "thermometer", alert: "bell", sign_in: "key",
-  source: "branch", mirror: "bucket", backup: "archive",
+  source: "branch", mirror: "bucket", backup: "archive", update: "download",
 };
 
 /** @type {Record<string, (event: ClusterEvent) => boolean>} */
 const groups = {
   Everything: () => true,
   Problems: (event) => event.level === "warning",
-  Nodes: (event) => ["takeover", "node_gone", "node_back", "start", "drain", "hardware", "action"].includes(event.kind),
+  Nodes: (event) => ["takeover", "node_gone", "node_back", "start", "drain", "hardware", "update", "action"].includes(event.kind),
   "Sites and apps": (event) => ["release", "app", "certificate", "source", "mirror"].includes(event.kind),
   Backups: (event) => event.kind === "backup",
   "Settings and sign-ins": (event) => ["settings", "sign_in"].includes(event.kind),
