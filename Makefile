@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -114,6 +114,9 @@ test-dashboard: setup-lab ## the dashboard in Chromium, its API under schemathes
 
 test-deploy: setup-lab ## sources, webhooks, mirrors, backups and restores, with Gitea and Garage
 	@SWIFT="$(SWIFT)" Tests/run build lab-deploy
+
+test-update: setup-lab ## updates of a cluster, with stand-ins for the cards
+	@SWIFT="$(SWIFT)" Tests/run build lab-update
 
 # The oldest version that today's must work with. It is built once.
 OLD_COMMIT := 9aff1511

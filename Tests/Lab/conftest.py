@@ -35,7 +35,8 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "homes: uses the lab's Internet; run by `make test-homes`")
     config.addinivalue_line("markers", "dashboard: tests the dashboard or alerts; run by `make test-dashboard`")
     config.addinivalue_line("markers", "deploy: tests sources, mirrors or backups; run by `make test-deploy`")
-    config.addinivalue_line("markers", "short: a test of homes, the dashboard or deploying that `make test` runs, too")
+    config.addinivalue_line("markers", "update: tests updates of the cards' system; run by `make test-update`")
+    config.addinivalue_line("markers", "short: a test of homes, the dashboard, deploying or updates that `make test` runs, too")
     config.addinivalue_line("markers", "alone: needs the whole machine; `make test` runs it after the others")
     config.addinivalue_line("markers", "max_stall(ms): a failure is retried if the machine stalled for this long (again.py)")
     # Whoever wants to see pauses of 100 ms need not look oftener than every 10.
