@@ -14,12 +14,18 @@ base=${BASE:-debian}
 case $base in
   debian) ;;
   raspios)
-    [ -n "${RASPIOS:-}" ] && [ -r "${RASPIOS_KEYRING:-}" ] ||
-      fail "BASE=raspios needs RASPIOS=<address>, where Raspberry Pi's packages are, and RASPIOS_KEYRING=<file>, to check them. On any Raspberry Pi OS you find both in /etc/apt/sources.list.d/raspi.sources, after URIs: and Signed-By:"
+    RASPIOS=${RASPIOS:-http://archive.raspberrypi.com/debian} RASPIOS_KEYRING=${RASPIOS_KEYRING:-$recipe/raspios-key.asc}
+    [[ $RASPIOS =~ ^[a-z]+://[^[:space:]]+$ ]] || fail "RASPIOS must be the URL of an apt archive, not '$RASPIOS'. Leave it out to use Raspberry Pi's"
+    [ -f "$RASPIOS_KEYRING" ] && [ -r "$RASPIOS_KEYRING" ] || fail "can't read RASPIOS_KEYRING=$RASPIOS_KEYRING. Leave it out to use Raspberry Pi's key"
     ;;
   *) fail "BASE must be debian or raspios, not '$base'" ;;
 esac
 lists=("$recipe/packages" "$recipe/packages.$base")
+# base_inputs: prints what the cached base depends on, besides the script `base`.
+base_inputs() {
+  cat "${lists[@]}"
+  [ "$base" = debian ] || { echo "$RASPIOS"; cat "$RASPIOS_KEYRING" "$recipe/raspios-archive.sh"; }
+}
 # So that two builds of one commit differ in no time.
 SOURCE_DATE_EPOCH=$(git -c safe.directory="$project" -C "$project" log -1 --format=%ct)
 export SOURCE_DATE_EPOCH TZ=UTC LC_ALL=C.UTF-8
