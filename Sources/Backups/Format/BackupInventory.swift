@@ -55,6 +55,12 @@ public enum BackupInventory {
         "hardware": .leftOut("describes a machine"),
         "alert": .leftOut("alerts are raised again if their cause remains"),
         "alert-failure": .leftOut("found again at the next delivery"),
+        "update-plan": .leftOut("its bundle isn't in the backup"),
+        "update-mark": .leftOut("belongs to the plan of an update"),
+        "update-turn": .leftOut("names a node by its ID"),
+        "update-node": .leftOut("describes a card"),
+        "update-verdict": .leftOut("names a node by its ID"),
+        "update-blocked": .leftOut("a bad version undoes itself again, and is blocked again"),
     ]
 
     /// The hidden settings by the part after `files`.

@@ -1,0 +1,94 @@
+internal import Wire
+
+/// Hands out turns, gives up on lost nodes, and takes turns with the linked homes.
+///
+/// Every node runs its timers, but only ``ClusterView/coordinator`` writes. A turn only invites a node, which checks
+/// all conditions itself. So two coordinators do no harm.
+struct Coordinator: Sendable {
+    private var goneSince: [NodeID: Instant] = [:]
+    private var unreachableSince: [UInt64: Instant] = [:]
+    /// Since when this home has been requesting with no other home ahead of it.
+    private var firstInLineSince: Instant?
+
+    mutating func step(
+        _ cluster: ClusterView, timing: RolloutTiming, at now: Instant, into actions: inout RolloutActions
+    ) {
+        let awaited = cluster.awaitedNodes
+        goneSince = Self.track(awaited.filter { !cluster.isPresent($0) }, since: goneSince, at: now)
+        let ahead = cluster.view.homes?.ahead ?? []
+        unreachableSince = Self.track(ahead.filter { !$0.isReachable }.map(\.id), since: unreachableSince, at: now)
+        let hasTimedOut = { (since: Instant?) in since.map { $0.duration(to: now) >= timing.absenceTimeout } ?? false }
+        let isFirstInLine = ahead.allSatisfy { hasTimedOut(unreachableSince[$0.id]) }
+        let isRequesting = cluster.view.homes?.own.activity == .requesting
+        firstInLineSince = isFirstInLine && isRequesting ? firstInLineSince ?? now : nil
+
+        guard cluster.view.isSynced, cluster.coordinator == cluster.view.node, let plan = cluster.records.plan else {
+            return
+        }
+        for node in awaited where hasTimedOut(goneSince[node]) {
+            Self.giveUp(on: node, cluster, into: &actions.changes)
+        }
+        var candidates = Self.candidates(cluster)
+        if let homes = cluster.view.homes {
+            if !candidates.isEmpty, let block = Self.foreignBlock(of: plan, in: homes) {
+                actions.changes.block(block)
+                candidates = []
+            }
+            let hasWaited = firstInLineSince.map { $0.duration(to: now) >= timing.homeDelay } ?? false
+            let mayRun = hasWaited || homes.own.activity == .running && isFirstInLine
+            var report = HomeReport()
+            if !awaited.isEmpty || mayRun && (!candidates.isEmpty || Self.isAnyFetching(cluster)) {
+                report.activity = .running
+            } else if !candidates.isEmpty {
+                report.activity = .requesting
+            }
+            report.blocked = Array(
+                cluster.records.blocked.filter { $0.cause != .otherHome }.prefix(HomeReport.maxBlockCount))
+            if report != homes.own { actions.homeReport = report }
+            if !mayRun || homes.own.activity != .running { candidates = [] }
+        }
+        if let holder = cluster.turn, awaited.contains(holder) || awaited.isEmpty && candidates.contains(holder) {
+            return
+        }
+        let next = awaited.isEmpty ? candidates.first : nil
+        if next != cluster.turn { actions.changes.write(UpdateTurn(plan: plan.id, node: next), to: UpdateTurn.key) }
+    }
+
+    private static func track<ID>(_ ids: [ID], since: [ID: Instant], at now: Instant) -> [ID: Instant] {
+        Dictionary(ids.map { ($0, since[$0] ?? now) }) { first, _ in first }
+    }
+
+    /// Returns the nodes that could take a turn now. Unhealthy ones come last, because their trial says the least about
+    /// the version. Before them comes this node, so that the worker's role moves only once.
+    private static func candidates(_ cluster: ClusterView) -> [NodeID] {
+        guard let plan = cluster.activePlan else { return [] }
+        let ready = cluster.records.nodes.filter { id, update in
+            update.phase == .ready && update.plan == plan.id && cluster.isAlive(id)
+                && cluster.obstacle(for: id, in: plan) == nil
+        }
+        let rank = { (node: NodeID) in (cluster.isHealthy(node) ? 0 : 1, node == cluster.view.node ? 1 : 0, node) }
+        return ready.map(\.id).sorted { rank($0) < rank($1) }
+    }
+
+    private static func isAnyFetching(_ cluster: ClusterView) -> Bool {
+        cluster.records.nodes.contains { $0.update.phase == .fetching && cluster.isAlive($0.id) }
+    }
+
+    private static func foreignBlock(of plan: UpdatePlan, in homes: HomeReports) -> BlockedVersion? {
+        guard !plan.isRollback, !plan.isRetry else { return nil }
+        for home in homes.others {
+            guard let block = home.report.blocked.first(where: { $0.version == plan.version }) else { continue }
+            return BlockedVersion(
+                plan.version, cause: .otherHome, reason: "In the home \"\(home.name)\": \(block.reason)")
+        }
+        return nil
+    }
+
+    private static func giveUp(on node: NodeID, _ cluster: ClusterView, into changes: inout RecordChanges) {
+        guard let update = cluster.records[node], let probe = Probe(node, update) else { return }
+        let reason = "\(cluster.name(of: node)) didn't come back after its restart. Unplug it and plug it in again."
+        let verdict = Verdict(on: probe, by: cluster.view.node, .lost, reason: reason)
+        changes.write(verdict, to: verdict.key)
+        cluster.block(probe.trial, of: probe.plan, reason: reason, into: &changes)
+    }
+}
