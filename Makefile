@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-mixed cross test-cross deb image image-base card-test card-test-old system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -153,11 +153,16 @@ CUSTOMIZE  = env $(foreach name,$(ON_CARD),$(if $(filter command,$(origin $(name
 
 ON_BASE    = $(AS_ROOT) env PATH="$$PATH" BASE="$(BASE)" RASPIOS="$(RASPIOS)" RASPIOS_KEYRING="$(abspath $(RASPIOS_KEYRING))"
 
-image: setup-image ## the image for all cards: .build/arm64/bramble-…-arm64.img.xz (KEY=new SSH_KEY=file WIFI=name COUNTRY=DE: a copy with these; BASE=raspios)
+# Runs as the user, whose key it is. It prints the key's path.
+SIGNING_KEY = image/card/signing-key
+
+image: setup-image ## the image for all cards, and their update: .build/arm64/bramble-…-arm64.img.xz and .raucb (KEY=new SSH_KEY=file WIFI=name COUNTRY=DE: a copy with these; BASE=raspios)
 	@$(CUSTOMIZE) --check
+	@$(SIGNING_KEY) >/dev/null
 	@$(AS_ROOT) true  # so that sudo asks once, and not both of these
 	@$(MAKE) --no-print-directory --jobs=2 deb image-base ARCH=arm64
-	@$(ON_BASE) image/card/make
+	@$(ON_BASE) QUICK="$(QUICK)" BRAMBLE_REBUILD="$(BRAMBLE_REBUILD)" BRAMBLE_SIGNING_KEY="$$($(SIGNING_KEY))" \
+	    BRAMBLE_ALSO_TRUST="$(abspath $(BRAMBLE_ALSO_TRUST))" image/card/make
 	@$(CUSTOMIZE)
 
 # Made beside the program, for neither needs two processors all the time.
@@ -171,6 +176,18 @@ card-test: setup-qemu build ## the image, on computers that QEMU plays (SHORT=1;
 	@.ci/setup-tools browser
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
 	@SWIFT="$(SWIFT)" SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" Tests/run cards
+
+# An image from before there were slots. It is built once.
+OLD_CARDS := .build/$(OLD_COMMIT)-image
+
+$(OLD_CARDS)/card.img:
+	[ -d $(OLD_CARDS) ] || git clone --quiet --no-checkout . $(OLD_CARDS)
+	git -C $(OLD_CARDS) checkout --quiet $(OLD_COMMIT)
+	env -u MAKEFLAGS -u BASE $(MAKE) -C $(OLD_CARDS) image
+	ln -sf $$(cd $(OLD_CARDS) && ls .build/arm64/bramble-*-arm64.img) $@
+
+card-test-old: $(if $(OLD_IMAGE),,$(OLD_CARDS)/card.img) ## the manual's last flash, from an image of commit 9aff1511 (OLD_IMAGE=file: that image)
+	@OLD_IMAGE="$(abspath $(or $(OLD_IMAGE),$(OLD_CARDS)/card.img))" $(MAKE) --no-print-directory card-test ARGS="-k last_flash"
 
 system-test: setup-system setup-qemu build ## the package on machines with systemd, and the image in QEMU, hours (SHORT=1: a quarter of an hour)
 	@.ci/setup-tools browser
