@@ -14,32 +14,27 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "Lab")]
 
 from cards import BOOT, IMAGE  # noqa: E402
 from dhcp import Dnsmasq  # noqa: E402
-from guest import Bench, Guest, Image  # noqa: E402
+from firmware import Boot  # noqa: E402
+from guest import Bench, Guest  # noqa: E402
 from node import PROJECT  # noqa: E402
 
 STOCK = os.path.join(PROJECT, ".build", "system", "stock")
 
 
-class StockImage(Image):
-    """A disk with one file system, and the kernel beside it."""
-
-    def __init__(self, path: str, directory: str):
-        self.path, self.kernel, self.initramfs = path, STOCK + ".kernel", STOCK + ".initrd"
-        self.command_line = "root=/dev/vda rw net.ifnames=0 rootwait quiet"
-
-
 class StockGuest(Guest):
-    """A computer that runs it."""
+    """A computer whose disk has one file system, with the kernel beside it."""
 
     def insert(self, path: str) -> None:
         shutil.copyfile(path, self.card)
+
+    def load(self, tryboot: bool) -> Boot:
+        return Boot(STOCK + ".kernel", STOCK + ".initrd", "root=/dev/vda rw net.ifnames=0 rootwait quiet")
 
 
 class StockBench(Bench):
     """A lab of such computers."""
 
     guest_type = StockGuest
-    image_type = StockImage
 
 
 def number(guest: Guest, what: str, unit: str = "") -> float:
@@ -108,7 +103,8 @@ def table(figures: dict) -> str:
     rows = [f"| {title} | {ours[key]:.1f} | {stock[key]:.1f} | {ours[key] / stock[key]:.2f} |" for key, title in (
         ("page_s", "kernel's hand-over to page served, s"), ("all_s", "to the end of the start, s"), ("memory_mib", "memory in use, MiB"))]
     return "\n".join(["| | image | Debian 13 with nginx | ratio |", "|---|---|---|---|", *rows, "",
-                      f"bramble: {ours['pss_mib']:.1f} MiB; written by an idle node: {ours['written_mb_per_hour']:.2f} MB an hour "
+                      f"bramble: {ours['pss_mib']:.1f} MiB; written by an idle node: {ours['written_mb_per_hour']:.2f} MB an hour, "
+                      f"{ours['written_mb_per_hour'] * 24:.0f} MB a day "
                       f"(over {ours['written_over_minutes']:.0f} minutes)"])
 
 

@@ -1,6 +1,6 @@
 """A node that is a whole computer: the image for all cards in QEMU's `virt` machine, cabled to the lab's switch.
 
-Each has a copy of the image as its card.
+Each has a copy of the image as its card. QEMU ends at a reset, and starts again with what the firmware then loads from the card.
 """
 
 import base64
@@ -9,21 +9,21 @@ import json
 import os
 import platform
 import re
-import shutil
 import socket
 import subprocess
+import threading
 import time
 
 import shell
+from firmware import BOOT_OFFSET, Boot, Firmware
 from lab import Lab
 from namespace import ip
 from node import PROJECT, NoAnswer, Status
 
 # What QEMU's machines want of a card: a power of two.
-CARD_SIZE = 2 << 30
+CARD_SIZE = 4 << 30
 SHELL = "bench.shell"
-# The first partition begins at 4 MiB: image/card/genimage.cfg.
-BOOT_OFFSET = "4M"
+TRYBOOT = b"Restarting system with command '0 tryboot'"
 # The lines of the chip that `virt` has (a PL061; line 3 is its power key), and where its levels are read.
 LINES = {"green": 0, "yellow": 1, "red": 2}
 LEVELS = 0x0903_03FC
@@ -42,6 +42,11 @@ def slow_watchdog(seconds: int) -> str:
     return "systemd.set_credential_binary=systemd.unit-dropin.bramble.service:" + base64.b64encode(dropin.encode()).decode()
 
 
+def without_consoles(boot: Boot) -> str:
+    """The kernel's command line without the consoles of a Pi."""
+    return " ".join(word for word in boot.command_line.split() if not word.startswith("console="))
+
+
 @functools.cache
 def emulator() -> str:
     """The QEMU to run. Debian 12's is slower and can't boot a Pi's card, so a PC gets Debian 13's (Tests/System/emulator)."""
@@ -52,34 +57,16 @@ def emulator() -> str:
     return f"{folder}/qemu"
 
 
-class Image:
-    """The image that `make image` has made, and what a Pi's firmware would read of its first partition."""
-
-    def __init__(self, path: str, directory: str):
-        self.path = os.path.abspath(path)
-        self.boot = f"{path}@@{BOOT_OFFSET}"
-        names = subprocess.run(["mdir", "-b", "-i", self.boot, "::"], capture_output=True, text=True, check=True).stdout.split()
-        self.kernel = self.take(next(name for name in names if "vmlinuz" in name), directory)
-        self.initramfs = self.take(next(name for name in names if "initrd" in name), directory)
-        with open(self.take("::/cmdline.txt", directory), encoding="ascii") as file:
-            words = file.read().split()
-        self.command_line = " ".join(word for word in words if not word.startswith("console="))
-
-    def take(self, name: str, directory: str) -> str:
-        """Copies a file of the first partition's."""
-        target = os.path.join(directory, os.path.basename(name))
-        subprocess.run(["mcopy", "-o", "-i", self.boot, name, target], check=True)
-        return target
-
-
 class Guest:
     """A guest: `index` counts from 1."""
 
     # Several guests that boot at once can keep a daemon from the CPU for longer than the unit's 10 s.
     watchdog_seconds = 45
+    # Whether `reboot "0 tryboot"` reaches the firmware, as it does with Raspberry Pi's kernel and doesn't with Debian's.
+    passes_tryboot = False
 
-    def __init__(self, lab: "Bench", index: int, image: Image):
-        self.lab, self.index, self.image = lab, index, image
+    def __init__(self, lab: "Bench", index: int, image: str):
+        self.lab, self.index = lab, index
         self.port = f"g{index}"
         self.directory = os.path.join(lab.directory, self.port)
         os.makedirs(self.directory)
@@ -88,8 +75,13 @@ class Guest:
         self.drive = f"file={self.card},format=raw"
         self.mac = f"52:54:00:77:00:{index:02x}"
         self.process: subprocess.Popen | None = None
+        # How often the firmware has started a kernel, and why it couldn't after a reset.
+        self.starts = 0
+        self.failure: Exception | None = None
+        self._power = threading.Lock()
+        self._is_on = False
         self.shell = shell.Shell(os.path.join(self.directory, "shell"))
-        self.insert(image.path)
+        self.insert(image)
         ip("tuntap", "add", self.port, "mode", "tap", inside=lab.switch)
         ip("link", "set", self.port, "master", "br0", "up", inside=lab.switch)
 
@@ -97,7 +89,7 @@ class Guest:
 
     def insert(self, path: str) -> None:
         """Puts a card in that was flashed with an image."""
-        shutil.copyfile(path, self.card)
+        subprocess.run(["cp", "--sparse=always", path, self.card], check=True)
         os.truncate(self.card, CARD_SIZE)
         # In place of the line that shows the setting, and of the one behind it, if a card was customised for Wi-Fi.
         settings = re.sub(r"^#interval = .*(\ninterval = .*)?$", INTERVAL, self.read_boot("bramble.toml"), flags=re.MULTILINE)
@@ -117,17 +109,21 @@ class Guest:
 
     # Power
 
-    def command(self, memory: int) -> list[str]:
+    def load(self, tryboot: bool) -> Boot:
+        """What the firmware starts."""
+        return Firmware(self.card, self.directory).load(tryboot)
+
+    def command(self, boot: Boot, memory: int) -> list[str]:
         """What plays this computer."""
         return [emulator(), "-M", "virt", "-cpu", "cortex-a72", "-smp", self.lab.processors, "-m", str(memory),
-                "-dtb", self.lab.tree, "-kernel", self.image.kernel, "-initrd", self.image.initramfs,
-                "-append", f"{self.image.command_line} {PATIENCE} {FAST_EMULATION} console=ttyAMA0 "
+                "-dtb", self.lab.tree, "-kernel", boot.kernel, "-initrd", boot.initramfs,
+                "-append", f"{without_consoles(boot)} {PATIENCE} {FAST_EMULATION} console=ttyAMA0 "
                 + (f"{slow_watchdog(self.watchdog_seconds)} " if len(self.lab.guests) > 1 else "")
                 + shell.command_line("/dev/virtio-ports/" + SHELL),
                 "-drive", f"if=none,id=card,{self.drive}", "-device", "virtio-blk-pci,drive=card",
                 *self.wire(), "-device", f"virtio-net-pci,netdev=wire,mac={self.mac},romfile=",
                 "-device", "virtio-serial-pci", *self.socket(), "-device", f"virtserialport,chardev=shell,name={SHELL}",
-                "-serial", f"file:{self.serial}"]
+                "-chardev", f"file,id=console,path={self.serial},append=on", "-serial", "chardev:console"]
 
     def wire(self) -> list[str]:
         """Its cable to the switch."""
@@ -143,23 +139,54 @@ class Guest:
         return os.path.join(self.directory, "serial.log")
 
     def start(self, *options: str, memory: int = 512) -> None:
-        """Gives it power."""
-        for name in ("shell", "qmp"):
+        """Gives it power. With the option -no-reboot, it stays off after a reset."""
+        with self._power:
+            self._is_on = True
+            open(self.serial, "wb").close()
+            self._launch(options, memory, tryboot=False)
+        self.shell.connect()
+
+    def _launch(self, options: tuple[str, ...], memory: int, tryboot: bool) -> None:
+        for name in ("shell", "qmp", "events"):
             if os.path.exists(os.path.join(self.directory, name)):
                 os.unlink(os.path.join(self.directory, name))
         inside = ["nsenter", f"--net=/run/netns/{self.lab.switch}", "--"]
         with open(os.path.join(self.directory, "qemu.log"), "ab") as log:
-            command = [*inside, *self.command(memory), "-accel", "tcg,thread=multi,tb-size=256", "-display", "none", "-monitor", "none",
-                       "-qmp", f"unix:{self.directory}/qmp,server=on,wait=off", *options]
+            command = [*inside, *self.command(self.load(tryboot), memory), "-accel", "tcg,thread=multi,tb-size=256", "-display", "none",
+                       "-monitor", "none", "-no-reboot", "-qmp", f"unix:{self.directory}/qmp,server=on,wait=off",
+                       "-qmp", f"unix:{self.directory}/events,server=on,wait=off", *options]
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=log, start_new_session=True)
-        end = time.monotonic() + 20
-        while not os.path.exists(os.path.join(self.directory, "qmp")):
+        self.starts += 1
+        end = time.monotonic() + 120
+        events = socket.socket(socket.AF_UNIX)
+        while events.connect_ex(os.path.join(self.directory, "events")) != 0:
             if time.monotonic() > end or self.process.poll() is not None:
                 with open(os.path.join(self.directory, "qemu.log"), encoding="utf-8") as log:
                     raise AssertionError(f"QEMU does not start: {log.read()}")
             time.sleep(0.05)
-        self.shell.connect()
+        threading.Thread(target=self._restart_after_reset, args=(self.process, events, options, memory), daemon=True).start()
+
+    def _restart_after_reset(self, process: subprocess.Popen, events: socket.socket, options: tuple[str, ...], memory: int) -> None:
+        offset = os.path.getsize(self.serial)
+        try:
+            with events, events.makefile() as lines:
+                lines.readline()
+                events.sendall(b'{"execute": "qmp_capabilities"}')
+                is_reset = any("guest-reset" in line for line in lines)
+        except OSError:
+            return
+        process.wait()
+        with self._power:
+            if not (is_reset and self._is_on and self.process is process) or "-no-reboot" in options:
+                return
+            with open(self.serial, "rb") as console:
+                console.seek(offset)
+                tryboot = self.passes_tryboot and TRYBOOT in console.read()
+            try:
+                self._launch(options, memory, tryboot)
+            except AssertionError as error:
+                self.failure = error
 
     def boot(self, timeout: float = 600) -> None:
         """Waits until it has booted, as far as systemd has anything to do."""
@@ -169,9 +196,11 @@ class Guest:
 
     def kill(self) -> None:
         """Takes its power away."""
-        if self.process and self.process.poll() is None:
-            self.process.kill()
-            self.process.wait()
+        with self._power:
+            self._is_on = False
+            if self.process and self.process.poll() is None:
+                self.process.kill()
+                self.process.wait()
         self.shell.close()
 
     def monitor(self, command: str, **arguments: object) -> object:
@@ -194,6 +223,8 @@ class Guest:
 
     def run(self, command: str, timeout: float = 120) -> str:
         """Runs a command in the guest, and answers what it printed."""
+        if self.failure:
+            raise self.failure
         return self.shell.run(command, timeout)
 
     def status(self) -> Status:
@@ -225,7 +256,7 @@ class Guest:
             with open(self.serial, encoding="utf-8", errors="replace") as file:
                 console = "\n".join("    " + line for line in file.read().splitlines()[-25:])
         if self.process is None or self.process.poll() is not None:
-            return f"{self.port} is off; its console:\n{console}"
+            return f"{self.port} is off ({self.failure or 'no power, or switched off'}); its console:\n{console}"
         said = self.run("systemctl --failed --no-legend; systemctl list-jobs; bramble status; journalctl -n 25 --no-pager", 30) if self.shell.is_there() else "(no answer)"
         return f"{self.port}:\n{said}\nits console:\n{console}"
 
@@ -234,17 +265,15 @@ class Bench(Lab):
     """A lab whose nodes are guests."""
 
     guest_type = Guest
-    image_type = Image
     # Each check starts a process in the guest. Under emulation, a tight loop takes most of its CPU time.
     poll_interval = 2
 
     def __init__(self, guests: int, path: str):
         super().__init__(0)
-        image = self.image_type(path, self.directory)
         # Several with two each are slower than with one.
         self.processors = "2" if guests == 1 else "1"
         self.tree = self._tree()
-        self.guests = [self.guest_type(self, index + 1, image) for index in range(guests)]
+        self.guests = [self.guest_type(self, index + 1, os.path.abspath(path)) for index in range(guests)]
 
     def _tree(self) -> str:
         """The device tree of QEMU's `virt`, in which three lines of its chip have the names that the overlay gives to a Pi's."""

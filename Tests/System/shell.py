@@ -6,9 +6,12 @@ of it is on the card.
 
 import base64
 import codecs
+import contextlib
 import itertools
 import socket
 import time
+
+from node import NoAnswer
 
 UNIT = """[Unit]
 DefaultDependencies=no
@@ -24,6 +27,10 @@ def command_line(line: str, prepare: str = "") -> str:
     """What the kernel is to be told, for a shell on this device of the guest's."""
     unit = base64.b64encode(UNIT.format(line=line, prepare=prepare).encode()).decode()
     return f"systemd.set_credential_binary=systemd.extra-unit.bench-shell.service:{unit} systemd.wants=bench-shell.service"
+
+
+class LineEnded(NoAnswer, AssertionError):
+    """The guest is off, or has restarted."""
 
 
 class Shell:
@@ -62,8 +69,20 @@ class Shell:
         mark = f"@@{next(self._count)}@@"
         script = base64.b64encode(command.encode()).decode()
         # The mark is put together there: a line that echoes would show the command, never the mark.
-        self.line.sendall(f"eval \"$(echo {script} | base64 -d)\" </dev/null 2>&1; echo; echo '{mark[:-1]}''@'\n".encode())
+        self._send(f"eval \"$(echo {script} | base64 -d)\" </dev/null 2>&1; echo; echo '{mark[:-1]}''@'\n".encode())
         return self._until(mark, timeout, command).strip()
+
+    def _send(self, data: bytes) -> None:
+        """After a restart, the line belongs to another QEMU."""
+        with contextlib.suppress(OSError):
+            if self.line:
+                self.line.sendall(data)
+                return
+        try:
+            self.connect()
+            self.line.sendall(data)
+        except OSError as error:
+            raise LineEnded(f"the guest has no line: {error}") from None
 
     def _until(self, mark: str, timeout: float, command: str) -> str:
         end = time.monotonic() + timeout
@@ -76,8 +95,10 @@ class Shell:
                 data = self.line.recv(65536)
             except TimeoutError:
                 continue
+            except ConnectionResetError:
+                data = b""
             if not data:
-                raise AssertionError("the guest's line has ended")
+                raise LineEnded("the guest's line has ended")
             self.heard += self._letters.decode(data).replace("\r", "")
         before, _, self.heard = self.heard.partition(mark)
         # A mark of a command that was given up.

@@ -103,8 +103,17 @@ def data_partition(guest) -> int:
     return int(table.splitlines()[-1].split("start=")[1].split(",")[0])
 
 
+def partition(guest) -> None:
+    """Starts a new card once, so that it has its data partition."""
+    guest.start()
+    guest.boot(BOOT)
+    guest.run("fsfreeze --freeze /data")
+    guest.kill()
+
+
 def test_a_data_partition_that_is_not_one_is_made_anew(bench):
     guest = bench.guests[0]
+    partition(guest)
     start = data_partition(guest)
     with open(guest.card, "r+b") as card:
         card.seek(start * 512)
@@ -118,8 +127,8 @@ def test_a_data_partition_that_is_not_one_is_made_anew(bench):
 
 
 def test_a_data_partition_whose_head_is_damaged_is_mended_or_made_anew(bench):
-    """Before the first start there is no second head that could mend it."""
     guest = bench.guests[0]
+    partition(guest)
     start = data_partition(guest)
     with open(guest.card, "r+b") as card:
         # All of the superblock but the number by which it is known.
@@ -144,7 +153,7 @@ def test_a_card_that_fails_for_a_while_keeps_what_is_on_it(bench):
         identity = bench.wait_until(lambda: guest.status().node_id, "it runs", BOOT)
         guest.run("echo '<p>This is mine</p>' >/data/bramble/site/mine.html; systemctl reload bramble")
         bench.wait_until(lambda: "This is mine" in page(guest, "/mine.html"), "a new page is served", BOOT)
-        block = int(guest.run("dumpe2fs /dev/vda3 2>/dev/null | sed -n '/Inode table at/{s/.*at \\([0-9]*\\).*/\\1/p;q}'"))
+        block = int(guest.run("dumpe2fs /dev/vda4 2>/dev/null | sed -n '/Inode table at/{s/.*at \\([0-9]*\\).*/\\1/p;q}'"))
         # With nothing left in the journal, as a card has it that was not written when it failed.
         guest.run("fsfreeze --freeze /data")
         error = {"event": "none", "iotype": "read", "errno": 5, "sector": data_partition(guest) + block * 8, "once": "off"}
@@ -168,15 +177,30 @@ def test_a_card_that_fails_for_a_while_keeps_what_is_on_it(bench):
             bench.wait_until(lambda: guest.status().report["floating"][0]["priority"] == priority, f"its priority is {priority}", BOOT)
 
 
-def test_no_data_partition_at_all(bench):
+def test_a_card_that_is_flashed_again_forgets_its_data(bench):
+    """The image ends long before the data partition."""
+    guest = bench.guests[0]
+    guest.start()
+    guest.boot(BOOT)
+    identity = bench.wait_until(lambda: guest.status().node_id, "it runs", BOOT)
+    guest.run("touch /data/old; sync")
+    guest.kill()
+    subprocess.run(["dd", f"if={image()}", f"of={guest.card}", "bs=4M", "conv=notrunc", "status=none"], check=True)
+    guest.start()
+    guest.boot(BOOT)
+    assert bench.wait_until(lambda: guest.status().node_id, "it runs", BOOT) != identity
+    assert guest.run("findmnt -n -o FSTYPE /data; ls /data/old 2>/dev/null") == "ext4"
+
+
+def test_no_room_for_a_data_partition(bench):
     """A node from memory is better than none."""
     guest = bench.guests[0]
-    subprocess.run(["sfdisk", "--quiet", "--delete", guest.card, "3"], check=True)
+    os.truncate(guest.card, 2 << 30)
     with Dnsmasq(bench):
         guest.start()
         bench.wait_until(guest.shell.is_there, "it has a shell", BOOT)
         bench.wait_until(lambda: serves(guest), "it serves the page", BOOT)
-        bench.wait_until(lambda: any("partition" in warning for warning in guest.status().report["warnings"]), "it says so", BOOT)
+        bench.wait_until(lambda: any("too small" in warning for warning in guest.status().report["warnings"]), "it says so", BOOT)
 
 
 def test_a_machine_that_resets_itself_again_and_again_is_left_alone(keyed):
