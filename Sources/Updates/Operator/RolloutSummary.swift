@@ -97,15 +97,17 @@ public struct RolloutSummary: Hashable, Sendable {
         guard let plan = cluster.records.plan else { return (.idle, nil) }
         if let failure = cluster.failure(of: plan) { return (.failed, failure) }
         if cluster.records.cancelledPlan == plan.id { return (.cancelled, nil) }
-        if !cluster.awaitedNodes.isEmpty || nodes.contains(where: { $0.step == .fetching }) { return (.running, nil) }
-        let waiting = nodes.filter { $0.step == .waiting }.map { ($0, cluster.obstacle(for: $0.id, in: plan)) }
-        if waiting.contains(where: { $1 == nil }) {
-            guard let homes = cluster.view.homes, homes.own.activity != .running else { return (.running, nil) }
+        if !cluster.awaitedNodes.isEmpty { return (.running, nil) }
+        let pending = nodes.filter { $0.step == .waiting || $0.step == .fetching }
+            .map { (node: $0, obstacle: cluster.obstacle(for: $0.id, in: plan)) }
+        if pending.contains(where: { $0.obstacle == nil }) {
+            guard let homes = cluster.view.homes, homes.own.activity == .requesting else { return (.running, nil) }
             let other = homes.ahead.first.map { "The home \"\($0.name)\" updates first." }
             return (.waiting, other ?? "This home checks that no other home is updating.")
         }
-        if let (node, _) = waiting.first(where: { $1 == .lastInService }) { return (.needsConsent, node.detail) }
-        if let (node, _) = waiting.first { return (.waiting, node.detail) }
+        if let (node, obstacle) = pending.first {
+            return (obstacle == .lastInService ? .needsConsent : .waiting, obstacle?.explanation(for: node.name))
+        }
         guard let node = nodes.first(where: { $0.step == .delayed }) else { return (.finished, nil) }
         return (.waiting, "\(node.name) will try again. \(node.detail ?? "")")
     }
@@ -143,14 +145,16 @@ public struct RolloutSummary: Hashable, Sendable {
         guard update.plan == plan.id else { return (plan.isRollback ? .waiting : .fetching, nil) }
         if update.phase == .fetching { return (.fetching, nil) }
         if update.phase == .delayed { return (.delayed, problem) }
-        switch cluster.obstacle(for: member.id, in: plan) {
-        case nil: return (.waiting, nil)
-        case .unhealthy:
-            return (.waiting, "\(member.name) can't serve the site, so its new system couldn't be checked.")
-        case .lastInService:
-            return (.waiting, "\(member.name) is the last node in service. The site would be down during its restart.")
-        case .noQuorum:
-            return (.waiting, "Too many nodes have gone since the update began. Bring them back, or start it again.")
+        return (.waiting, cluster.obstacle(for: member.id, in: plan)?.explanation(for: member.name))
+    }
+}
+
+extension ClusterView.Obstacle {
+    fileprivate func explanation(for name: String) -> String {
+        switch self {
+        case .unhealthy: "\(name) can't serve the site, so its new system couldn't be checked."
+        case .lastInService: "No other node can serve the site, so it would be down while \(name) restarts."
+        case .noQuorum: "Too many nodes have gone since the update began. Bring them back, or start it again."
         }
     }
 }

@@ -13,8 +13,6 @@ public enum UpdateRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     case nothingToRollBack
     /// There is no plan with work left.
     case nothingRunning
-    /// Fewer than two nodes are in service, and the owner hasn't allowed downtime.
-    case needsConsent
 
     /// What happened, for the owner. The caller adds the command or the button that helps.
     public var description: String {
@@ -24,7 +22,6 @@ public enum UpdateRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .nothingToUpdate(let version): "No card needs version \(version). Nothing has changed."
         case .nothingToRollBack: "No card has an earlier system to go back to. Nothing has changed."
         case .nothingRunning: "No update is running."
-        case .needsConsent: "No other node can serve the site, so it will be down during the restart."
         }
     }
 }
@@ -57,7 +54,7 @@ public struct UpdateCommands {
         let voters = cluster.view.members.filter { $0.presence == .alive }.map(\.id)
         let plan = UpdatePlan(id: id, installing: bundle, isRetry: retries, voters: voters)
         guard systems.contains(where: { plan.target(for: $0) != nil }) else { throw .nothingToUpdate(bundle.version) }
-        try start(plan, allowsDowntime: allowsDowntime, into: &changes)
+        start(plan, allowsDowntime: allowsDowntime, into: &changes)
         return changes
     }
 
@@ -75,13 +72,23 @@ public struct UpdateCommands {
             starting.contains(version) || systems.contains(where: { $0.version == version && $0.fallback != nil })
         else { throw .nothingToRollBack }
         var changes = RecordChanges()
-        try start(UpdatePlan(id: id, leaving: version), allowsDowntime: allowsDowntime, into: &changes)
+        start(UpdatePlan(id: id, leaving: version), allowsDowntime: allowsDowntime, into: &changes)
         changes.block(BlockedVersion(version, cause: .rolledBack, reason: "It was rolled back."))
         return changes
     }
 
     /// Stops the plan. A node in a trial goes back, confirmed nodes stay as they are, and nothing is blocked.
-    public func cancel() throws(UpdateRefusal) -> RecordChanges { try mark(PlanMark.cancelled) }
+    ///
+    /// A rollback that no node has begun also loses its block.
+    public func cancel() throws(UpdateRefusal) -> RecordChanges {
+        var changes = try mark(PlanMark.cancelled)
+        if let plan = cluster.records.plan, let block = block(of: plan.version), block.cause == .rolledBack,
+            cluster.awaitedNodes.isEmpty, !systems.contains(where: { $0.other == plan.version })
+        {
+            changes.write(nil, to: block.key)
+        }
+        return changes
+    }
 
     /// Lets the running plan restart the last node in service, and try unhealthy nodes.
     public func allowDowntime() throws(UpdateRefusal) -> RecordChanges { try mark(PlanMark.downtimeAllowed) }
@@ -103,11 +110,7 @@ public struct UpdateCommands {
     }
 
     /// Writes a plan, and removes the records that earlier ones have left.
-    private func start(_ plan: UpdatePlan, allowsDowntime: Bool, into changes: inout RecordChanges)
-        throws(UpdateRefusal)
-    {
-        let usable = cluster.view.members.count { $0.isInService || cluster.isAwaited($0.id) }
-        guard allowsDowntime || usable > 1 || usable == 0 && plan.isRollback else { throw .needsConsent }
+    private func start(_ plan: UpdatePlan, allowsDowntime: Bool, into changes: inout RecordChanges) {
         if allowsDowntime { changes.write(PlanMark(plan: plan.id), to: PlanMark.downtimeAllowed) }
         changes.write(plan, to: UpdatePlan.key)
         let records = cluster.records

@@ -73,8 +73,9 @@ struct ClusterView {
     func obstacle(for node: NodeID, in plan: UpdatePlan) -> Obstacle? {
         guard hasQuorum(for: plan) else { return .noQuorum }
         guard records.planWithDowntime != plan.id else { return nil }
-        guard isHealthy(node) else { return plan.isRollback ? nil : .unhealthy }
-        return hasStandIn(node) ? nil : .lastInService
+        if plan.isRollback, !isHealthy(node) { return nil }
+        guard hasStandIn(node) else { return .lastInService }
+        return isHealthy(node) ? nil : .unhealthy
     }
 
     /// Until a node runs the version for good, more than half of the voters must be alive, or half with the first one.

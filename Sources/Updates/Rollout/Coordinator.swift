@@ -7,7 +7,7 @@ internal import Wire
 struct Coordinator: Sendable {
     private var goneSince: [NodeID: Instant] = [:]
     private var unreachableSince: [UInt64: Instant] = [:]
-    /// Since when this home has been requesting with no other home ahead of it.
+    /// Since when this home has been requesting or running with no other home ahead of it.
     private var firstInLineSince: Instant?
 
     mutating func step(
@@ -19,8 +19,8 @@ struct Coordinator: Sendable {
         unreachableSince = Self.track(ahead.filter { !$0.isReachable }.map(\.id), since: unreachableSince, at: now)
         let hasTimedOut = { (since: Instant?) in since.map { $0.duration(to: now) >= timing.absenceTimeout } ?? false }
         let isFirstInLine = ahead.allSatisfy { hasTimedOut(unreachableSince[$0.id]) }
-        let isRequesting = cluster.view.homes?.own.activity == .requesting
-        firstInLineSince = isFirstInLine && isRequesting ? firstInLineSince ?? now : nil
+        let isInLine = cluster.view.homes?.own.activity ?? .idle != .idle
+        firstInLineSince = isFirstInLine && isInLine ? firstInLineSince ?? now : nil
 
         guard cluster.view.isSynced, cluster.coordinator == cluster.view.node, let plan = cluster.records.plan else {
             return
@@ -34,8 +34,7 @@ struct Coordinator: Sendable {
                 actions.changes.block(block)
                 candidates = []
             }
-            let hasWaited = firstInLineSince.map { $0.duration(to: now) >= timing.homeDelay } ?? false
-            let mayRun = hasWaited || homes.own.activity == .running && isFirstInLine
+            let mayRun = firstInLineSince.map { $0.duration(to: now) >= timing.homeDelay } ?? false
             var report = HomeReport()
             if !awaited.isEmpty || mayRun && (!candidates.isEmpty || Self.isAnyFetching(cluster)) {
                 report.activity = .running

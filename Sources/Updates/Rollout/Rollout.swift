@@ -32,7 +32,7 @@ public struct Rollout: Sendable {
         coordinator.step(cluster, timing: timing, at: now, into: &actions)
         actions.keptBundle = records.plan?.bundle
         needsTicks =
-            updater.isActive
+            updater.isActive || view.homes?.own.activity ?? .idle != .idle
             || records.nodes.contains {
                 cluster.isAwaited($0.id) || $0.update.phase == .ready && cluster.isAlive($0.id)
             }
