@@ -10,6 +10,8 @@ struct Judge: Sendable {
     private struct Case {
         let probe: Probe
         var isSoaking = false
+        /// Whether the node has passed once. Until then it may still be starting.
+        var hasPassed = false
         var goodCount = 0
         var wrongCount = 0
         /// The first good sample with visitors since the last trouble.
@@ -58,19 +60,20 @@ struct Judge: Sendable {
             current.outageStart = nil
             if current.isSoaking { current.soakStart = current.soakStart ?? now }
             guard current.goodCount >= Self.samplesToPass else { return }
+            current.hasPassed = true
             let soak = probe.trial.isRollback ? .zero : timing.soak
             current.outcome = current.soakStart.map { $0.duration(to: now) >= soak } == true ? .soaked : .passed
             return
         case .unavailable(let text):
             let start = current.outageStart ?? now
             current.outageStart = start
-            let limit = current.isSoaking ? timing.outageLimit : timing.startupGrace
+            let limit = current.isSoaking && current.hasPassed ? timing.outageLimit : timing.startupGrace
             if start.duration(to: now) >= limit { (current.outcome, current.reason) = (.rejected, text) }
         case .different(let text):
             current.wrongCount += 1
             if current.wrongCount >= Self.samplesToReject { (current.outcome, current.reason) = (.rejected, text) }
         }
         (current.goodCount, current.soakStart) = (0, nil)
-        if current.outcome == .soaked { current.outcome = .passed }
+        if current.outcome != .rejected { current.outcome = .doubted }
     }
 }

@@ -31,7 +31,9 @@ public struct UpdateCommands {
     private let cluster: ClusterView
 
     /// Creates the commands for the present view.
-    public init(_ view: RolloutView) { cluster = ClusterView(view) }
+    public init(_ view: RolloutView) { self.init(ClusterView(view)) }
+
+    init(_ cluster: ClusterView) { self.cluster = cluster }
 
     /// Returns the block of a version, which a daily check must not offer; nil if it isn't blocked.
     public func block(of version: SystemVersion) -> BlockedVersion? { cluster.records.block(of: version) }

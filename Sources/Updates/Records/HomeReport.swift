@@ -15,6 +15,8 @@ public struct HomeReport: Hashable, Sendable {
     var activity = Activity.idle
     /// The newest versions that have failed or were rolled back in that home.
     var blocked: [BlockedVersion] = []
+    /// The bundle of an update that has finished in that home. The other homes then install it, too.
+    var finished: UpdateBundle?
 
     /// Creates the report of a home that has never updated.
     public init() {}
@@ -24,6 +26,7 @@ public struct HomeReport: Hashable, Sendable {
         var reader = ByteReader(bytes)
         activity = try reader.readCase()
         blocked = try reader.readList(limit: Self.maxBlockCount, BlockedVersion.init(from:))
+        finished = try reader.readOptional(UpdateBundle.init(from:))
     }
 
     /// The bytes to pass to the other homes.
@@ -31,6 +34,7 @@ public struct HomeReport: Hashable, Sendable {
         var writer = ByteWriter()
         writer.writeInteger(activity.rawValue)
         writer.writeList(blocked) { $1.write(to: &$0) }
+        writer.writeOptional(finished) { $1.write(to: &$0) }
         return writer.bytes
     }
 }
@@ -45,7 +49,11 @@ public struct HomeReports: Sendable {
         let isReachable: Bool
 
         /// Describes a home by the value of its ID, its name, its last report, and whether a link to it is up.
-        public init(id: UInt64, name: String, report: HomeReport, isReachable: Bool) {
+        ///
+        /// A home that only follows takes turns with this one, but can neither block nor start an update here.
+        public init(id: UInt64, name: String, report: HomeReport, isReachable: Bool, followsOnly: Bool = false) {
+            var report = report
+            if followsOnly { (report.blocked, report.finished) = ([], nil) }
             (self.id, self.name, self.report, self.isReachable) = (id, name, report, isReachable)
         }
     }

@@ -19,6 +19,19 @@ public struct UpdateBundle: Hashable, Sendable {
         else { return nil }
         (self.version, self.compatible, self.digest, self.size) = (version, compatible, digest, size)
     }
+
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        let bundle = Self(
+            version: try SystemVersion(from: &reader), compatible: try reader.readString(),
+            digest: try reader.readString(), size: try reader.readInteger())
+        guard let bundle else { throw .badValue }
+        self = bundle
+    }
+
+    func write(to writer: inout ByteWriter) {
+        for text in [version.text, compatible, digest] { writer.writeString(text) }
+        writer.writeInteger(size)
+    }
 }
 
 /// The owner's last order: an update or a rollback. It stays after the rollout, so that late nodes catch up.
@@ -57,15 +70,8 @@ public struct UpdatePlan: RecordValue {
     /// Decodes a plan.
     public init(from reader: inout ByteReader) throws(DecodeError) {
         id = try reader.readInteger()
-        let version = try SystemVersion(from: &reader)
-        self.version = version
-        bundle = try reader.readOptional { (reader) throws(DecodeError) in
-            let bundle = UpdateBundle(
-                version: version, compatible: try reader.readString(), digest: try reader.readString(),
-                size: try reader.readInteger())
-            guard let bundle else { throw .badValue }
-            return bundle
-        }
+        bundle = try reader.readOptional(UpdateBundle.init(from:))
+        if let bundle { version = bundle.version } else { version = try SystemVersion(from: &reader) }
         isRetry = try reader.readFlag()
         voters = try reader.readList(limit: Self.maxVoterCount) { (reader) throws(DecodeError) in
             try reader.readNodeID()
@@ -75,12 +81,8 @@ public struct UpdatePlan: RecordValue {
     /// Encodes the plan.
     public func write(to writer: inout ByteWriter) {
         writer.writeInteger(id)
-        writer.writeString(version.text)
-        writer.writeOptional(bundle) { writer, bundle in
-            writer.writeString(bundle.compatible)
-            writer.writeString(bundle.digest)
-            writer.writeInteger(bundle.size)
-        }
+        writer.writeOptional(bundle) { $1.write(to: &$0) }
+        if bundle == nil { writer.writeString(version.text) }
         writer.writeFlag(isRetry)
         writer.writeList(voters) { $0.writeNodeID($1) }
     }

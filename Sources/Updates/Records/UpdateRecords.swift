@@ -48,6 +48,8 @@ public struct RecordChanges: Sendable {
     /// Performs the writes.
     public func apply(to replica: inout RecordReplica) { for change in changes { change(&replica) } }
 
+    mutating func append(_ other: RecordChanges) { changes += other.changes }
+
     mutating func write<Value>(_ value: Value?, to key: RecordKey<Value>) {
         changes.append { $0.write(value, to: key) }
     }

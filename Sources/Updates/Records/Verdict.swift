@@ -14,6 +14,8 @@ struct Verdict: RecordValue {
         case rejected
         /// The node has been gone for so long that nobody waits for it.
         case lost
+        /// The last sample showed trouble. The node waits, whatever the other judges say.
+        case doubted
 
         var isFailure: Bool { self == .rejected || self == .lost }
     }

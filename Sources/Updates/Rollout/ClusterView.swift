@@ -83,9 +83,11 @@ struct ClusterView {
     private func hasQuorum(for plan: UpdatePlan) -> Bool {
         let votes = 2 * plan.voters.count(where: isAlive)
         return votes > plan.voters.count || votes == plan.voters.count && plan.voters.first.map(isAlive) ?? true
-            || records.nodes.contains {
-                $0.update.system?.version == plan.version && $0.update.system?.isTrial == false
-            }
+            || isConfirmedSomewhere(plan.version)
+    }
+
+    func isConfirmedSomewhere(_ version: SystemVersion) -> Bool {
+        records.nodes.contains { $0.update.system?.version == version && $0.update.system?.isTrial == false }
     }
 
     /// Blocks the version of a failed trial, unless it was a rollback or the owner has retried it since.

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Wire
 
 /// Hands out turns, gives up on lost nodes, and takes turns with the linked homes.
@@ -22,13 +23,15 @@ struct Coordinator: Sendable {
         let isInLine = cluster.view.homes?.own.activity ?? .idle != .idle
         firstInLineSince = isFirstInLine && isInLine ? firstInLineSince ?? now : nil
 
-        guard cluster.view.isSynced, cluster.coordinator == cluster.view.node, let plan = cluster.records.plan else {
-            return
+        guard cluster.view.isSynced, cluster.coordinator == cluster.view.node else { return }
+        var candidates = Self.candidates(cluster)
+        if candidates.isEmpty, awaited.isEmpty, let changes = Self.followOtherHomes(cluster) {
+            return actions.changes.append(changes)
         }
+        guard let plan = cluster.records.plan else { return }
         for node in awaited where hasTimedOut(goneSince[node]) {
             Self.giveUp(on: node, cluster, into: &actions.changes)
         }
-        var candidates = Self.candidates(cluster)
         if let homes = cluster.view.homes {
             if !candidates.isEmpty, let block = Self.foreignBlock(of: plan, in: homes) {
                 actions.changes.block(block)
@@ -40,6 +43,8 @@ struct Coordinator: Sendable {
                 report.activity = .running
             } else if !candidates.isEmpty {
                 report.activity = .requesting
+            } else if cluster.isConfirmedSomewhere(plan.version) {
+                report.finished = cluster.activePlan?.bundle
             }
             report.blocked = Array(
                 cluster.records.blocked.filter { $0.cause != .otherHome }.prefix(HomeReport.maxBlockCount))
@@ -71,6 +76,19 @@ struct Coordinator: Sendable {
 
     private static func isAnyFetching(_ cluster: ClusterView) -> Bool {
         cluster.records.nodes.contains { $0.update.phase == .fetching && cluster.isAlive($0.id) }
+    }
+
+    /// Returns the start of an update that another home has finished, if it is newer than this home's plan.
+    private static func followOtherHomes(_ cluster: ClusterView) -> RecordChanges? {
+        let others = cluster.view.homes?.others ?? []
+        let blocked = others.flatMap(\.report.blocked).map(\.version)
+        for bundle in others.filter(\.isReachable).compactMap(\.report.finished).sorted(by: { $0.version > $1.version })
+        where !blocked.contains(bundle.version) && cluster.records.plan.map({ $0.version < bundle.version }) ?? true {
+            let id = Checksum64.of(bundle.digest.utf8)
+            let changes = try? UpdateCommands(cluster).update(to: bundle, id: id, allowsDowntime: false, retries: false)
+            if let changes { return changes }
+        }
+        return nil
     }
 
     private static func foreignBlock(of plan: UpdatePlan, in homes: HomeReports) -> BlockedVersion? {

@@ -223,7 +223,10 @@ struct NodeUpdater: Sendable {
             if isAcknowledged { actions.task = .revert }
             return
         }
-        let approvals = verdicts.filter { $0.starts == trial.starts }.map(\.outcome)
+        // A judge whose own app is down approves a broken one, so the doubt of another judge counts more.
+        let (current, judges) = (verdicts.filter { $0.starts == trial.starts }, cluster.judges(of: node))
+        let isDoubted = current.contains { $0.outcome == .doubted && judges.contains($0.judge) }
+        let approvals = isDoubted ? [] : current.map(\.outcome).filter { $0 != .doubted }
         let isFit = cluster.isHealthy(node) && (trial.referee == .itself || cluster.hasLivePeer)
         if own.phase == .checking {
             if isFit, !approvals.isEmpty { enter(.soaking, at: now) }
