@@ -17,6 +17,8 @@ public struct HomeReport: Hashable, Sendable {
     var blocked: [BlockedVersion] = []
     /// The bundle of an update that has finished in that home. The other homes then install it, too.
     var finished: UpdateBundle?
+    /// The version that the home is installing while it is `running`.
+    var installing: SystemVersion?
 
     /// Creates the report of a home that has never updated.
     public init() {}
@@ -27,6 +29,7 @@ public struct HomeReport: Hashable, Sendable {
         activity = try reader.readCase()
         blocked = try reader.readList(limit: Self.maxBlockCount, BlockedVersion.init(from:))
         finished = try reader.readOptional(UpdateBundle.init(from:))
+        installing = try reader.readVersion()
     }
 
     /// The bytes to pass to the other homes.
@@ -35,6 +38,7 @@ public struct HomeReport: Hashable, Sendable {
         writer.writeInteger(activity.rawValue)
         writer.writeList(blocked) { $1.write(to: &$0) }
         writer.writeOptional(finished) { $1.write(to: &$0) }
+        writer.writeVersion(installing)
         return writer.bytes
     }
 }
@@ -53,7 +57,7 @@ public struct HomeReports: Sendable {
         /// A home that only follows takes turns with this one, but can neither block nor start an update here.
         public init(id: UInt64, name: String, report: HomeReport, isReachable: Bool, followsOnly: Bool = false) {
             var report = report
-            if followsOnly { (report.blocked, report.finished) = ([], nil) }
+            if followsOnly { (report.blocked, report.finished, report.installing) = ([], nil, nil) }
             (self.id, self.name, self.report, self.isReachable) = (id, name, report, isReachable)
         }
     }

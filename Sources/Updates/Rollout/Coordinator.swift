@@ -33,14 +33,15 @@ struct Coordinator: Sendable {
             Self.giveUp(on: node, cluster, into: &actions.changes)
         }
         if let homes = cluster.view.homes {
-            if !candidates.isEmpty, let block = Self.foreignBlock(of: plan, in: homes) {
+            let lost = ahead.filter { hasTimedOut(unreachableSince[$0.id]) }
+            if !candidates.isEmpty, let block = Self.foreignBlock(of: plan, in: homes, lost: lost) {
                 actions.changes.block(block)
                 candidates = []
             }
             let mayRun = firstInLineSince.map { $0.duration(to: now) >= timing.homeDelay } ?? false
             var report = HomeReport()
             if !awaited.isEmpty || mayRun && (!candidates.isEmpty || Self.isAnyFetching(cluster)) {
-                report.activity = .running
+                (report.activity, report.installing) = (.running, plan.bundle?.version)
             } else if !candidates.isEmpty {
                 report.activity = .requesting
             } else if cluster.isConfirmedSomewhere(plan.version) {
@@ -91,14 +92,19 @@ struct Coordinator: Sendable {
         return nil
     }
 
-    private static func foreignBlock(of plan: UpdatePlan, in homes: HomeReports) -> BlockedVersion? {
+    /// Returns a block if another home has blocked the plan's version, or was lost while it installed it.
+    private static func foreignBlock(of plan: UpdatePlan, in homes: HomeReports, lost: [HomeReports.Other])
+        -> BlockedVersion?
+    {
         guard !plan.isRollback, !plan.isRetry else { return nil }
-        for home in homes.others {
-            guard let block = home.report.blocked.first(where: { $0.version == plan.version }) else { continue }
-            return BlockedVersion(
-                plan.version, cause: .otherHome, reason: "In the home \"\(home.name)\": \(block.reason)")
+        let reported = homes.others.flatMap { home in
+            home.report.blocked.filter { $0.version == plan.version }.map {
+                "In the home \"\(home.name)\": \($0.reason)"
+            }
         }
-        return nil
+        let suspected = lost.filter { $0.report.installing == plan.version }
+            .map { "The home \"\($0.name)\" went offline while it installed this version." }
+        return (reported + suspected).first.map { BlockedVersion(plan.version, cause: .otherHome, reason: $0) }
     }
 
     private static func giveUp(on node: NodeID, _ cluster: ClusterView, into changes: inout RecordChanges) {

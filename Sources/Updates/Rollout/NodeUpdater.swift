@@ -17,6 +17,8 @@ struct NodeUpdater: Sendable {
     private var fetched: String?
     private var installed: String?
     private var backoff = TaskBackoff()
+    /// A task that has just ended and may be wanted again at once. The daemon only starts a task when the value changes.
+    private var endedTask: RolloutTask?
 
     var isActive: Bool { own.phase != .idle && own.phase != .failed }
 
@@ -74,7 +76,8 @@ struct NodeUpdater: Sendable {
         case .restarting where isAcknowledged: actions.task = .restart
         default: break
         }
-        if backoff.isWaiting(at: now) { actions.task = nil }
+        if backoff.isWaiting(at: now) || actions.task == endedTask { actions.task = nil }
+        endedTask = nil
         actions.isDrained = wantsDrain(cluster)
         actions.isUpdating = own.phase.isOut
         drainStart = actions.isDrained ? drainStart ?? now : nil
@@ -90,6 +93,7 @@ struct NodeUpdater: Sendable {
     }
 
     mutating func taskEnded(_ task: RolloutTask, error: String?, timing: RolloutTiming, at now: Instant) {
+        if error != nil || ![.restart, .confirm, .revert].contains(task) { endedTask = task }
         if let error {
             backoff.fail(task, error: error, firstDelay: timing.retryDelay, at: now)
             if case .install = task { fetched = nil }
