@@ -15,7 +15,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
             PYTHONDONTWRITEBYTECODE=1
 SOURCES  := Package.swift Sources Tests
 
-.PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover fuzz \
+.PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover simulate-update fuzz \
         lab conformance test-slow test-homes test-dashboard test-deploy test-update test-mixed cross test-cross deb image image-base card-test card-test-old system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
@@ -90,6 +90,9 @@ simulate: setup ## random trouble for many clusters (SEEDS=1000 NODES=2-50 LENGT
 
 simulate-failover: setup ## random faults for DNS failover between homes (SEEDS=10000; SEED=7: this one, with its log)
 	$(if $(SEED),FAILOVER_SEED=$(SEED)) $(if $(SEEDS),FAILOVER_SEEDS=$(SEEDS)) $(SWIFT) test --filter FailoverSimulationTests/seeds
+
+simulate-update: setup ## random faults during updates of the cards (SEEDS=10000; SEED=7: this one, with its log)
+	$(if $(SEED),UPDATE_SEED=$(SEED)) $(if $(SEEDS),UPDATE_SEEDS=$(SEEDS)) $(SWIFT) test --filter UpdateSimulationTests/seeds
 
 fuzz: setup ## hostile bytes for every decoder (SECONDS=60 TARGET=arp INPUT=file)
 	@SWIFT="$(SWIFT)" nice Tests/Fuzz/run $(if $(SECONDS),--seconds $(SECONDS)) $(if $(TARGET),--target $(TARGET)) \

@@ -188,6 +188,9 @@ let tests: [Target] = [
         name: "BackupsTests",
         dependencies: ["Backups", "LinuxPlatform", "Publishing", "Releases", "ClusterState", "Wire"],
         exclude: ["Fixtures"], swiftSettings: tested),
+    .testTarget(name: "UpdatesTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: tested),
+    .testTarget(
+        name: "UpdateSimulationTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: simulated),
     .testTarget(name: "DNSSimulationTests", dependencies: ["Homes", "Wire"], swiftSettings: simulated),
     .testTarget(
         name: "HomeLinkTests",
