@@ -40,6 +40,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         gitAddress, fetchResponse,
         webhook, jobsMessage, bucketKeys,
         alertInputs,
+        updateRecords, systemVersions,
         nightlyName, storageResponse,
         telemetryMessage, eventFile,
         ownerRecord, failoverReport, sourceState,
