@@ -15,8 +15,8 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
             PYTHONDONTWRITEBYTECODE=1
 SOURCES  := Package.swift Sources Tests
 
-.PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-mixed cross test-cross deb image image-base card-test card-test-old system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+.PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover simulate-update fuzz \
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -43,6 +43,9 @@ setup-deb: setup-cross
 setup-image: setup-deb
 	@.ci/setup image
 
+setup-dist: setup-image
+	@.ci/setup dist
+
 setup-qemu: setup-lab setup-image
 	@.ci/setup qemu
 
@@ -50,7 +53,7 @@ setup-system: setup-lab setup-deb
 	@.ci/setup system
 
 setup-here: setup-lab
-	@.ci/setup lint deb system
+	@.ci/setup lint deb system dist dist-test
 
 build: setup ## build for debugging
 	$(SWIFT) build
@@ -138,7 +141,7 @@ test-mixed: setup-lab $(if $(BRAMBLE),,program) $(if $(OLD),,$(OLD_TREE)/$(DEBUG
 ARCH     ?= arm64
 # Root finds the compiler where it is: the `swift` that swiftly puts on a user's PATH wants that user's settings.
 TOOLCHAIN = $(shell $(SWIFT) -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/lib/swift".*|\1/bin|p')
-FOR_ARCH  = $(AS_ROOT) env PATH="$(TOOLCHAIN):$$PATH" ARCH="$(ARCH)"
+FOR_ARCH  = $(AS_ROOT) env PATH="$(TOOLCHAIN):$$PATH" ARCH="$(ARCH)" BRAMBLE_REBUILD="$(BRAMBLE_REBUILD)"
 
 cross: setup-cross ## cross-compile for Debian 13: .build/arm64/bramble (ARCH=amd64: for a PC)
 	@$(FOR_ARCH) image/cross/make
@@ -171,6 +174,25 @@ image: setup-image ## the image for all cards, and their update: .build/arm64/br
 # Made beside the program, for neither needs two processors all the time.
 image-base: setup-image
 	@$(ON_BASE) image/card/make base
+
+dist: setup-dist ## all files of a release, on Raspberry Pi's kernel: .build/dist (DIST_URL=address: where they will be served; BASE=debian)
+	@image/dist/make --check
+	@$(MAKE) --no-print-directory image BASE=$(or $(BASE),raspios) QUICK=
+	@$(MAKE) --no-print-directory deb ARCH=amd64
+	@image/dist/make
+
+# The steps of .github/workflows/release.yml.
+dist-github:
+	@image/dist/github-build
+
+dist-publish:
+	@.ci/setup github
+	@image/dist/github-publish "$$TAG"
+
+test-dist: setup-dist ## `make dist` with stand-ins for Raspberry Pi's packages, half an hour (DEB=file: this arm64 package)
+	@.ci/setup dist-test
+	@$(if $(DEB),,$(MAKE) --no-print-directory deb ARCH=arm64)
+	@DEB="$(abspath $(DEB))" Tests/run dist dist-raspios
 
 # The image of another commit will not do, unless it is named: IMAGE=file.
 IS_IMAGE = [ -n "$(IMAGE)" ] || [ -e ".build/arm64/bramble-$$(image/version . | tr '~' -)-arm64.img" ]
