@@ -1,0 +1,44 @@
+# Builds and publishes a release for each version tag, and rebuilds the newest one monthly with Debian's security fixes.
+# See docs/release.md. Tests/Dist/test_github.py runs these steps against a stand-in for GitHub.
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+  schedule:
+    - cron: "17 4 2 * *"
+  workflow_dispatch:
+
+permissions:
+  contents: write
+
+concurrency: release
+
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    # The build needs Debian, and mounts file systems in its chroots.
+    container:
+      image: swift:6.3-bookworm
+      options: --privileged
+    steps:
+      - name: Install make
+        run: apt-get -qq update && apt-get -qq -y install make
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Build
+        id: build
+        run: make dist-github
+        env:
+          SECRET_SIGNING_KEY: ${{ secrets.SIGNING_KEY }}
+          SECRET_APT_KEY: ${{ secrets.APT_KEY }}
+          SECRET_ALSO_TRUST: ${{ secrets.ALSO_TRUST }}
+      - name: Publish
+        if: steps.build.outputs.tag
+        run: make dist-publish
+        env:
+          TAG: ${{ steps.build.outputs.tag }}
+          GH_TOKEN: ${{ github.token }}
