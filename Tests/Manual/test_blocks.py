@@ -17,7 +17,8 @@ def not_covered(blocks: list[Block], named: list[tuple[str, str]]) -> list[Block
 
 @pytest.fixture(scope="module")
 def used() -> list[tuple[str, str]]:
-    files = [path for folder in ("Lab", "Manual", "System") for path in (PROJECT / "Tests" / folder).glob("test_*.py")]
+    folders = ("Dist", "Lab", "Manual", "System")
+    files = [path for folder in folders for path in (PROJECT / "Tests" / folder).glob("test_*.py")]
     return [use for path in files for use in uses(path.parent.name, path.read_text(encoding="utf-8"))]
 
 

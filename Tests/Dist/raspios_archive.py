@@ -1,0 +1,121 @@
+"""A stand-in for Raspberry Pi's apt archive, with the names, dependencies, paths and hooks of its packages.
+
+They follow RPi-Distro/firmware (raspi-firmware) and the package of kernel 6.18. Kernel and firmware are placeholders.
+"""
+
+import functools
+import subprocess
+import threading
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+KERNEL, VERSION = "6.18.60+rpt-rpi-v8", "1:6.18.60-1+rpt1"
+FIRMWARE = ["bootcode.bin", "LICENCE.broadcom"] + [
+    name
+    for variant in ("", "_cd", "_db", "_x", "4", "4cd", "4db", "4x")
+    for name in (f"start{variant}.elf", f"fixup{variant}.dat")
+]
+BOARDS = ["2710-rpi-3-b", "2710-rpi-3-b-plus", "2710-rpi-zero-2-w", "2711-rpi-4-b", "2711-rpi-cm4", "2712-rpi-5-b"]
+TREES = [f"bcm{board}.dtb" for board in BOARDS]
+OVERLAYS = ["README", "overlay_map.dtb", "bcm2712d0.dtbo", "disable-bt.dtbo"]
+CONFIG = "".join(
+    [f"CONFIG_{name}=y\n" for name in "ARM64_4K_PAGES RD_ZSTD SQUASHFS_ZSTD VFAT_FS EXT4_FS BLK_DEV_LOOP".split()]
+    + [f"CONFIG_{name}=m\n" for name in "SQUASHFS OVERLAY_FS DM_VERITY NF_TABLES".split()]
+)
+
+# Both hooks write nothing but copies, ignore other kernels, and want a mounted partition outside of a chroot.
+HOOK = """#!/bin/sh -e
+exec </dev/null >&2
+ischroot || mountpoint -q /boot/firmware
+. /etc/default/raspi-firmware
+case $1 in *-rpi-v8) ;; *) echo "unsupported version ($1)"; exit 0 ;; esac
+"""
+KERNEL_HOOK = f"""{HOOK}
+case $DEB_MAINT_PARAMS in *configure*) ;; *) exit 0 ;; esac
+[ "${{KERNEL:-auto}}" = auto ] || exit 0
+rsync -rt "/usr/lib/modules/$1/dtb/broadcom/" "/usr/lib/modules/$1/dtb/overlays" /boot/firmware/
+cp "$2" /boot/firmware/kernel8.img
+"""
+INITRAMFS_HOOK = HOOK + '[ "${INITRAMFS:-auto}" != auto ] || cp "$2" /boot/firmware/initramfs8\n'
+FIRMWARE_POSTINST = """#!/bin/sh -e
+mkdir -p /boot/firmware/overlays
+cp /usr/lib/raspi-firmware/* /boot/firmware/
+DEB_MAINT_PARAMS=configure /etc/kernel/postinst.d/z50-raspi-firmware
+"""
+KERNEL_POSTINST = f"""#!/bin/sh -e
+depmod {KERNEL}
+linux-update-symlinks install {KERNEL} /boot/vmlinuz-{KERNEL}
+DEB_MAINT_PARAMS="$*" run-parts --exit-on-error --arg={KERNEL} --arg=/boot/vmlinuz-{KERNEL} /etc/kernel/postinst.d
+"""
+
+
+def placeholders(folder: str, names: list[str]) -> dict[str, str]:
+    return {f"{folder}/{name}": f"Raspberry Pi's {name}\n" for name in names}
+
+
+def add_package(archive: Path, name: str, version: str, depends: str = "", files: dict[str, str] | None = None) -> None:
+    """Builds a package into the archive's pool. Files in /etc are conffiles."""
+    control = f"Package: {name}\nVersion: {version}\nArchitecture: arm64\nMaintainer: Ann\nDescription: stand-in\n"
+    files = (files or {}) | {"DEBIAN/control": control + (f"Depends: {depends}\n" if depends else "")}
+    files["DEBIAN/conffiles"] = "".join(f"/{path}\n" for path in files if path.startswith("etc/"))
+    tree = archive / "trees" / name
+    for path, text in files.items():
+        (tree / path).parent.mkdir(parents=True, exist_ok=True)
+        (tree / path).write_text(text)
+        (tree / path).chmod(0o755 if text.startswith("#!") else 0o644)
+    (archive / "pool").mkdir(exist_ok=True)
+    command = ["dpkg-deb", "--root-owner-group", "--build", tree, archive / "pool"]
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+
+
+def sign(archive: Path, origin: str) -> None:
+    """Writes the lists, key.asc and key.gpg. As in the original, the key's self-signature uses SHA-1."""
+    script = f"""
+    export GNUPGHOME=$(mktemp -d); trap 'gpgconf --kill gpg-agent; rm -rf "$GNUPGHOME"' EXIT
+    gpg --batch --passphrase '' --cert-digest-algo SHA1 --allow-weak-key-signatures \
+      --quick-gen-key Archive rsa2048 sign never
+    gpg --export >key.gpg; gpg --armor --export >key.asc
+    mkdir -p dists/trixie/main/binary-arm64
+    apt-ftparchive packages pool >dists/trixie/main/binary-arm64/Packages
+    release=$(apt-ftparchive release dists/trixie)
+    printf 'Origin: {origin}\\nSuite: stable\\nCodename: trixie\\nComponents: main\\nArchitectures: arm64\\n%s\\n' \
+      "$release" | gpg --digest-algo SHA512 --clearsign >dists/trixie/InRelease"""
+    subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=archive, check=True)
+
+
+def make_archive(archive: Path) -> None:
+    modules = f"usr/lib/modules/{KERNEL}"
+    kernel = {
+        f"boot/vmlinuz-{KERNEL}": "Raspberry Pi's kernel\n",
+        "DEBIAN/postinst": KERNEL_POSTINST,
+        **{f"{modules}/modules.{name}": "" for name in ("order", "builtin", "builtin.modinfo")},
+        **placeholders(f"{modules}/dtb/broadcom", TREES),
+        **placeholders(f"{modules}/dtb/overlays", OVERLAYS),
+    }
+    firmware = {
+        "etc/default/raspi-firmware": "#KERNEL=auto\n",
+        "etc/kernel/postinst.d/z50-raspi-firmware": KERNEL_HOOK,
+        "etc/initramfs/post-update.d/z50-raspi-firmware": INITRAMFS_HOOK,
+        "DEBIAN/postinst": FIRMWARE_POSTINST,
+        **placeholders("usr/lib/raspi-firmware", FIRMWARE),
+    }
+    wifi = placeholders("usr/lib/firmware/brcm", ["brcmfmac43436-sdio.bin"])
+    add_package(archive, f"linux-base-{KERNEL}", VERSION, files={f"boot/config-{KERNEL}": CONFIG})
+    needs = f"linux-base-{KERNEL}, kmod, linux-base, initramfs-tools | linux-initramfs-tool"
+    add_package(archive, f"linux-image-{KERNEL}", VERSION, needs, kernel)
+    add_package(archive, "linux-base-rpi-v8", VERSION, f"linux-base-{KERNEL}")
+    add_package(archive, "linux-image-rpi-v8", VERSION, f"linux-base-rpi-v8, linux-image-{KERNEL} (= {VERSION})")
+    add_package(archive, "raspi-firmware", "1:1.20260408-1", "dosfstools", firmware)
+    add_package(archive, "firmware-brcm80211", "1:20241210-1+rpt4", files=wifi)
+    # The image must have none of these. They are empty, so a build that takes one breaks.
+    add_package(archive, "linux-image-rpi-2712", VERSION)
+    for name in ("libc6", "initramfs-tools", "wpasupplicant"):
+        add_package(archive, name, "9:1+rpt1")
+    sign(archive, "Raspberry Pi Foundation")
+
+
+def serve(archive: Path) -> tuple[ThreadingHTTPServer, str]:
+    """Serves a folder on this machine until `shutdown`. Returns the server and its URL."""
+    server = ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(SimpleHTTPRequestHandler, directory=archive))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return server, f"http://127.0.0.1:{server.server_port}"
