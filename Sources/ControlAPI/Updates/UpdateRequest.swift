@@ -13,13 +13,11 @@ public struct UpdateRequest: Codable, Hashable, Sendable {
         case cancel
         /// Starts the other slot on the nodes, one after the other, and blocks the version that they leave.
         case rollback
-        /// Between nodes: returns whether this node has the bundle `digest`.
-        case bundle
         /// Between nodes: returns this node's own entry of the status.
         case local
 
         /// Whether one node sends it to another.
-        public var isBetweenNodes: Bool { [.bundle, .local].contains(self) }
+        public var isBetweenNodes: Bool { self == .local }
     }
 
     /// The maximum length of `url` in bytes.
@@ -54,14 +52,23 @@ public struct UpdateRequest: Codable, Hashable, Sendable {
         if let digest, digest.utf8.count != 64 || !digest.allSatisfy("0123456789abcdef".contains) {
             return "the \"digest\" must be a SHA-256: 64 hexadecimal digits in lower case"
         }
-        if action == .bundle, digest == nil { return "the \"digest\" is missing" }
         guard let url else { return nil }
         guard digest == nil else { return "give either a \"digest\" or a \"url\"" }
         guard url.utf8.count <= Self.maxURLLength else { return "the URL is longer than \(Self.maxURLLength) bytes" }
         guard Self.isURL(url), url.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             return "the URL must begin with https:// or http://, and have only ASCII characters and no spaces"
         }
-        return nil
+        return Self.mistake(inName: String(url.prefix { $0 != "?" && $0 != "#" }))
+    }
+
+    /// Why a file with this name can't be a bundle, if it is one of the other files of a release.
+    public static func mistake(inName name: String) -> String? {
+        let (name, advice) = (name.lowercased(), "An update is a file whose name ends in .raucb")
+        if name.hasSuffix(".deb") { return "that's a package, which apt installs. \(advice)" }
+        if name.hasSuffix(".img") || name.hasSuffix(".img.xz") {
+            return "that's an image for flashing a card. \(advice)"
+        }
+        return name.hasSuffix(".json") ? "that's a list of updates, for the setting update.from. \(advice)" : nil
     }
 }
 
@@ -83,7 +90,7 @@ public struct BundleUpload: Codable, Hashable, Sendable {
 public struct UpdateReply: Codable, Hashable, Sendable {
     /// For a user's request: the status afterwards.
     public var status: UpdateStatus?
-    /// For an upload: the SHA-256 of the stored bundle. For `bundle`: the digest if the node has it, otherwise nil.
+    /// For an upload: the SHA-256 of the stored bundle.
     public var digest: String?
     /// For `local`: the node's own entry.
     public var node: UpdateStatus.Node?
