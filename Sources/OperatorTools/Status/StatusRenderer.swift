@@ -184,6 +184,7 @@ public struct StatusRenderer: Sendable {
         }
         if let dns = report.dns.flatMap({ DNSRenderer($0, terminal: terminal).summary }) { rows.append(("dns", dns)) }
         if let backup = report.backup { rows.append(("backup", NightlyText.summary(backup))) }
+        if let update = report.update { rows.append(("system", UpdateText.summary(update))) }
         if report.drops.total > 0 { rows.append(("dropped", droppedDatagramsText)) }
         return rows.flatMap { label, text in
             wrapped("\(label)\(String(repeating: " ", count: 13 - label.count))\(text)", .plain, indent: 13)

@@ -1,0 +1,69 @@
+public import ControlAPI
+internal import Settings
+
+/// Turns the polled statuses of one update into lines of a log, and decides how it has ended.
+public struct UpdateProgress: Sendable {
+    /// Why there is nothing more to wait for.
+    public enum Outcome: Hashable, Sendable {
+        /// All nodes that are on have the version.
+        case done
+        /// The update waits for the owner's answer.
+        case asking
+        /// The update has failed, was cancelled or is gone, as the text says.
+        case failed(String)
+    }
+
+    private var last: UpdateStatus?
+    private var hasLostDaemon = false
+    /// Nil while the update is running.
+    public private(set) var outcome: Outcome?
+
+    /// Creates a tracker that has seen no status.
+    public init() {}
+
+    /// Takes the next status, and returns an escaped line for each change.
+    public mutating func observe(_ status: UpdateStatus) -> [String] {
+        defer { (last, hasLostDaemon) = (status, false) }
+        if let last, !status.state.isActive, isOther(status, than: last) {
+            outcome = .failed("The update was interrupted. `sudo bramble update status` shows what the nodes run.")
+            return []
+        }
+        switch status.state {
+        case .downloading, .running, .unknown: outcome = nil
+        case .asking: outcome = .asking
+        case .idle, .done: outcome = .done
+        case .failed, .cancelled: outcome = .failed(TerminalText.escape(UpdateText.headline(status)))
+        }
+        // Until the rollout begins, the entries are those of the previous one.
+        guard status.state != .downloading, status.state.isActive || last != nil else { return [] }
+        let known = last?.state == .downloading ? [] : last?.nodes ?? []
+        var lines = status.nodes.compactMap { node -> String? in
+            guard node.phase != .idle, node.phase != .waiting,
+                node.phase != known.first(where: { $0.id == node.id })?.phase
+            else { return nil }
+            return "\(node.name): \(UpdateText.words(for: node.phase))"
+        }
+        if status.state == .running, let message = status.message, message != last?.message { lines.append(message) }
+        return lines.map(TerminalText.escape)
+    }
+
+    /// Records that the daemon hasn't answered, and returns a line the first time.
+    public mutating func observeSilence() -> [String] {
+        defer { hasLostDaemon = true }
+        return hasLostDaemon ? [] : ["This node doesn't answer, which is normal while it restarts. Waiting for it."]
+    }
+
+    /// The escaped text of the progress line: what changes too often for the log.
+    public var activity: String {
+        guard let last, !hasLostDaemon else { return "" }
+        if last.state == .downloading { return "downloading" + UpdateText.amount(of: last.download) }
+        let busy = last.nodes.filter { $0.percent != nil }.map { "\($0.name): \(UpdateText.activity(of: $0))" }
+        return TerminalText.escape(busy.joined(separator: "; "))
+    }
+
+    /// Whether an ended `status` is that of another update. A restart loses a download, and uncovers the one before.
+    private func isOther(_ status: UpdateStatus, than last: UpdateStatus) -> Bool {
+        if status.state == .idle { return true }
+        return last.state == .downloading ? hasLostDaemon : status.version != last.version
+    }
+}

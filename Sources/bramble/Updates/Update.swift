@@ -1,0 +1,151 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+import Settings
+
+struct Update: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Update the system on all cards, or go back to the previous one.",
+        discussion: """
+            Run it on any node. `bramble update --help` explains an update, and lists its options.
+
+            EXAMPLES
+              sudo bramble update bramble.raucb
+              sudo bramble update https://example.org/bramble.raucb
+              sudo bramble update status
+              sudo bramble update rollback
+            """,
+        subcommands: [UpdateInstall.self, Status.self, Continue.self, Cancel.self, Rollback.self],
+        defaultSubcommand: UpdateInstall.self)
+
+    /// Long enough for a node whose card is busy with an installation.
+    static let timeout = Duration.seconds(60)
+
+    static let exitStatusHelp = """
+        Exit status: 0 when it is done, 1 if it is refused, has failed or was cancelled, 2 if the daemon on this \
+        machine can't be reached, 3 if it would take the site down and waits for `bramble update continue`.
+        """
+
+    /// Sends a request, and returns the status after it.
+    static func send(_ request: UpdateRequest, _ options: SettingsOptions) throws -> UpdateStatus {
+        guard let status = try options.daemon.send(.update(request), timeout: timeout).update?.status else {
+            throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
+        }
+        return status
+    }
+
+    /// Prints a status as a table or as JSON.
+    static func show(_ status: UpdateStatus, _ options: SettingsOptions) throws {
+        try options.print(status) { UpdateText.report($0, terminal: .detect(descriptor: STDOUT_FILENO)) }
+    }
+
+    /// The options of the commands that start a rollout.
+    struct RolloutOptions: ParsableArguments {
+        @Flag(name: .shortAndLong, help: "Don't ask before the last healthy node restarts, which takes the site down.")
+        var yes = false
+
+        @Flag(name: .long, help: "Only start it, and don't wait until it has ended.")
+        var noWait = false
+
+        @OptionGroup var options: SettingsOptions
+
+        /// Fails with advice if no node has slots.
+        func requireSlots() throws {
+            guard try send(UpdateRequest(.status), options).nodes.allSatisfy({ $0.phase == .unsupported }) else {
+                return
+            }
+            let text = "no node has two system slots, so nothing was changed. " + UpdateText.withoutSlots
+            throw Output.report(ValidationError(text))
+        }
+
+        /// Sends the request, and follows the rollout unless `--no-wait` is given.
+        func start(_ request: UpdateRequest) throws {
+            var request = request
+            request.allowsDowntime = yes
+            let status = try send(request, options)
+            if noWait, [.downloading, .running].contains(status.state) { return try show(status, options) }
+            if !options.json, status.state.isActive {
+                Output.writeMessage(
+                    "Started. The nodes continue if this command ends, as it does when this Pi restarts. "
+                        + "`sudo bramble update status` shows how far they are.")
+            }
+            try UpdateMonitor(options: options).follow(from: status)
+        }
+    }
+
+    struct Status: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show each node's system, the progress of an update, and the blocked versions.",
+            discussion: """
+                It exits with 0 if the daemon answers. With --wait, it exits as `bramble update` does.
+
+                EXAMPLES
+                  sudo bramble update status
+                  sudo bramble update status --wait --json
+                """)
+
+        @Flag(name: .long, help: "Follow the running update until it has ended.")
+        var wait = false
+
+        @OptionGroup var options: SettingsOptions
+
+        func run() throws {
+            let status = try send(UpdateRequest(.status), options)
+            if wait { try UpdateMonitor(options: options).follow(from: status) } else { try show(status, options) }
+        }
+    }
+
+    struct Continue: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Let an update restart the last healthy node.",
+            discussion: """
+                An update waits for this if no other node could serve the site. The site is down until the node is \
+                back.
+
+                EXAMPLES
+                  sudo bramble update continue
+                """)
+
+        @OptionGroup var options: SettingsOptions
+
+        func run() throws { try show(try send(UpdateRequest(.proceed), options), options) }
+    }
+
+    struct Cancel: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Stop the running update.",
+            discussion: """
+                Nodes that are done keep the new system, and the others keep the old one. The version isn't blocked.
+
+                EXAMPLES
+                  sudo bramble update cancel
+                """)
+
+        @OptionGroup var options: SettingsOptions
+
+        func run() throws { try show(try send(UpdateRequest(.cancel), options), options) }
+    }
+
+    struct Rollback: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Go back to the system from before the last update.",
+            discussion: """
+                One node after the other restarts into its other slot. The version that they leave is blocked. Your \
+                sites and settings stay as they are: `bramble rollback` is the command for a site.
+
+                \(exitStatusHelp)
+
+                EXAMPLES
+                  sudo bramble update rollback
+                  sudo bramble update rollback --yes --json
+                """)
+
+        @OptionGroup var rollout: RolloutOptions
+
+        func run() throws {
+            try rollout.requireSlots()
+            try rollout.start(UpdateRequest(.rollback))
+        }
+    }
+}

@@ -1,0 +1,68 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import LinuxPlatform
+import OperatorTools
+import Settings
+
+struct UpdateInstall: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "install",
+        abstract: "Install a new system on all cards, one after the other. The word `install` is optional.",
+        usage: "bramble update [<options>] [<bundle>]",
+        discussion: """
+            Each node finishes its requests, installs the bundle into its other slot, and restarts. The other nodes \
+            check it. If it fails, it goes back, the update stops, and the version is blocked.
+
+            The update continues if you stop this command, or if this Pi restarts. `bramble update status` shows how \
+            far it is, and `bramble help update` lists the other commands. A node that was installed from the \
+            package gets its updates from apt instead.
+
+            \(Update.exitStatusHelp)
+
+            EXAMPLES
+              sudo bramble update bramble.raucb
+              sudo bramble update https://example.org/bramble.raucb
+              sudo bramble update --yes --json
+              ssh root@pi-oak.local bramble update - < bramble.raucb
+            """)
+
+    @Argument(help: "A .raucb file, its URL, or - for standard input. Default: what the setting update.from offers.")
+    var bundle: String?
+
+    @OptionGroup var rollout: Update.RolloutOptions
+
+    func validate() throws {
+        if bundle == "-", isatty(STDIN_FILENO) == 1 {
+            throw ValidationError("A bundle can't come from a terminal. Add `< FILE`, and use ssh without -t.")
+        }
+    }
+
+    func run() throws {
+        var request = UpdateRequest(.start, url: bundle.flatMap { UpdateRequest.isURL($0) ? $0 : nil })
+        if let problem = request.problem ?? bundle.flatMap(UpdateRequest.mistake(inName:)) {
+            throw Output.report(ValidationError("\(problem). Nothing was changed."))
+        }
+        try rollout.requireSlots()
+        if let bundle, request.url == nil { request.digest = try upload(bundle) }
+        try rollout.start(request)
+    }
+
+    private func upload(_ path: String) throws -> String {
+        let descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            let code = errno
+            let error = SystemError(operation: "open \(TerminalText.escape(path))", code: code)
+            throw Output.report(ValidationError("\(error). Nothing was changed."))
+        }
+        defer { close(descriptor) }
+        let progress = ProgressLine()
+        progress.show("reading and verifying the bundle")
+        do throws(PublishClient.Failure) {
+            defer { progress.clear() }
+            return try BundleClient(controlPath: rollout.options.daemon.controlPath).upload(descriptor)
+        } catch {
+            throw error.report()
+        }
+    }
+}
