@@ -166,6 +166,12 @@ static const dashboard_file files[] = {
 #embed "web/pages/start.css"
     NEXT("pages/start.js")
 #embed "web/pages/start.js"
+    NEXT("pages/updates.js")
+#embed "web/pages/updates.js"
+    NEXT("pages/updates/bundle.js")
+#embed "web/pages/updates/bundle.js"
+    NEXT("pages/updates/state.js")
+#embed "web/pages/updates/state.js"
     NEXT("router.js")
 #embed "web/router.js"
     NEXT("session.js")

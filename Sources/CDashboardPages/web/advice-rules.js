@@ -26,6 +26,7 @@ export const places = {
   mirrors: ["#/sites/mirrors", "the mirror's card", "Show the mirror"],
   backups: ["#/backups", "the Backups page", "Show the backups"],
   restore: ["#/backups/restore", "the Restore page", "Show the restore"],
+  updates: ["#/updates", "the Updates page", "Show the update"],
 };
 
 /**
@@ -101,6 +102,10 @@ export const rules = [
   ["restore cancel", "restore", "It was a trial"],
   ["restore assign", "restore", "Assign"],
   ["restore", "restore"],
+  ["update continue", "updates", "Continue anyway"],
+  ["update cancel", "updates", "Stop the update"],
+  ["update rollback", "updates", "Roll back"],
+  ["update", "updates"],
   // The cluster key never leaves the nodes, and these others need a node's own files or network.
   ["key"],
   ["check"],

@@ -21,6 +21,7 @@ export const pages = [
   { name: "apps", title: "Apps", icon: "box" },
   { name: "nodes", title: "Nodes", icon: "chip" },
   { name: "events", title: "Events", icon: "list" },
+  { name: "updates", title: "Updates", icon: "download" },
   { name: "backups", title: "Backups", icon: "archive", adminOnly: true },
   { name: "settings", title: "Settings", icon: "settings", adminOnly: true },
   { name: "guides", title: "Guides", adminOnly: true },

@@ -10,7 +10,7 @@ extension Route {
         SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
         TelemetryRoutes.all,
         BackupRoutes.all,
-        RestoreRoutes.all,
+        RestoreRoutes.all, UpdateRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,
     ]
 }

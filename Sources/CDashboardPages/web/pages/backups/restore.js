@@ -10,7 +10,7 @@ import { waitingCards } from "./waiting.js";
 /** @typedef {import("../../ui/dom.js").Child} Child */
 
 /** @param {string} state @param {Child} mark @param {string} title @param {Child} text @param {...Child} children */
-const box = (state, mark, title, text, ...children) =>
+export const box = (state, mark, title, text, ...children) =>
   h(
     "div",
     { class: "upload", "data-state": state, key: state },

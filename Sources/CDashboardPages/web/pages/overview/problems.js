@@ -5,6 +5,7 @@ import { saveKeyFix } from "../backups/key.js";
 import { placeOf } from "../deploy/parts.js";
 import { drain, forget, identify, resume } from "../nodes/actions.js";
 import { confirmMissing } from "../settings/confirm.js";
+import { busyNodes } from "../updates/state.js";
 
 /** @typedef {import("../../types.js").Status} Status */
 /** @typedef {import("../../types.js").Member} Member */
@@ -19,6 +20,7 @@ const link = (text, href) => ({ text, options: { href } });
 /** @param {string} verb @param {(member: Member) => unknown} action @param {Member} member @returns {Fix} */
 const act = (verb, action, member) => ({ text: `${verb} ${member.name}`, options: { onclick: () => action(member) } });
 const showNodes = link("Show the nodes", "#/nodes");
+const showUpdate = link("Show the update", "#/updates");
 const showLogs = link("Read the logs", "#/events?tab=logs");
 
 /** @param {Fix} fix @param {import("../../ui/button.js").ButtonOptions} style */
@@ -29,6 +31,7 @@ export const fixButton = (fix, style) => button(fix.text, { ...fix.options, ...s
  * @type {[RegExp, Fix][]}
  */
 const subjects = [
+  [/^The (update|rollback)\b/, showUpdate],
   [/^The (nightly|last|last good) backup/, link("Show the backups", "#/backups")],
   [/certificate/i, link("Show the certificates", "#/settings/certificates")],
   [/tunnel/i, link("Show the tunnels", "#/settings/tunnels")],
@@ -63,13 +66,16 @@ function deployFix({ sources = [], mirrors = [] }, warning) {
 const about = (members, one, many) => `${format.list(members.map(({ name }) => name))} ${members.length === 1 ? one : many}.`;
 
 /** @param {Status} status @returns {Problem[]} */
-function memberProblems({ cluster: { members } }) {
+function memberProblems({ cluster, update }) {
+  const updating = cluster.members.filter((member) => busyNodes(update).some(({ id }) => id === member.id));
+  const members = cluster.members.filter((member) => !updating.includes(member));
   const alive = members.filter((member) => member.state === "alive");
   const silent = members.filter((member) => member.state === "dead" || member.state === "suspect");
   const failing = alive.filter((member) => !member.serving && !member.draining && !member.self);
   const drained = alive.filter((member) => member.draining);
   /** @type {(Problem | false)[]} */
   const problems = [
+    updating.length > 0 && { title: about(updating, "is updating", "are updating"), text: "Don't unplug the Pis.", tone: "accent", fix: showUpdate },
     silent.length > 0 && {
       title: about(silent, "doesn't answer", "don't answer"),
       text: "Check the power and the network cable. A Pi that comes back joins by itself. Forget one that is gone for good.",
