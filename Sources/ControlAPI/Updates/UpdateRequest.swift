@@ -31,10 +31,13 @@ public struct UpdateRequest: Codable, Hashable, Sendable {
     public var url: String?
     /// For `start` and `rollback`: whether the last healthy node may go out of service without the question.
     public var allowsDowntime: Bool?
+    /// For `start`: whether to lift a block of the bundle's version.
+    public var retries: Bool?
 
     enum CodingKeys: String, CodingKey {
         case action, digest, url
         case allowsDowntime = "allow_downtime"
+        case retries = "retry"
     }
 
     /// Creates a request.

@@ -8,10 +8,12 @@ enum UpdateRoutes {
         let digest: String
     }
 
-    /// What to install. With neither field, it is what `[update] from` offers.
+    /// What to install. Without a digest and a URL, it is what `[update] from` offers.
     struct Source: Codable, Sendable {
         let digest: String?
         let url: String?
+        /// Whether to lift a block of the bundle's version.
+        let retry: Bool?
     }
 
     private static let downtime = Route.Parameter(
@@ -34,9 +36,13 @@ enum UpdateRoutes {
         Route(
             .post, "/api/update", scope: .admin,
             summary: "Starts an update to the uploaded bundle with this digest, or to the one at this URL. With "
-                + "neither, it installs what update.from offers.",
+                + "neither, it installs what update.from offers. \"retry\" allows a blocked version.",
             query: [downtime], body: Source.self, returns: UpdateStatus.self
-        ) { call, source in try await send(UpdateRequest(.start, digest: source.digest, url: source.url), call) },
+        ) { call, source in
+            var request = UpdateRequest(.start, digest: source.digest, url: source.url)
+            request.retries = source.retry
+            return try await send(request, call)
+        },
         Route(
             .post, "/api/update/continue", scope: .admin,
             summary: "Lets an update in the state \"asking\" take the last healthy node out of service.",

@@ -30,6 +30,9 @@ struct UpdateInstall: ParsableCommand {
     @Argument(help: "A .raucb file, its URL, or - for standard input. Default: what the setting update.from offers.")
     var bundle: String?
 
+    @Flag(name: .long, help: "Install it even if its version is blocked, and lift the block.")
+    var retry = false
+
     @OptionGroup var rollout: Update.RolloutOptions
 
     func validate() throws {
@@ -45,6 +48,7 @@ struct UpdateInstall: ParsableCommand {
         }
         try rollout.requireSlots()
         if let bundle, request.url == nil { request.digest = try upload(bundle) }
+        request.retries = retry
         try rollout.start(request)
     }
 

@@ -3,7 +3,7 @@ import { advice } from "../advice.js";
 import { api } from "../api.js";
 import { session } from "../session.js";
 import { latest, subscribe } from "../stream.js";
-import { announce, badge, button, card, confirmDialog, emptyState, format, h, keep, loadingState, meter, pageHeader, table, update, verdict } from "../ui/index.js";
+import { announce, badge, button, card, confirmDialog, emptyState, field, format, h, keep, loadingState, meter, pageHeader, table, update, verdict } from "../ui/index.js";
 import { message } from "./deploy/parts.js";
 import { select, settingsEditor } from "./settings/form.js";
 import { bundleBox, watchDrops } from "./updates/bundle.js";
@@ -92,19 +92,20 @@ function nodeTable(status) {
   });
 }
 
-/** @param {Update["blocked"]} rows */
-const blockedCard = (rows) =>
+/** @param {Update} status */
+const blockedCard = (status) =>
   card(
     { key: "blocked", title: "Blocked versions", text: "No Pi installs these. A later version installs as usual." },
     table({
       label: "Blocked versions",
-      rows,
+      rows: status.blocked,
       key: ({ version }) => version,
       columns: [
         { title: "Version", cell: ({ version }) => h("strong", null, version) },
         { title: "Why", cell: ({ reason }) => h("span", null, advice(reason)) },
       ],
     }),
+    session.isAdmin && !isActive(status) && field("Allow a blocked version", { name: "retry", type: "checkbox", hint: "Switch it on before you drop the file, for example if a power cut was the cause." }),
   );
 
 const withoutSlots = () => advice("A Pi with the package gets its updates from apt: `sudo apt update && sudo apt upgrade`. A card with only one system needs to be flashed once more.");
@@ -130,7 +131,7 @@ export function show({ root, signal }) {
       summary(status),
       card({ key: "nodes", title: "Systems", text: hasOthers && withoutSlots() }, nodeTable(status)),
       session.isAdmin && !isActive(status) && bundleBox(),
-      status.blocked.length > 0 && blockedCard(status.blocked),
+      status.blocked.length > 0 && blockedCard(status),
       settings,
     );
   }

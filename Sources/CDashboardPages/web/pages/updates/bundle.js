@@ -11,6 +11,9 @@ let upload;
 /** @type {(() => void) | undefined} */
 let render;
 
+/** Whether the switch below the blocked versions is on. */
+const isRetry = () => document.querySelector("[name=retry]:checked") !== null;
+
 function reset() {
   upload?.controller.abort();
   upload = undefined;
@@ -42,11 +45,12 @@ async function install(file) {
     current.fraction = fraction;
     render?.();
   }
+  const retry = isRetry();
   onprogress(0);
   try {
     checkName(file.name);
     const { digest } = JSON.parse(await post("/api/update/bundle", {}, file, current.controller.signal, onprogress));
-    await api.post("/api/update", { digest });
+    await api.post("/api/update", { digest, retry });
     reset();
   } catch (error) {
     if (isAbort(error)) return;
@@ -75,7 +79,7 @@ function dropBox() {
 
 export function bundleBox() {
   /** @param {import("../../ui/form.js").Values} values */
-  const onsubmit = ({ url }) => api.post("/api/update", { url: url.trim() }).then(reset);
+  const onsubmit = ({ url }) => api.post("/api/update", { url: url.trim(), retry: isRetry() }).then(reset);
   const address = field("Address of the update", { name: "url", type: "url", required: true, placeholder: "https://…/bramble.raucb" });
   const download = card({ icon: "link", title: "Or let a Pi download it", text: "One Pi downloads it, and passes it on." }, form({ submit: "Download and install", onsubmit }, address));
   return h("div", { class: "pair bundle", key: "bundle" }, dropBox(), download);
