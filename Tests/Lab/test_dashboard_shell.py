@@ -7,7 +7,7 @@ from dashboard import PASSWORD, PORT, WEB, browser, expect, open_dashboard, set_
 
 pytestmark = pytest.mark.dashboard
 
-PAGES = ["overview", "sites", "apps", "nodes", "events", "backups", "settings", "guides", "start"]
+PAGES = ["overview", "sites", "apps", "nodes", "events", "updates", "backups", "settings", "guides", "start"]
 # The pages that request data. All others get theirs from the stream.
 FETCHING_PAGES = ["sites/visits", "overview", "events", "events?tab=logs", "backups", "guides/name", "guides/home"] + [
     f"settings/{section}" for section in

@@ -30,6 +30,7 @@ struct CommandTests {
             ["password"], ["config"], ["config", "show"], ["config", "get"], ["config", "set"], ["config", "unset"],
             ["config", "edit"], ["config", "apply"], ["config", "history"], ["config", "diff"], ["config", "undo"],
             ["config", "confirm"],
+            ["update"], ["update", "status"], ["update", "continue"], ["update", "cancel"], ["update", "rollback"],
         ])
     func help(command: [String]) throws {
         let result = try Command.run(command + ["--help"])
@@ -79,7 +80,7 @@ struct CommandTests {
         "without a daemon, commands end with 2 and name the socket",
         arguments: [
             "status", "identify pi", "drain", "resume", "resign", "forget pi", "key rotate", "key drop", "config",
-            "config set http.port 81", "config edit", "config undo",
+            "config set http.port 81", "config edit", "config undo", "update x.raucb", "update status",
         ])
     func unreachable(command: String) throws {
         let path = try #require(directory).file("none.sock")
