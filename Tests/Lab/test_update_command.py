@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from cluster_settings import config, run
-from lab import Lab
+from lab import FLOATING, Lab
 from node import PROJECT, Node
 from terminal import Terminal
 from update_card import bundle, cards, write_bundle
@@ -59,7 +59,8 @@ def test_the_manuals_commands_update_and_roll_back_through_a_restart_of_their_ow
         for text in ("n1: installing", "n2: installing", "This node doesn't answer", "The update to 2.0 is done."):
             assert text in output
         assert "system       2.0\n" in run(node, "status").stdout
-        assert ["n2", "2.0", "1.0", "done"] in map(str.split, pc.paste(block("update.md", "update status")).splitlines())
+        rows = pc.paste(block("update.md", "update status")).splitlines()
+        assert ["n2", "2.0", "1.0", "done"] in map(str.split, rows)
 
         output = pc.paste(block("update.md", "update rollback"))
         assert [card.confirmed_version for card in both] == ["1.0", "1.0"]
@@ -72,7 +73,7 @@ def test_the_manuals_commands_update_and_roll_back_through_a_restart_of_their_ow
         assert "The update to 2.0 was cancelled." in update(node, "cancel")[1]
         assert update(node, "status", "--wait")[0] == 1
 
-        pc.paste(block("update.md", "update.from"))
+        pc.paste(block("update.md", "update.from").replace("https://example.org", f"http://{FLOATING}"))
         assert "update.json" in config(lab.nodes[1], "get", "update.from")
 
 

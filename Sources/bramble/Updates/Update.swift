@@ -116,7 +116,8 @@ struct Update: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Stop the running update.",
             discussion: """
-                Nodes that are done keep the new system, and the others keep the old one. The version isn't blocked.
+                Nodes that are done keep the new system, and the others keep the old one. One that is on trial goes \
+                back. The version isn't blocked.
 
                 EXAMPLES
                   sudo bramble update cancel
