@@ -13,7 +13,7 @@ public struct UpdateRequest: Codable, Hashable, Sendable {
         case cancel
         /// Starts the other slot on the nodes, one after the other, and blocks the version that they leave.
         case rollback
-        /// Between nodes: returns this node's own entry of the status.
+        /// Between nodes: returns ``UpdateReply/webAddresses``, to a node that checks this one.
         case local
 
         /// Whether one node sends it to another.
@@ -95,12 +95,17 @@ public struct UpdateReply: Codable, Hashable, Sendable {
     public var status: UpdateStatus?
     /// For an upload: the SHA-256 of the stored bundle.
     public var digest: String?
-    /// For `local`: the node's own entry.
-    public var node: UpdateStatus.Node?
+    /// For `local`: the node's `[http] addresses`, which are empty if its web server listens on all.
+    public var webAddresses: [String]?
+
+    enum CodingKeys: String, CodingKey {
+        case status, digest
+        case webAddresses = "web_addresses"
+    }
 
     /// Creates a reply.
-    public init(status: UpdateStatus? = nil, digest: String? = nil, node: UpdateStatus.Node? = nil) {
-        (self.status, self.digest, self.node) = (status, digest, node)
+    public init(status: UpdateStatus? = nil, digest: String? = nil, webAddresses: [String]? = nil) {
+        (self.status, self.digest, self.webAddresses) = (status, digest, webAddresses)
     }
 }
 

@@ -99,7 +99,7 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
     }
 
     /// Describes an error without its associated values, which can hold the URL or a header.
-    private static func describe(_ error: any Error) -> String {
+    static func describe(_ error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError:
             error.connectionErrors.last.map { describe($0.error) } ?? "its name can't be resolved"

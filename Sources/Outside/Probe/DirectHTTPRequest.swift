@@ -34,7 +34,8 @@ struct DirectHTTPRequest: Sendable {
         if let host { configuration.dnsOverride = [host.description: address.ip.description] }
         var tls = TLSConfiguration.makeClientConfiguration()
         switch scheme {
-        case .http, .https: tls.certificateVerification = .none
+        // Loading the system's roots would take longer than the request.
+        case .http, .https: (tls.certificateVerification, tls.trustRoots) = (.none, .certificates([]))
         case .verifiedHTTPS(let trustRootsFile): if let trustRootsFile { tls.trustRoots = .file(trustRootsFile) }
         }
         configuration.tlsConfiguration = tls
