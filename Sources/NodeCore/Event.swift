@@ -49,6 +49,8 @@ public enum Event: Equatable, Sendable {
     case keys(KeyEvent)
     /// An event about pairing.
     case pairing(PairingEvent)
+    /// An event about the node's button.
+    case button(ButtonEvent)
     /// An operator asked this node to identify itself with its lights.
     case identify(until: Instant)
     /// An event about the site. `name` is the affected member's name, if any.
@@ -68,6 +70,7 @@ public enum Event: Equatable, Sendable {
         case .lease(let event): event.level
         case .keys(let event): event.level
         case .pairing(let event): event.level
+        case .button(let event): event.isWarning ? .warning : .notice
         case .site(let event, _): event.level
         case .handover(_, let successor): successor == nil ? .notice : .info
         }
@@ -131,6 +134,7 @@ public enum Event: Equatable, Sendable {
         case .problemResolved(let problem, let name): return "no longer the case: " + problem.summary(memberName: name)
         case .keys(let event): return event.text
         case .pairing(let event): return event.text
+        case .button(let event): return event.text(node: "this node")
         case .site(let event, let name): return event.text(memberName: name)
         case .identify:
             return "identify: this node's lights are blinking"

@@ -94,9 +94,10 @@ public struct Node: Sendable {
     /// The current problems between this node and others.
     var diagnosis: Diagnosis
     var identifyTracker = IdentifyTracker()
+    var button = ButtonState()
     /// Whether the node has working status lights. Reported in responses to identify requests.
     public var hasLights = true
-    /// Whether the daemon installs or tries a new system. Only the lights depend on it.
+    /// Whether the daemon installs or tries a new system. The lights and the button depend on it.
     var isUpdating = false
     /// The signal that the lights show.
     var currentSignal: Signal?
@@ -183,6 +184,7 @@ public struct Node: Sendable {
         reconcileKeys(at: now, into: &actions)
         // The admission of nodes without a key.
         reconcilePairing(at: now, into: &actions)
+        reconcileButton(at: now, into: &actions)
         // The mode, and which addresses share a virtual router.
         reconcileMode(at: now, into: &actions)
         admitPendingAddresses(at: now, into: &actions)
@@ -236,6 +238,8 @@ public struct Node: Sendable {
         consider(pairing?.nextDeadline)
         consider(pairingWrites.retryAt)
         consider(identifyTracker.nextDeadline)
+        consider(button.windowEndsAt)
+        consider(button.refusalEndsAt)
         consider(duplicateIdentity?.expiresAt)
         consider(conflicts.nextDeadline)
         consider(lifelines.nextDeadline)

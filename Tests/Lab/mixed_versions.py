@@ -9,6 +9,7 @@ import subprocess
 import backups
 import pytest
 from bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
+from button import Button
 from dashboard import PASSWORD
 from dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
 from garage import garage
@@ -19,7 +20,7 @@ from programs import ask, running
 from test_cluster_state import wait_app
 from test_dashboard_first_password import assert_closed, gather
 from test_maintenance import command
-from test_pairing import close
+from test_pairing import KEYLESS, close, one_cluster, pairing
 from test_releases import all_serve, publish
 from test_sharing import SHARED, wait_answering, wait_shared
 from test_upload import curl, known, new_token, pack
@@ -206,3 +207,17 @@ def test_a_backup_names_an_older_node_whose_apps_state_it_lacks(tmp_path):
             report = backups.create(new, tmp_path / "backup", status=4)
             assert report["missing"] == ["The state of the apps on n2 is missing: n2 runs an older version of Bramble."]
             assert report["state_folders"] == 1
+
+
+def test_an_old_member_admits_a_node_whose_button_was_pressed(single):
+    old, new = single.nodes[0], single.add_node(KEYLESS)
+    old.program = os.environ["BRAMBLE_OLD"]
+    with Button(new) as button:
+        new.start()
+        button.wait_ready()
+        button.press()
+        single.wait_until(lambda: new.status().signal == "button_pressed", "it marks its announcements")
+        old.start()
+        (asking,) = single.wait_until(lambda: pairing(old)["asking"], "the old version reads them")
+        assert command(old, "admit", asking["fingerprint"]).returncode == 0
+        single.wait_until(lambda: one_cluster(single, old, new), "it is a member")

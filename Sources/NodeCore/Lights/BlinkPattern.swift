@@ -42,6 +42,12 @@ public struct BlinkPattern: Hashable, Sendable {
     public static let long = BlinkPattern("long blink", onOff: 2000, 2000)
     /// A long flash and a short one.
     public static let longShort = BlinkPattern("long and short", onOff: 1000, 300, 200, 300)
+    /// A long flash and three short ones.
+    public static let longThreeShort = BlinkPattern("long and 3 short", onOff: 1000, 200, 100, 200, 100, 200, 100, 600)
+    /// Lit, with a short dark moment twice a second.
+    public static let fastWink = BlinkPattern("fast wink", onOff: 400, 100)
+    /// Blinks ten times per second.
+    public static let flicker = BlinkPattern("flicker", onOff: 50, 50)
     /// Lit, with a short dark moment every two seconds.
     public static let wink = BlinkPattern("wink", onOff: 1800, 200)
 

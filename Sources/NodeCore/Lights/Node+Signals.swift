@@ -2,7 +2,7 @@ internal import ClusterState
 internal import Membership
 internal import Publishing
 internal import VRRP
-internal import Wire
+public import Wire
 
 extension Node {
     /// The end of the startup delay, during which the node only listens and stays out of the election.
@@ -33,6 +33,9 @@ extension Node {
     private func applies(_ signal: Signal, at now: Instant) -> Bool {
         switch signal {
         case .identify: identifyTracker.blinksUntil != nil
+        case .buttonHeld: button.isHeld
+        case .buttonRefused: button.refusalEndsAt != nil
+        case .buttonPressed: button.windowEndsAt != nil
         case .updating: isUpdating
         case .duplicateIdentity: duplicateIdentity != nil
         // The foreign host may be the very cluster that this node has not joined yet, or has lost.

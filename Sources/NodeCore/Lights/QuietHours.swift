@@ -23,9 +23,10 @@ public struct QuietHours: Hashable, Sendable {
         start < end ? (start..<end).contains(minute) : minute >= start || minute < end
     }
 
-    /// Whether a signal is shown during quiet hours: `identify` always, and faults if `showsFaults` is set.
+    /// Whether a signal is shown during quiet hours: responses to a person always, and faults if `showsFaults` is set.
     func shows(_ signal: Signal) -> Bool {
-        signal == .identify || showsFaults && SignalTable.row(signal).leds.red != .off
+        [.identify, .buttonHeld, .buttonRefused, .buttonPressed].contains(signal)
+            || showsFaults && SignalTable.row(signal).leds.red != .off
     }
 
     /// The current effect of quiet hours on the lights.

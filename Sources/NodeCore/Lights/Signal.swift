@@ -5,6 +5,12 @@
 public enum Signal: Int, CaseIterable, Comparable, Sendable {
     /// An operator asked this node to identify itself. Lasts for the requested time.
     case identify
+    /// The button is held, and its release switches the machine off.
+    case buttonHeld
+    /// The button had no effect. Lasts for a few seconds.
+    case buttonRefused
+    /// The button was pressed, and the node waits for a press on another node.
+    case buttonPressed
     /// The node installs or tries a new system. It hides faults, which are normal while a node restarts and would
     /// invite a power cycle.
     case updating

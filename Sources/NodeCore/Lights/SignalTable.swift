@@ -26,6 +26,18 @@ public enum SignalTable {
         switch signal {
         case .identify:
             makeRow(signal, "identify", .fast, .fast, .fast, act: .fast, "This is the Pi that you asked for.")
+        case .buttonHeld:
+            makeRow(
+                signal, "button held", .off, .steady, .off, act: .flicker,
+                "Let go of the button, and this Pi switches off.")
+        case .buttonRefused:
+            makeRow(
+                signal, "button refused", .off, .fast, .fast, act: .longThreeShort,
+                "The button had no effect. The log says why.")
+        case .buttonPressed:
+            makeRow(
+                signal, "button pressed", .off, .fast, .off, act: .fastWink,
+                "Waits up to 30 seconds for you to press the other Pi's button.")
         case .updating:
             makeRow(
                 signal, "updating", .slow, .fast, .off, act: .longShort,

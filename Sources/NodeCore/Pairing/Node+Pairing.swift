@@ -114,7 +114,7 @@ extension Node {
         if let pairingActions { perform(pairingActions, at: now, into: &actions) }
     }
 
-    private mutating func perform(_ pairingActions: [Pairing.Action], at now: Instant, into actions: inout [Action]) {
+    mutating func perform(_ pairingActions: [Pairing.Action], at now: Instant, into actions: inout [Action]) {
         for action in pairingActions {
             switch action {
             case .send(let bytes, let address): actions.append(.send(bytes, to: .address(address)))

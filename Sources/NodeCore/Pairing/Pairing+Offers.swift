@@ -5,13 +5,9 @@ extension Pairing {
     // MARK: - Outgoing offers
 
     /// Records the sender as a candidate, and offers it the key if it may join.
-    mutating func handleAnnouncement(
-        _ announcement: PairingMessage.Announcement, _ message: PairingMessage, from source: SocketAddress,
-        at now: Instant
-    ) -> [Action] {
-        matchExpectedKey(message.sender)
-        let wasRequesting = candidates.all.contains { $0.key == message.sender && needsAdmission($0) }
-        let candidate = Candidate(key: message.sender, announcement, message.nonce, source, at: now)
+    mutating func handleAnnouncement(of candidate: Candidate, at now: Instant) -> [Action] {
+        matchExpectedKey(candidate.key)
+        let wasRequesting = candidates.all.contains { $0.key == candidate.key && needsAdmission($0) }
         // Known nodes take precedence over unknown peers. Capturing `self` would copy the candidate table on every
         // call.
         let isKnown = { [verifiedPeers, admitted, expectedKey] key in
@@ -25,7 +21,7 @@ extension Pairing {
         }
         // The sender does not know yet that its group has closed.
         if record.state == .closed, other.isOpen, other.group == record.group {
-            actions.append(.sendComplete(to: source))
+            actions.append(.sendComplete(to: other.address))
         }
         return actions
     }

@@ -30,6 +30,8 @@ public struct Pairing: Sendable {
 
     /// Whether this node has private pages. It announces only that, and not their paths.
     var hasPrivatePages = false
+    /// What this node announces while its button's window is open.
+    private(set) var buttonMark: ButtonMark?
     /// The generation of the group's key.
     var generation: UInt32 = 0
     /// The hints of the keys that the group has dropped. Offers of these keys are rejected.
@@ -126,6 +128,9 @@ public struct Pairing: Sendable {
     /// has closed with no peers also accepts admission, but is a cluster of one, even if an operator reopens it.
     var isAskingToJoin: Bool { acceptsAdmission && ((isOpen && !isReopened) || requestExpiresAt != nil) }
 
+    /// Whether this node has no cluster, and accepts admission from any node.
+    var isNewNode: Bool { acceptsAdmission && requestExpiresAt == nil }
+
     /// When to call `deadlineReached`.
     public var nextDeadline: Instant {
         // Read on every node event, so avoid allocating arrays.
@@ -161,7 +166,8 @@ public struct Pairing: Sendable {
             group: record.group, isOpen: isOpen, isEstablished: isEstablished, requestsAdmission: acceptsAdmission,
             name: name)
         body.hasPrivatePages = hasPrivatePages && acceptsAdmission
-        return PairingMessage(sender: publicKey, nonce: announcedNonce, body: .announce(body)).encoded
+        let datagram = PairingMessage(sender: publicKey, nonce: announcedNonce, body: .announce(body)).encoded
+        return buttonMark?.added(to: datagram) ?? datagram
     }
 
     // MARK: - Events
@@ -174,7 +180,7 @@ public struct Pairing: Sendable {
         if let due = requestExpiresAt, due <= now { endAdmissionRequest() }
         if let due = closesAt, due <= now { close(into: &actions) }
         if isAnnouncing, announceAt <= now {
-            let interval = isOpen ? configuration.announceInterval : configuration.requestInterval
+            let interval = isOpen || buttonMark != nil ? configuration.announceInterval : configuration.requestInterval
             announceAt = now.advanced(by: interval * Int.random(in: 750...1250, using: &random) / 1000)
             actions.append(.broadcast(announcement))
         }
@@ -191,7 +197,10 @@ public struct Pairing: Sendable {
         }
         guard message.sender != publicKey else { return ignore(.ownEcho) }
         switch message.body {
-        case .announce(let announcement): return handleAnnouncement(announcement, message, from: source, at: now)
+        case .announce(let announcement):
+            var candidate = Candidate(key: message.sender, announcement, message.nonce, source, at: now)
+            candidate.buttonMark = ButtonMark(inAnnouncement: datagram)
+            return handleAnnouncement(of: candidate, at: now)
         case .offer(let to, let nonce, let sealed):
             guard to == publicKey, nonce == announcedNonce else { return ignore(.notForUs) }
             return handleOffer(sealed, message, from: source, at: now)
@@ -248,6 +257,11 @@ public struct Pairing: Sendable {
     }
 
     // MARK: - State changes
+
+    /// Sets or removes the mark in this node's announcements, and announces a change at once.
+    mutating func setButtonMark(_ mark: ButtonMark?, at now: Instant) {
+        if mark != buttonMark { (buttonMark, announceAt) = (mark, now) }
+    }
 
     /// Restarts the pairing window, after a node has joined or the group has opened.
     mutating func extendWindow(at now: Instant) {

@@ -20,6 +20,8 @@ extension Pairing {
         public private(set) var requestsAdmission: Bool
         /// Whether the node says that it has private pages. An older version never does.
         public private(set) var hasPrivatePages: Bool
+        /// Set while the node says that its button was pressed. An older version never does.
+        var buttonMark: ButtonMark?
         /// When its last announcement arrived.
         public private(set) var lastSeenAt: Instant
         /// The nonce that offers to this node must echo.

@@ -60,6 +60,9 @@ public struct NodeEventTranslator: Sendable {
         case .draining(let isDraining):
             let text = "\(name) is \(isDraining ? "out of service" : "back in service")."
             return .own(LoggedEvent(id: newID, .drain, node: name, text: text))
+        case .button(let event):
+            let level: ClusterEvent.Level = event.isWarning ? .warning : .info
+            return .own(LoggedEvent(id: newID, .action, level: level, node: name, text: event.text(node: name)))
         case .site(.live(let release), _) where release.edition.publisher == own && release.edition.number > 0:
             // Other nodes may get the release much later. This one reports it again after a restart.
             let site = release.site.map(AppSite.displayName) ?? "the site"

@@ -5,7 +5,10 @@ import Wire
 @Suite("Patterns of lights")
 struct LightsPatternTests {
     static let all: [BlinkPattern] =
-        [.off, .steady, .slow, .fast, .heartbeat, .tripleHeartbeat, .long, .wink, .doubleWink]
+        [
+            .off, .steady, .slow, .fast, .heartbeat, .tripleHeartbeat, .long, .wink, .doubleWink, .longThreeShort,
+            .fastWink, .flicker,
+        ]
         + (1...12).map { .flashes($0) }
 
     @Test("a slow blink is lit in the first half of each second")

@@ -24,7 +24,7 @@ struct LightsSignalTests {
         let trouble: Set<Signal> = [
             .duplicateIdentity, .udpBlocked, .addressConflict, .splitBrain, .cannotServe, .isolated, .oneWay,
             .otherVersion,
-            .otherKey, .smallMTU, .needsAttention,
+            .otherKey, .smallMTU, .needsAttention, .buttonRefused,
         ]
         let lit = Set(SignalTable.rows.filter { $0.leds.red != .off }.map(\.signal))
         #expect(lit == trouble.union([.identify]))

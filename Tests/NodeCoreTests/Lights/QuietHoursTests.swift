@@ -41,14 +41,16 @@ struct QuietHoursTests {
     func impossible(begin: Int, end: Int) { #expect(QuietHours(start: begin, end: end) == nil) }
 
     @Test(
-        "in quiet hours every signal is dark but identify; or trouble is shown, too", arguments: [false, true],
+        "in quiet hours every signal is dark but identify and the button's; or trouble is shown, too",
+        arguments: [false, true],
         Signal.allCases)
     func dark(showsTrouble: Bool, signal: Signal) throws {
         var controller = LightController(signal, at: start)
         controller.setQuietHours(to: try hours(22, 7, showsTrouble: showsTrouble), at: start)
         controller.update(minuteOfDay: 60, at: start)
         let hasRed = SignalTable.row(signal).leds.red != .off
-        #expect(isLit(controller) == (signal == .identify || showsTrouble && hasRed))
+        let isResponse = [.identify, .buttonHeld, .buttonRefused, .buttonPressed].contains(signal)
+        #expect(isLit(controller) == (isResponse || showsTrouble && hasRed))
         #expect((controller.quietHoursStatus == .dark) == !isLit(controller))
         controller.update(minuteOfDay: 720, at: start)
         #expect(isLit(controller) && controller.quietHoursStatus == .lit)

@@ -72,6 +72,10 @@ final class Mailbox: Sendable {
         case setReleasesUnreachable(Bool)
         /// Whether an update of the system needs this node out of service.
         case setDrainedForUpdate(Bool)
+        /// A person has used the button.
+        case button(ButtonGestures.Gesture)
+        /// The machine can't be switched off after a hold of the button, for this reason.
+        case powerOffFailed(String)
         /// A request from the control socket, with the callback for its reply.
         case controlRequest(ControlRequest, respond: @Sendable (ControlReply) -> Void)
         /// Resign, leave the cluster and exit.

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
 internal import Membership
@@ -55,9 +56,21 @@ extension NodeLoop {
         case .setDrainedForUpdate(let isDrained):
             drain.setDrainedForUpdate(isDrained, at: now)
             publishState(at: now)
+        case .button(let gesture): handleButton(gesture, at: now)
+        case .powerOffFailed(let reason): driver.perform(driver.node.powerOffFailed(reason, at: now))
         case .controlRequest(let request, let reply):
             commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
         case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)
+        }
+    }
+
+    /// Passes a gesture to the node, and has `PowerCommand` switch the machine off if the node agrees.
+    private func handleButton(_ gesture: ButtonGestures.Gesture, at now: Instant) {
+        let (actions, switchesOff) = driver.node.handleButton(gesture, at: now)
+        driver.perform(actions)
+        guard switchesOff else { return }
+        setup.maintenance.enqueue(.power(PowerRequest(.poweroff))) { [mailbox = setup.mailbox] reply in
+            if !reply.ok { mailbox.post(.powerOffFailed(reply.error ?? "")) }
         }
     }
 
