@@ -53,7 +53,7 @@ let layers: [Target] = [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals, "Backups", "Deploying", "Updates",
+            signals, "Backups", "Deploying", "Updates", "Imager",
         ],
         swiftSettings: strict),
     .target(

@@ -24,6 +24,7 @@ final class TelemetryServices: Service {
         inbox = daemonState.telemetry
         let name = daemonState.snapshot.configuration.node.name
         daemonState.events.record(.start, "\(name) has started, with Bramble \(Version.current).")
+        CardReportImporter.run(directory: files.directory, events: daemonState.events)
     }
 
     /// The dashboard's live vitals and events.

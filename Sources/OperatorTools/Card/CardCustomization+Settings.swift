@@ -5,7 +5,7 @@ extension CardCustomization {
     static let settingsFileName = "bramble.toml"
 
     /// The VRRP advertisement interval for Wi-Fi, where access points delay broadcasts by 100 ms or a few times that.
-    private static let wifiInterval = "200ms"
+    static let wifiInterval = "200ms"
 
     /// The new content of the card's `bramble.toml`; nil if the file needs no write.
     func updatedSettings(

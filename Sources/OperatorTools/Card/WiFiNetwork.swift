@@ -5,16 +5,17 @@ internal import Wire
 /// A Wi-Fi network and its credentials, for wpa_supplicant.
 struct WiFiNetwork: Hashable, Sendable {
     let ssid: String
-    /// The ISO 3166 country code, which determines the allowed channels.
-    let country: String
-    private let preSharedKey: [UInt8]
+    /// The ISO 3166 country code, which determines the allowed channels; nil for those allowed everywhere.
+    let country: String?
+    /// Nil for an open network.
+    private let preSharedKey: [UInt8]?
 
     /// Creates a network from its SSID, passphrase and two-letter country code. The passphrase is 8 to 63 characters,
-    /// or the key itself as 64 hexadecimal digits.
-    init(ssid: String, passphrase: String, country: String) throws(FileEditError) {
+    /// or the key itself as 64 hexadecimal digits, or nil for an open network.
+    init(ssid: String, passphrase: String?, country: String?) throws(FileEditError) {
         self.ssid = ssid
         self.country = try Self.validate(ssid: ssid, country: country)
-        preSharedKey = try Self.deriveKey(passphrase, ssid: ssid)
+        preSharedKey = if let passphrase { try Self.deriveKey(passphrase, ssid: ssid) } else { nil }
     }
 
     private static let generatedMarker = "as `bramble image customize` wrote it"
@@ -33,11 +34,10 @@ struct WiFiNetwork: Hashable, Sendable {
     var text: String {
         """
         # \(TerminalText.escape(ssid)), \(Self.generatedMarker). Keep it secret: anyone with the psk can join the network.
-        country=\(country)
-        network={
+        \(country.map { "country=\($0)\n" } ?? "")network={
         \tssid=\(encodedSSID)
         \tscan_ssid=1
-        \tpsk=\(Self.hexadecimal(preSharedKey))
+        \t\(preSharedKey.map { "psk=\(Self.hexadecimal($0))" } ?? "key_mgmt=NONE")
         }
 
         """
@@ -51,10 +51,11 @@ struct WiFiNetwork: Hashable, Sendable {
 
     /// Validates the SSID's length and the country, and returns the uppercase ISO 3166 code.
     @discardableResult
-    static func validate(ssid: String, country: String) throws(FileEditError) -> String {
+    static func validate(ssid: String, country: String?) throws(FileEditError) -> String? {
         guard (1...32).contains(ssid.utf8.count) else {
             throw FileEditError("the name of a Wi-Fi network must have 1 to 32 bytes; this one has \(ssid.utf8.count).")
         }
+        guard let country else { return nil }
         let code = country.uppercased()
         if Countries.codes.contains(code) { return code }
         let advice = code == "UK" ? " For the United Kingdom, use GB." : ""

@@ -8,7 +8,7 @@ struct Image: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Prepare the card image before you flash it.",
         discussion: "You flash the same image onto every card, so what you put on the image is on every card.",
-        subcommands: [ImageCustomize.self])
+        subcommands: [ImageCustomize.self, ImageReadImager.self])
 }
 
 struct ImageCustomize: AsyncParsableCommand {

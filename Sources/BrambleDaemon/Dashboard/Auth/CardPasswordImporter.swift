@@ -1,12 +1,13 @@
 internal import ClusterState
 internal import ControlAPI
+internal import Imager
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Gives the cluster the admin password that `take-password` has taken from the card at boot.
+/// Gives the cluster the admin password that `take-password` or `take-imager` has taken from the card at boot.
 ///
 /// A node that pairs with others discards its records. So the file stays until pairing has ended, and the password is
 /// written again if it has been lost.
@@ -21,7 +22,9 @@ struct CardPasswordImporter: Sendable {
     /// Reads the file, if there is one.
     init(files: NodeFiles, writer: RecordWriter, logger: Logger) {
         (self.files, self.writer, self.logger) = (files, writer, logger)
-        card = files.loadCardPassword().flatMap { AccessRequest.isValidHash($0.hash) ? $0 : nil }
+        card = files.loadCardPassword().flatMap {
+            AccessRequest.isValidHash($0.hash) || CryptHash.isSupported($0.hash) ? $0 : nil
+        }
         if card != nil { writer.daemonState.update { $0.hasCardPassword = true } }
     }
 
@@ -61,7 +64,7 @@ struct CardPasswordImporter: Sendable {
     private func finish(_ card: CardPassword, _ node: NodeSnapshot) {
         if node.records.isAdminPasswordChosen, node.records.password(.admin)?.hash != card.hash {
             logger.notice(
-                "the cluster keeps the admin password that it has. To replace it, put the file on this card again")
+                "the cluster keeps the admin password that it has. To replace it, put admin-password.txt on this card")
         }
         save(nil)
         writer.daemonState.update { $0.hasCardPassword = false }

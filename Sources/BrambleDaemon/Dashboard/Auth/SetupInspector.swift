@@ -10,8 +10,8 @@ internal import Wire
 enum SetupInspector {
     /// How long a lone node listens for other nodes, and for a cluster that it would ask to join.
     private static let discoveryTime = Duration.seconds(5)
-    /// `bramble image customize --wifi` writes this setting to the card.
-    private static let wifiSetting = SettingKey(["floating", "interval"])
+    /// A new card has these settings if it was prepared for Wi-Fi, or with a host name in Raspberry Pi Imager.
+    private static let cardSettings = [SettingKey(["floating", "interval"]), SettingKey(["floating", "mdns"])]
 
     /// The reply to `AccessRequest.setupReport`.
     static func reply(_ snapshot: DaemonState.Snapshot) -> ControlReply {
@@ -42,7 +42,7 @@ enum SetupInspector {
 
     /// What only adapts one machine to its place, such as its name or interface, doesn't count.
     private static func isConfigured(_ node: NodeSnapshot, _ configuration: Configuration) -> Bool {
-        node.settings.values.keys.contains { $0 != wifiSetting }
+        node.settings.values.keys.contains { !cardSettings.contains($0) }
             || !node.settings.shared.changedKeys.isEmpty || node.settings.isDamaged
             || !configuration.node.ownSettings.isEmpty || configuration.hooks != Configuration(nodeName: "").hooks
             || !node.records.tokens.isEmpty || DashboardRole.allCases.contains(where: node.records.hasEverHadPassword)
