@@ -8,23 +8,19 @@ from cluster_settings import config
 from dashboard import Dashboard, expect, open_dashboard
 from dashboard_uploads import drop
 from lab import Lab
-from test_update_command import wait_known
 from update_card import bundle, cards, write_bundle
+from update_cluster import ONE_NODE, start
 
 pytestmark = pytest.mark.update
 
-# In milliseconds, many times what a rollout takes.
-ROLLOUT = 400_000
-
 
 def wait_for(dashboard: Dashboard, verdict: str) -> None:
-    expect(dashboard.page.locator("#verdict")).to_have_text(verdict, timeout=ROLLOUT)
+    expect(dashboard.page.locator("#verdict")).to_have_text(verdict, timeout=1500 * ONE_NODE)
 
 
-def test_a_dropped_bundle_updates_all_nodes_and_is_rolled_back(tmp_path):
+def test_a_dropped_bundle_updates_all_nodes_and_a_rollback_can_be_cancelled(tmp_path):
     with Lab(2) as lab, cards(lab) as both:
-        lab.start()
-        wait_known(lab)
+        start(lab, both)
         with open_dashboard(lab) as dashboard:
             dashboard.go("updates")
             systems = dashboard.main.get_by_role("table", name="Systems")
@@ -53,27 +49,18 @@ def test_a_dropped_bundle_updates_all_nodes_and_is_rolled_back(tmp_path):
 
             dashboard.button("Roll back").click()
             dashboard.button("Roll back").click()
-            wait_for(dashboard, "The rollback to 1.0 is done.")
-            assert [card.confirmed_version for card in both] == ["1.0", "1.0"]
+            wait_for(dashboard, "The rollback to 1.0 is running.")
+            lab.wait_until(lambda: any(card.system.version == "1.0" for card in both), "a card starts its other slot")
             expect(dashboard.main.get_by_role("table", name="Blocked versions")).to_contain_text("It was rolled back.")
-            expect(dashboard.button("Roll back")).to_have_count(0)
-            drop(dashboard, path)
-            expect(dashboard.main.locator(".upload")).to_contain_text("Version 2.0 is blocked.")
-            dashboard.check("updates-blocked")
-
-            dashboard.page.get_by_label("Allow a blocked version").check()
-            drop(dashboard, path)
-            dashboard.button("Stop the update").click()
+            dashboard.button("Cancel the update").click()
             dashboard.button("Stop").click()
-            wait_for(dashboard, "The update to 2.0 was cancelled.")
+            wait_for(dashboard, "The rollback to 1.0 was cancelled.")
 
 
-def test_a_single_pi_asks_first_and_the_page_comes_back_after_its_restart(single):
+def test_a_single_pi_asks_first_and_the_page_comes_back_with_the_reason_of_a_failure(single):
     with cards(single) as (card,):
-        Path(card.node.site_path, "bramble.raucb").write_bytes(bundle("2.0"))
-        Path(card.node.site_path, "failing.raucb").write_bytes(bundle("3.0", "root"))
-        single.start()
-        wait_known(single)
+        Path(card.node.site_path, "bramble.raucb").write_bytes(bundle("2.0", "root"))
+        start(single, [card])
         with open_dashboard(single) as dashboard:
 
             def download(name: str) -> None:
@@ -87,7 +74,6 @@ def test_a_single_pi_asks_first_and_the_page_comes_back_after_its_restart(single
             download("bramble.deb")
             expect(dashboard.main).to_contain_text("which apt installs")
             download("missing.raucb")
-            wait_for(dashboard, "The update has failed.")
             expect(dashboard.main).to_contain_text("404")
 
             download("bramble.raucb")
@@ -95,20 +81,26 @@ def test_a_single_pi_asks_first_and_the_page_comes_back_after_its_restart(single
             dashboard.check("updates-asking")
             assert not card.boots
             dashboard.button("Continue anyway").click()
-            wait_for(dashboard, "The update to 2.0 is done.")
-            assert card.confirmed_version == "2.0"
-
-            download("failing.raucb")
-            dashboard.button("Continue anyway").click()
-            wait_for(dashboard, "The update to 3.0 has failed.")
-            expect(dashboard.main.get_by_role("table", name="Blocked versions")).to_contain_text("didn't come up")
+            wait_for(dashboard, "The update to 2.0 has failed.")
+            assert card.boots == ["2.0", "1.0"]
+            blocked = dashboard.main.get_by_role("table", name="Blocked versions")
+            expect(blocked).to_contain_text("didn't come up")
+            expect(dashboard.button("Roll back")).to_have_count(0)
             dashboard.check("updates-failed")
+            dashboard.button("Cancel the update").click()
+            wait_for(dashboard, "The update to 2.0 was cancelled.")
+
+            download("bramble.raucb")
+            expect(dashboard.main).to_contain_text("To try it again, switch on “Allow a blocked version”.")
+            dashboard.page.get_by_label("Allow a blocked version").check()
+            download("bramble.raucb")
+            wait_for(dashboard, "The update to 2.0 waits for you.")
+            expect(blocked).to_have_count(0)
 
 
 def test_the_read_only_password_sees_the_systems_and_no_controls(single):
-    with cards(single):
-        single.start()
-        wait_known(single)
+    with cards(single) as (card,):
+        start(single, [card])
         with open_dashboard(single, read_only=True) as dashboard:
             dashboard.go("updates")
             expect(dashboard.main.get_by_role("table", name="Systems")).to_contain_text("1.0")
