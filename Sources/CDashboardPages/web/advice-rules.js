@@ -103,7 +103,7 @@ export const rules = [
   ["restore assign", "restore", "Assign"],
   ["restore", "restore"],
   ["update continue", "updates", "Continue anyway"],
-  ["update cancel", "updates", "Stop the update"],
+  ["update cancel", "updates", "Cancel the update"],
   ["update rollback", "updates", "Roll back"],
   ["update", "updates"],
   // The cluster key never leaves the nodes, and these others need a node's own files or network.

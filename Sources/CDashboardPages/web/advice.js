@@ -5,7 +5,7 @@ import { h } from "./ui/dom.js";
 
 /** @param {string} text @returns {import("./ui/dom.js").Child} */
 export const advice = (text) =>
-  findAdvice(text).map((part) => {
+  findAdvice(text.replace("add --retry", "switch on “Allow a blocked version”")).map((part) => {
     if (part.href === undefined) return part.isCode ? h("code", null, part.text) : part.text;
     return session.isAdmin ? h("a", { href: part.href }, part.text) : part.text;
   });

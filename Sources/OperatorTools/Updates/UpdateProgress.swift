@@ -61,9 +61,10 @@ public struct UpdateProgress: Sendable {
         return TerminalText.escape(busy.joined(separator: "; "))
     }
 
-    /// Whether an ended `status` is that of another update. A restart loses a download, and uncovers the one before.
+    /// Whether an ended `status` is that of another update. A lost or cancelled download uncovers the one before.
     private func isOther(_ status: UpdateStatus, than last: UpdateStatus) -> Bool {
         if status.state == .idle { return true }
-        return last.state == .downloading ? hasLostDaemon : status.version != last.version
+        guard last.state == .downloading else { return status.version != last.version }
+        return hasLostDaemon || status.state != .failed
     }
 }

@@ -117,7 +117,7 @@ struct Update: ParsableCommand {
             abstract: "Stop the running update.",
             discussion: """
                 Nodes that are done keep the new system, and the others keep the old one. One that is on trial goes \
-                back. The version isn't blocked.
+                back. The version isn't blocked. After an update has failed, this command ends the warning about it.
 
                 EXAMPLES
                   sudo bramble update cancel

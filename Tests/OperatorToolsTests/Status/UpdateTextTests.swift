@@ -75,7 +75,6 @@ struct UpdateTextTests {
     func interrupted(state: UpdateStatus.State) {
         var progress = UpdateProgress()
         _ = progress.observe(status(state, .idle))
-        _ = progress.observeSilence()
         _ = progress.observe(status(.done, .done, version: "1.0"))
         #expect("\(String(describing: progress.outcome))".contains("interrupted"))
     }

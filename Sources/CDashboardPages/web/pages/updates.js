@@ -35,10 +35,11 @@ function actions(status) {
   const { state, available, nodes, blocked } = status;
   if (isActive(status)) {
     const proceed = state === "asking" && button("Continue anyway", { kind: "primary", onclick: () => api.post("/api/update/continue") });
-    return [proceed, button("Stop the update", { onclick: cancel })];
+    return [proceed, button("Cancel the update", { onclick: cancel })];
   }
   const canRollBack = nodes.some(({ other }) => other && !blocked.some(({ version }) => version === other));
   return [
+    state === "failed" && button("Cancel the update", { onclick: () => api.post("/api/update/cancel") }),
     available && button("Install it", { kind: "primary", icon: "download", onclick: () => api.post("/api/update", {}) }),
     canRollBack && button("Roll back", { icon: "undo", onclick: rollBack }),
   ];
