@@ -291,6 +291,8 @@ public struct Configuration: Hashable, Sendable {
     public var alerts = Alerts()
     /// `[backup]`
     public var backup = Backup()
+    /// `[update]`
+    public var update = Update()
     /// `[lights]`
     public var lights = Lights()
     /// `[log]`

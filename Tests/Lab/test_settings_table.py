@@ -220,6 +220,10 @@ CLUSTER_CASES = {
     "backup.key_id": Case("key", None),
     "backup.secret": Case("token", None, shown="<secret>"),
     "backup.addressing": Case("path", None),
+    # Their effects need cards: see test_update_feed.py.
+    "update.from": Case(f"http://{CLIENT}/update.json", None),
+    "update.install": Case(True, None, {"update.from": f"http://{CLIENT}/update.json"}),
+    "update.window": Case("always", None),
     "lights.quiet": Case(hours(-2, 4), lambda node: shown(node) == "○○○○", {"lights.output": "terminal"}),
     "lights.quiet_shows_trouble": Case(True, None, {"lights.quiet": hours(-2, 4)}),
 }

@@ -117,6 +117,7 @@ extension SettingDefinition {
     public static let all: [SettingDefinition] = Array(
         [
             cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, alerts, backup,
+            update,
             sources,
             mirror,
             lights,

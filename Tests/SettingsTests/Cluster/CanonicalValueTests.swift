@@ -20,7 +20,7 @@ struct CanonicalValueTests {
         "alerts.heartbeat": "https://example.org/ping",
         "backup.time": "04:30", "backup.folder": "/srv/backups", "backup.bucket": "other", "backup.prefix": "/a",
         "backup.endpoint": "https://example.org/", "backup.region": "x", "backup.key_id": "other",
-        "backup.secret": "other",
+        "backup.secret": "other", "update.from": "https://example.org/update.json", "update.window": "23:00 - 01:00",
         "internet.address": "203.0.113.7", "stun_servers": "STUN.example.org", "echo_servers": "https://example.org/",
     ]
 

@@ -30,7 +30,7 @@ const ownPages = { protect: ["private", "Private pages"], tunnel: ["tunnels", "T
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
-const titleOf = (section) => titles[section] ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup" }[section] ?? labelOf(section);
+const titleOf = (section) => titles[section] ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
 
 /** @param {import("../../router.js").Page} page */
 export function show({ root, query, signal }) {
