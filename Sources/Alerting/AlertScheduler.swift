@@ -46,9 +46,10 @@ public struct AlertScheduler: Sendable {
     /// Forgets all observations. Call it instead of `update` while this node has no network.
     public mutating func reset() { self = AlertScheduler(delay: timing.delay) }
 
-    /// Whether no alert is raised, on this node or by an earlier sender, apart from those whose subjects work now.
+    /// Whether no alert is raised, on this node or by an earlier sender, apart from notices and subjects that work now.
     public func isAllWell(_ ledger: AlertLedger) -> Bool {
-        !states.values.contains(where: \.isRaised) && ledger.subjects.allSatisfy { states[$0]?.condition.state == .ok }
+        states.allSatisfy { $0.key.kind.isNotice || !$0.value.isRaised }
+            && ledger.subjects.allSatisfy { $0.kind.isNotice || states[$0]?.condition.state == .ok }
     }
 
     /// Applies the current conditions, and returns the requests that are due. Call it at least once a second.

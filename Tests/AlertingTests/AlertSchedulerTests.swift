@@ -16,6 +16,16 @@ struct AlertSchedulerTests {
         #expect(sender.ledger == AlertLedger() && sender.scheduler.isAllWell(sender.ledger))
     }
 
+    @Test("an available version is announced once, isn't urgent, and doesn't stop the heartbeat")
+    func notice() {
+        var sender = Sender()
+        sender.set("2.0", .failing, kind: .updateAvailable)
+        #expect(sender.run(600) == ["phone: Version 2.0 is available."] && sender.scheduler.isAllWell(sender.ledger))
+        #expect(!AlertMessage([Alert(sender.conditions[0], .raised)], home: nil).isUrgent)
+        sender.conditions = []
+        #expect(sender.run(600) == [] && sender.ledger == AlertLedger())
+    }
+
     @Test("restarts aren't reported, but one that doesn't end is")
     func restart() {
         var sender = Sender()

@@ -30,13 +30,20 @@ public struct AlertSubject: Hashable, Comparable, Sendable {
         case cardFull = "card_full"
         /// A node's card has errors.
         case cardFailing = "card_failing"
+        /// The daily look for updates, or the download, keeps failing.
+        case updateFeed = "update_feed"
+        /// There is a new version to install.
+        case updateAvailable = "update_available"
+
+        /// Whether nothing is wrong, so that the alert isn't urgent, and doesn't stop the heartbeat.
+        var isNotice: Bool { self == .updateAvailable }
 
         var hardwareProblem: HardwareProblem? { HardwareProblem(rawValue: rawValue) }
     }
 
     /// The way in which it fails.
     public let kind: Kind
-    /// The ID of the node or home, or the name of the app, source or mirror; empty for the other kinds.
+    /// The ID of the node or home, the name of the app, source or mirror, or the available version; otherwise empty.
     public let id: String
 
     /// Creates a subject.

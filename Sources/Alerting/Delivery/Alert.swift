@@ -77,6 +77,8 @@ public struct Alert: Hashable, Sendable {
         case .mirror: ("The mirror \(name) is out of date.", "", "The mirror \(name) is up to date again.")
         case .backup: ("The nightly backup has failed.", "", "The nightly backup works again.")
         case .update: ("The update to version \(name) has failed.", "", "Updates need no more attention.")
+        case .updateFeed: ("Bramble can't get updates.", "", "Bramble gets updates again.")
+        case .updateAvailable: ("Version \(name) is available.", "", "Version \(name) is installed.")
         default: ("The certificate needs attention.", "", "The certificate is fine again.")
         }
     }
