@@ -45,6 +45,31 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
         }
     }
 
+    /// Sends `request`, and returns when the head of the response has arrived. Only the idle timeout applies.
+    func open(_ request: OutsideHTTPRequest) async throws(OutsideHTTPError) -> (head: OutsideHTTPResponse, body: Body) {
+        do {
+            let response = try await Self.start(request, on: startIfNeeded(), as: userAgent)
+            return (Self.head(of: response), Body(client: self, chunks: response.body.makeAsyncIterator()))
+        } catch {
+            throw OutsideHTTPError(Self.describe(error))
+        }
+    }
+
+    /// The body of a response, with backpressure. Releasing it ends the request.
+    struct Body {
+        fileprivate let client: OutsideHTTPClient
+        fileprivate var chunks: HTTPClientResponse.Body.AsyncIterator
+
+        /// Returns the next bytes; nil at the end.
+        mutating func next() async throws(OutsideHTTPError) -> [UInt8]? {
+            do {
+                return try await chunks.next(isolation: #isolation).map { Array($0.readableBytesView) }
+            } catch {
+                throw OutsideHTTPError(OutsideHTTPClient.describe(error))
+            }
+        }
+    }
+
     private func startIfNeeded() -> HTTPClient {
         started.withLock { started in
             if let started { return started }
@@ -71,17 +96,27 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
     private static func execute(
         _ request: OutsideHTTPRequest, on client: HTTPClient, as userAgent: String
     ) async throws -> OutsideHTTPResponse {
+        let response = try await start(request, on: client, as: userAgent)
+        var result = head(of: response)
+        result.body = Array(try await response.body.collect(upTo: request.maxResponseSize).readableBytesView)
+        return result
+    }
+
+    private static func start(
+        _ request: OutsideHTTPRequest, on client: HTTPClient, as userAgent: String
+    ) async throws -> HTTPClientResponse {
         var message = HTTPClientRequest(url: request.url)
         message.method = HTTPMethod(rawValue: request.method)
         message.headers.add(name: "User-Agent", value: userAgent)
         for (name, value) in request.headers { message.headers.replaceOrAdd(name: name, value: value) }
         if let body = request.body { message.body = Self.body(ByteBuffer(bytes: body)) }
-        let response = try await client.execute(message, deadline: .distantFuture)
-        let body = try await response.body.collect(upTo: request.maxResponseSize)
-        return OutsideHTTPResponse(
+        return try await client.execute(message, deadline: .distantFuture)
+    }
+
+    private static func head(of response: HTTPClientResponse) -> OutsideHTTPResponse {
+        OutsideHTTPResponse(
             status: Int(response.status.code),
-            headers: Dictionary(response.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first },
-            body: Array(body.readableBytesView))
+            headers: Dictionary(response.headers.map { ($0.name.lowercased(), $0.value) }) { first, _ in first })
     }
 
     /// A large body is written in slices, so that the idle timeout sees the progress of a slow upload.
@@ -106,6 +141,7 @@ public final class OutsideHTTPClient: OutsideHTTPTransport {
         case let error as IOError: String(cString: strerror(error.errnoCode))
         case is Timeout.Expired: "there was no answer in time"
         case let error as HTTPClientError: error.shortDescription
+        case HTTPParserError.invalidEOFState: "the connection was cut"
         case is NIOTooManyBytesError: "the answer is too large"
         case is HTTPParserError: "the answer isn't valid HTTP"
         case let error as NIOSSLError where "\(error)".contains("WRONG_VERSION_NUMBER"):

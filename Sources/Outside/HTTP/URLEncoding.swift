@@ -1,3 +1,5 @@
+internal import FoundationEssentials
+
 /// Percent-encoding for URLs (RFC 3986 §2).
 public enum URLEncoding {
     /// Encodes every byte but the unreserved characters, and optionally the slashes of a path.
@@ -14,6 +16,20 @@ public enum URLEncoding {
     /// A query string with its leading `?`; empty without parameters.
     public static func query(_ parameters: [(String, String)]) -> String {
         parameters.isEmpty ? "" : "?" + parameters.map { encode($0) + "=" + encode($1) }.joined(separator: "&")
+    }
+
+    /// The max size of a URL that a server names, in bytes. The signed URLs of GitHub's releases have about 1,000.
+    static let maxURLSize = 8 << 10
+
+    /// Resolves a reference from the server at `base` (RFC 3986 §5). Returns nil unless the result is an `https` URL, or
+    /// an `http` URL where `base` is one too.
+    static func resolve(_ reference: String, against base: String) -> String? {
+        guard (1...maxURLSize).contains(reference.utf8.count),
+            reference.utf8.allSatisfy({ (0x21...0x7E).contains($0) }), let base = URL(string: base),
+            let url = URL(string: reference, relativeTo: base)?.absoluteString
+        else { return nil }
+        let schemes = base.scheme?.lowercased() == "http" ? ["https://", "http://"] : ["https://"]
+        return schemes.contains(where: url.lowercased().hasPrefix) ? url : nil
     }
 
     /// A base URL without final slashes, so that a path can be appended.

@@ -42,6 +42,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         alertInputs,
         updateRecords, systemVersions,
         nightlyName, storageResponse,
+        updateFeed,
         telemetryMessage, eventFile,
         ownerRecord, failoverReport, sourceState,
         sessionToken, accessRecords,
