@@ -30,6 +30,7 @@ struct DashboardService: Service {
         backend.releases = releases
         backend.backups = backups
         backend.restores = DashboardRestores(daemonState: daemonState)
+        backend.bundles = DashboardBundles(daemonState: daemonState)
         backend.connectors = CloudflaredInstaller(daemonState: daemonState)
         backend.caCertificate = { certificates.caCertificate }
         self.backend = backend

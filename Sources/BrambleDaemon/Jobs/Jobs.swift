@@ -15,6 +15,8 @@ final class Jobs: Service, SettingsSubscriber {
             BackupJob(context),
             RestoreJob(context),
             NightlyJob(context),
+            BundleService(context),
+            UpdateFeedJob(context),
         ]
     }
 

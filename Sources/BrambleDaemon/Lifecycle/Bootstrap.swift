@@ -83,6 +83,7 @@ struct Bootstrap {
                 freeSpaceAdvice: { [releaseManager] in releaseManager.freeSpaceAdvice() },
                 backUp: { [backups] in backups.commands.continuation.yield($0) },
                 restore: { daemonState.restore?.receive($0, on: $1) },
+                update: { daemonState.bundles?.receive(on: $0) },
                 compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
                 publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
             releasePortMonitor = try ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)

@@ -53,6 +53,8 @@ struct PublishSession {
     let backUp: @Sendable (UnixChannel) -> Void
     /// Takes over the connection of `bramble restore`.
     let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
+    /// Takes over the connection of `bramble update FILE`.
+    let update: @Sendable (UnixChannel) -> Void
     /// Returns a message that suggests what to remove from a full disk.
     let freeSpaceAdvice: @Sendable () -> String?
     let logger: Logger
@@ -77,6 +79,7 @@ struct PublishSession {
             if let upload = try? JSONCoding.decode(RestoreUpload.self, from: line.utf8) {
                 return restore(upload, channel)
             }
+            if (try? JSONCoding.decode(BundleUpload.self, from: line.utf8)) == .init() { return update(channel) }
             let header = try decodeHeader(in: line)
             guard let source = channel.takeFile() else { throw .protocolError }
             var assembler = SiteAssembler(

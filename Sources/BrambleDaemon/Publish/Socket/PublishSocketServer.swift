@@ -22,6 +22,7 @@ final class PublishSocketServer: ThreadService {
     private let publish: PublishHandler
     private let backUp: @Sendable (UnixChannel) -> Void
     private let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
+    private let update: @Sendable (UnixChannel) -> Void
     private let compare: CompareHandler
     private let freeSpaceAdvice: @Sendable () -> String?
     private let wakeUp: EventFD
@@ -39,11 +40,13 @@ final class PublishSocketServer: ThreadService {
         path: String, store: ObjectStore, logger: Logger, freeSpaceAdvice: @escaping @Sendable () -> String? = { nil },
         backUp: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
         restore: @escaping @Sendable (RestoreUpload, UnixChannel) -> Void = { $1.close() },
+        update: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
         compare: @escaping CompareHandler, publish: @escaping PublishHandler
     ) throws(SystemError) {
         self.freeSpaceAdvice = freeSpaceAdvice
         self.backUp = backUp
         self.restore = restore
+        self.update = update
         self.compare = compare
         self.path = path
         self.store = store
@@ -93,8 +96,7 @@ final class PublishSocketServer: ThreadService {
         }
         let session = PublishSession(
             channel: channel, store: store, publish: publish, compare: compare, backUp: backUp, restore: restore,
-            freeSpaceAdvice: freeSpaceAdvice,
-            logger: logger)
+            update: update, freeSpaceAdvice: freeSpaceAdvice, logger: logger)
         guard isAccepted else { return session.rejectAsBusy() }
         do throws(SystemError) {
             _ = try NamedThread(name: "bramble-visit") {

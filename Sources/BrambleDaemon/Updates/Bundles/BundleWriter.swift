@@ -1,0 +1,93 @@
+internal import Glibc
+internal import LinuxPlatform
+internal import Outside
+internal import Releases
+
+/// Writes a partial bundle, hashes it, and gives it its final name. Calls block.
+final class BundleWriter {
+    /// A card needs many seconds to flush a large backlog, and delays every other read and write meanwhile.
+    private static let syncInterval: UInt64 = 4 << 20
+    private static let progressInterval: UInt64 = 1 << 20
+
+    /// The bytes in the file.
+    private(set) var size: UInt64 = 0
+    private let folder: BundleFolder
+    private let path: String
+    private let file: Descriptor
+    private let progress: BundleProgress.Handler
+    private var hasher = ContentHasher()
+    private var total: UInt64?
+
+    /// The SHA-256 of the bytes in the file.
+    var digest: ObjectID? { ObjectID(hasher.digest) }
+
+    /// Opens `NAME.part`. Call `resume` or `restart` next.
+    init(_ name: String, in folder: BundleFolder, progress: @escaping BundleProgress.Handler) throws(SystemError) {
+        try Directory.create(folder.path)
+        let path = "\(folder.path)/\(name).part"
+        let file = try Descriptor(
+            open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600), "create a file for the bundle")
+        self.file = file
+        (self.folder, self.path, self.progress) = (folder, path, progress)
+    }
+
+    /// Continues after the bytes that an earlier transfer has left.
+    func resume() async throws {
+        try await BundleFolder.read(path) {
+            hasher.update($0)
+            size += UInt64($0.count)
+        }
+    }
+
+    /// Empties the file.
+    func restart() throws(SystemError) {
+        guard ftruncate(file.rawValue, 0) == 0 else { throw .fromErrno("empty the bundle") }
+        (size, hasher) = (0, ContentHasher())
+    }
+
+    /// Checks that a bundle of `total` bytes is allowed, and that the card has room for the rest of it.
+    func expect(_ total: UInt64?) throws(BundleError) {
+        guard total ?? 0 <= BundleFolder.maxSize else { throw .tooLarge }
+        try folder.requireSpace(for: max(total ?? 0, size) - size, of: total)
+        self.total = total
+        progress(BundleProgress(bytes: size, total: total))
+    }
+
+    func append(_ bytes: [UInt8]) throws {
+        let previous = size
+        guard size + UInt64(bytes.count) <= BundleFolder.maxSize else { throw BundleError.tooLarge }
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            let count = rest.withUnsafeBytes { write(file.rawValue, $0.baseAddress, $0.count) }
+            guard count >= 0 || errno == EINTR else { throw SystemError.fromErrno("write the bundle") }
+            rest = rest.dropFirst(max(0, count))
+        }
+        hasher.update(bytes)
+        size += UInt64(bytes.count)
+        if size / Self.syncInterval != previous / Self.syncInterval {
+            try sync()
+            try folder.requireSpace(for: 0, of: total)
+        }
+        if size / Self.progressInterval != previous / Self.progressInterval {
+            progress(BundleProgress(bytes: size, total: total))
+        }
+    }
+
+    /// Makes the file durable under the name of a complete bundle.
+    func commit(as digest: ObjectID) throws(SystemError) {
+        try sync()
+        guard rename(path, folder.path(of: digest)) == 0 else { throw .fromErrno("rename the bundle") }
+        let directory = try Descriptor(open(folder.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), "open its folder")
+        guard fsync(directory.rawValue) == 0 else { throw .fromErrno("sync its folder") }
+        _ = consume directory
+        progress(BundleProgress(bytes: size, total: size))
+    }
+
+    /// Deletes the partial file.
+    func discard() { unlink(path) }
+
+    private func sync() throws(SystemError) {
+        guard fdatasync(file.rawValue) == 0 else { throw .fromErrno("sync the bundle") }
+        _ = posix_fadvise(file.rawValue, 0, 0, POSIX_FADV_DONTNEED)
+    }
+}

@@ -1,0 +1,107 @@
+import Alerting
+import NodeCore
+import Settings
+import Testing
+import Updates
+
+@testable import BrambleDaemon
+
+@Suite("What the daily look offers and installs")
+struct UpdateFeedPolicyTests {
+    private static let url = "https://example.org/update.json"
+    private static let digest = String(repeating: "0f", count: 32)
+
+    private let old: SystemVersion
+    private let new: SystemVersion
+    private let policy: FeedPolicy
+    private let state: UpdateFeedState
+    private let settings: Configuration.Update
+
+    init() throws {
+        let old = try #require(SystemVersion("1.9"))
+        self.old = old
+        new = try #require(SystemVersion("1.10"))
+        policy = FeedPolicy(systems: [SlotStatus(version: old, compatible: "pi")], nodeCount: 3, servingCount: 3)
+        var (state, settings) = (UpdateFeedState(nil, url: Self.url), Configuration.Update())
+        state.offers = [.init(version: "1.10", compatible: "pi", digest: Self.digest)]
+        settings.installs = true
+        self.state = state
+        self.settings = settings
+    }
+
+    private func changed(_ change: (inout FeedPolicy) -> Void) -> FeedPolicy {
+        var policy = policy
+        change(&policy)
+        return policy
+    }
+
+    private func installs(_ policy: FeedPolicy, at minute: Int? = 300, _ settings: Configuration.Update? = nil) -> Bool
+    {
+        policy.mayInstall(new, for: "pi", settings: settings ?? self.settings, minuteOfDay: minute)
+    }
+
+    @Test("a version is available only while a card needs it, and it isn't blocked")
+    func availability() {
+        #expect(state.available(under: policy)?.version == new)
+        let others = [
+            changed { $0.systems = [SlotStatus(version: new, compatible: "pi")] },
+            changed { $0.systems = [SlotStatus(version: old, compatible: "pc")] }, changed { $0.blocked[new] = "No." },
+            changed { $0.planned = UpdateBundle(version: new, compatible: "pi", digest: Self.digest, size: 1) },
+        ]
+        for other in others { #expect(state.available(under: other) == nil) }
+    }
+
+    @Test("an update starts only with install, and in the window, which needs the time")
+    func window() {
+        #expect([239, 240, 359, 360, nil].map { installs(policy, at: $0) } == [false, true, true, false, false])
+        #expect(!installs(policy, Configuration.Update()))
+        var always = settings
+        always.window = nil
+        #expect(installs(policy, at: nil, always))
+        let report = UpdateFeedReport(state, settings: settings, policy: policy, minuteOfDay: nil)
+        #expect(report.problem?.contains("the clock isn't set") == true)
+    }
+
+    @Test("it never takes the last node of several, but restarts a single Pi")
+    func lastNode() {
+        let single = changed { ($0.nodeCount, $0.servingCount) = (1, 1) }
+        #expect(installs(single) && single.allowsDowntime && !policy.allowsDowntime)
+        #expect(installs(changed { $0.servingCount = 2 }) && !installs(changed { $0.servingCount = 1 }))
+        #expect(!installs(changed { ($0.nodeCount, $0.servingCount) = (1, 0) }))
+    }
+
+    @Test("it waits for a running update, and doesn't repeat one that the owner has cancelled")
+    func otherPlans() {
+        #expect(!installs(changed { $0.rollout = .running }) && installs(changed { $0.rollout = .failed }))
+        let cancelled = changed {
+            $0.planned = UpdateBundle(version: new, compatible: "pi", digest: Self.digest, size: 1)
+            $0.rollout = .cancelled
+        }
+        #expect(state.available(under: cancelled) != nil && !installs(cancelled))
+    }
+
+    @Test("a refused bundle is reported at once and not offered, and a failing feed after a day")
+    func alerts() {
+        func states(_ state: UpdateFeedState) -> [AlertCondition.State] {
+            UpdateFeedReport(state, settings: .init(), policy: policy, minuteOfDay: 0).alertConditions.map(\.state)
+        }
+        var (refused, failing) = (state, UpdateFeedState(nil, url: Self.url))
+        refused.offers[0].refusal = "No."
+        #expect(states(state) == [.ok, .failing(delayFactor: 1)] && states(refused) == [.failing(delayFactor: 1)])
+        failing.failures = 13
+        #expect(states(failing) == [.ok])
+        failing.failures = 14
+        #expect(states(failing) == [.failing(delayFactor: 1)])
+    }
+
+    @Test("the state of the first release is read, and only for its URL")
+    func stored() {
+        let text = """
+            {"failures":2,"hasLooked":true,"localTime":1798000000,"offers":[{"compatible":"pi","digest":"\(Self.digest)",\
+            "refusal":"No.","version":"1.10"}],"problem":"Gone.","source":"4dc47ab1ca0bea24"}
+            """
+        let state = UpdateFeedState(Array(text.utf8), url: Self.url)
+        #expect(state.bytes == Array(text.utf8) && state.refusal(under: policy) == "No.")
+        #expect(UpdateFeedState(state.bytes, url: Self.url + "?").offers.isEmpty)
+    }
+}
