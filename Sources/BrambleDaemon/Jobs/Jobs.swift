@@ -17,6 +17,7 @@ final class Jobs: Service, SettingsSubscriber {
             NightlyJob(context),
             BundleService(context),
             UpdateFeedJob(context),
+            UpdateJob(context),
         ]
     }
 

@@ -49,10 +49,16 @@ struct MirrorTarget: Hashable, Sendable {
     private static func paths(of mirror: Configuration.Mirror, in context: JobContext)
         -> (privatePaths: [String], appPaths: [String])
     {
-        let configuration = context.daemonState.snapshot.configuration
-        let appPaths = configuration.apps.flatMap { app -> [String] in
-            (app.path.isEmpty ? [] : [app.path]) + app.allRoutes.filter { $0.host == mirror.site }.map(\.path)
+        context.daemonState.snapshot.configuration.pathsWithoutFiles(on: mirror.site)
+    }
+}
+
+extension Configuration {
+    /// Returns the paths of a host at which a visitor without a password gets no file; nil stands for the main site.
+    func pathsWithoutFiles(on host: HostName?) -> (privatePaths: [String], appPaths: [String]) {
+        let appPaths = apps.flatMap { app -> [String] in
+            (app.path.isEmpty ? [] : [app.path]) + app.allRoutes.filter { $0.host == host }.map(\.path)
         }
-        return (configuration.protect.map(\.path).sorted(), appPaths)
+        return (protect.map(\.path).sorted(), appPaths)
     }
 }

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Updates
 
 /// The client of the root helper that installs systems, and chooses the slot that starts. Only a card has one.
 struct UpdateHelper: Sendable {
@@ -8,24 +9,6 @@ struct UpdateHelper: Sendable {
         let description: String
         /// Whether the helper has refused the command. Otherwise it didn't answer, and may have executed it.
         var isReported = false
-    }
-
-    /// The state of the card's slots.
-    struct Status: Hashable, Sendable {
-        /// The running slot: `a` or `b`.
-        let slot: String
-        /// The version of the running system.
-        let version: String
-        /// The hardware that a bundle must be made for.
-        let compatible: String
-        /// Whether the running system is unconfirmed, so that the next start is the other one.
-        let isTrial: Bool
-        /// The version in the other slot; nil unless that has a complete system.
-        let otherVersion: String?
-        /// The version of the last trial, if that ended without a confirmation.
-        let failedVersion: String?
-        /// The time until an unconfirmed trial ends with a restart.
-        let timeLeft: Duration?
     }
 
     /// What a valid bundle says about itself.
@@ -42,16 +25,16 @@ struct UpdateHelper: Sendable {
         self.path = path
     }
 
-    /// Reads the state of the slots.
-    func status() async throws(Failure) -> Status {
-        let fields = try await call("status", timeout: .seconds(30))
-        guard let slot = fields["slot"], let version = fields["version"], let compatible = fields["compatible"],
-            let trial = fields["trial"]
+    /// Reads the state of the slots, and the time until an unconfirmed trial ends with a restart.
+    func status() async throws(Failure) -> (system: SlotStatus, timeLeft: Duration?) {
+        let fields = try await call("status", timeout: .seconds(60))
+        func version(_ key: String) -> SystemVersion? { fields[key].flatMap { $0 == "none" ? nil : SystemVersion($0) } }
+        guard let running = version("version"), let compatible = fields["compatible"], let trial = fields["trial"]
         else { throw Self.incomplete }
-        return Status(
-            slot: slot, version: version, compatible: compatible, isTrial: trial != "no",
-            otherVersion: fields["other"].flatMap { $0 == "none" ? nil : $0 }, failedVersion: fields["failed"],
-            timeLeft: fields["deadline"].flatMap { UInt32($0) }.map { .seconds($0) })
+        let system = SlotStatus(
+            version: running, compatible: compatible, isTrial: trial != "no", other: version("other"),
+            failed: version("failed"))
+        return (system, fields["deadline"].flatMap { UInt32($0) }.map { .seconds($0) })
     }
 
     /// Verifies the signature, the hardware, the version and all bytes of `updates/DIGEST.raucb` in the data folder.
@@ -63,7 +46,7 @@ struct UpdateHelper: Sendable {
 
     /// Writes a bundle into the other slot, and reports the progress in percent. The same system starts afterwards.
     func install(_ digest: String, progress: @escaping @Sendable (Int) -> Void) async throws(Failure) {
-        _ = try await call("install \(digest)", timeout: .seconds(3600)) { key, value in
+        _ = try await call("install \(digest)", timeout: .seconds(4500)) { key, value in
             if key == "progress", let percent = Int(value), (0...100).contains(percent) { progress(percent) }
         }
     }
@@ -83,7 +66,7 @@ struct UpdateHelper: Sendable {
     private func call(_ command: String, timeout: Duration, onField: (@Sendable (String, String) -> Void)? = nil)
         async throws(Failure) -> [String: String]
     {
-        let helper = SystemHelper(path: path, unit: "bramble-update-helper.socket", timeout: timeout)
+        let helper = SystemHelper(path: path, unit: "bramble-update.socket", timeout: timeout)
         do throws(SystemHelper.Failure) {
             let fields = try await helper.call(command) { line -> (String, String)? in
                 let words = line.split(separator: " ", maxSplits: 1).map(String.init)

@@ -76,6 +76,8 @@ final class Mailbox: Sendable {
         case button(ButtonGestures.Gesture)
         /// The machine can't be switched off after a hold of the button, for this reason.
         case powerOffFailed(String)
+        /// Whether the lights should say that this node is being updated.
+        case setUpdating(Bool)
         /// A request from the control socket, with the callback for its reply.
         case controlRequest(ControlRequest, respond: @Sendable (ControlReply) -> Void)
         /// Resign, leave the cluster and exit.

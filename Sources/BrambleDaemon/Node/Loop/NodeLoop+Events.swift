@@ -58,6 +58,7 @@ extension NodeLoop {
             publishState(at: now)
         case .button(let gesture): handleButton(gesture, at: now)
         case .powerOffFailed(let reason): driver.perform(driver.node.powerOffFailed(reason, at: now))
+        case .setUpdating(let isUpdating): driver.perform(driver.node.setUpdating(isUpdating, at: now))
         case .controlRequest(let request, let reply):
             commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
         case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)

@@ -1,0 +1,96 @@
+internal import ControlAPI
+internal import Membership
+internal import NodeCore
+internal import Outside
+internal import Releases
+internal import Settings
+internal import Updates
+internal import Wire
+
+/// Requests pages from the web server of a node in a trial, and from this node's own, for `Probe.compare`.
+struct NodeSampler: Sendable {
+    /// It allows for a Pi that is still starting its apps.
+    private static let timeout = Duration.seconds(10)
+    private static let loopback = IPAddress.v4(0x7F00_0001)
+
+    private let context: JobContext
+
+    init(_ context: JobContext) { self.context = context }
+
+    /// Takes one round of samples, and compares them.
+    func examine(_ probe: Probe) async -> Updates.Finding {
+        let snapshot = context.daemonState.snapshot
+        guard let node = snapshot.node, let member = node.members.first(where: { $0.id == probe.node }) else {
+            return .inconclusive
+        }
+        let (ownID, pages) = (node.session.node, SampledPage.all(snapshot, site: context.site))
+        guard probe.node != ownID else { return await examineOwn(probe, pages) }
+        // The next update needs the connections between the nodes, too.
+        let reply = await context.daemonState.nodeRPC.send(
+            .update(UpdateRequest(.local)), to: probe.node, timeout: Self.timeout)
+        guard let addresses = (try? reply.get())?.update?.webAddresses else {
+            return .unavailable("didn't answer the other nodes' requests")
+        }
+        guard let address = Self.address(of: member, listeningAt: addresses) else {
+            return examineFromAfar(probe, judge: ownID)
+        }
+        let before = await sample(pages, of: ownID, at: Self.loopback)
+        let theirs = await sample(pages, of: probe.node, at: address)
+        return probe.compare(theirs, before: before, after: await sample(pages, of: ownID, at: Self.loopback))
+    }
+
+    /// Compares this node's answers with its releases.
+    private func examineOwn(_ probe: Probe, _ pages: [SampledPage]) async -> Updates.Finding {
+        var (before, sample) = (state(of: probe.node), state(of: probe.node))
+        before.apps = [:]
+        let redirectsHTTP = context.daemonState.snapshot.configuration.https.redirectsHTTP
+        for (page, response) in await request(pages, at: Self.loopback) {
+            sample.pages[page.key] = response.map(page.describe)
+            before.pages[page.key] = page.expectation(given: response, redirectsHTTP: redirectsHTTP)
+        }
+        // The pages were chosen from the releases of a moment ago.
+        guard pages.map(\.release) == SampledPage.all(context.daemonState.snapshot, site: context.site).map(\.release)
+        else { return .inconclusive }
+        return probe.compare(sample, before: before, after: before)
+    }
+
+    /// For a node whose web server has no address that another node can reach, only its own checks count.
+    private func examineFromAfar(_ probe: Probe, judge: NodeID) -> Updates.Finding {
+        func sample(_ node: NodeID) -> Sample {
+            var sample = state(of: node)
+            let isServing = context.daemonState.snapshot.node?.members.contains { $0.id == node && $0.info.isServing }
+            sample.pages["/"] = Sample.Page(status: isServing == true ? 200 : 503, contentType: "", digest: [])
+            return sample
+        }
+        return probe.compare(sample(probe.node), before: sample(judge), after: sample(judge))
+    }
+
+    /// Returns the member's gossip address if its web server listens there. `addresses` is its `[http] addresses`.
+    private static func address(of member: Member, listeningAt addresses: [String]) -> IPAddress? {
+        guard let ip = member.address?.ip, !ip.isLinkLocal else { return nil }
+        return addresses.isEmpty || addresses.contains("\(ip)") ? ip : nil
+    }
+
+    /// Returns a sample without pages, from what the node has gossiped.
+    private func state(of node: NodeID) -> Sample {
+        let snapshot = context.daemonState.snapshot
+        let release = snapshot.node?.members.first { $0.id == node }?.info.release ?? 0
+        return Sample(revision: "\(release)", pages: [:], apps: snapshot.apps.health(on: node))
+    }
+
+    private func sample(_ pages: [SampledPage], of node: NodeID, at address: IPAddress) async -> Sample {
+        let responses = await request(pages, at: address)
+        var sample = state(of: node)
+        for (page, response) in responses { sample.pages[page.key] = response.map(page.describe) }
+        return sample
+    }
+
+    private func request(_ pages: [SampledPage], at ip: IPAddress) async -> [(SampledPage, OutsideHTTPResponse?)] {
+        let configuration = context.daemonState.snapshot.configuration
+        let (httpPort, httpsPort) = (configuration.http.port, configuration.https.port)
+        return await NodeRPC.map(pages) { page in
+            let address = SocketAddress(ip: ip, port: page.request.isSecure ? httpsPort : httpPort)
+            return (page, try? await page.request.send(to: address, timeout: Self.timeout).get())
+        }
+    }
+}

@@ -1,0 +1,260 @@
+internal import ClusterState
+internal import Exchange
+internal import LinuxPlatform
+internal import Logging
+internal import NodeCore
+internal import Updates
+internal import VRRP
+internal import WebServer
+internal import Wire
+
+/// Feeds `Rollout` with this node's view, and executes its actions. It sleeps until a shared record changes, unless an
+/// update is under way.
+actor RolloutDriver {
+    /// What the root helper has last said.
+    struct Slots: Equatable, Sendable {
+        /// Nil if this node isn't a card, or if the helper has yet to answer.
+        var system: SlotStatus?
+        var trialEndsAt: Instant?
+        /// Why the last `status` has failed.
+        var problem: String?
+    }
+
+    private static let tickInterval = Duration.milliseconds(500)
+    private static let sampleInterval = Duration.seconds(2)
+    /// How often the slots are read during a trial, which a person may also confirm by hand.
+    private static let trialPollInterval = Duration.seconds(60)
+    /// How long peers and clients get to notice a drain, before an absence of requests ends it.
+    private static let minDrainDuration = Duration.seconds(1)
+    /// How long the daemon may live on after it has asked for a restart.
+    private static let restartTimeout = Duration.seconds(300)
+
+    let slots = LatestValue(Slots())
+    private let context: JobContext
+    private let helper: UpdateHelper?
+    private let homes: UpdateHomes
+    private let task = LatestValue<RolloutTask?>(nil)
+    private let probes = LatestValue([Probe]())
+    private let percent = LatestValue(0)
+    private let needsTicks = LatestValue(false)
+    private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    private var rollout = Rollout()
+    private var nodeID: NodeID?
+    private var events: UpdateEvents
+    private var drainedSince: Instant?
+    private var isUpdating = false
+    /// The digest of the records in the last notification. The published snapshot can lag behind it.
+    private let announcedDigest = LatestValue<UInt64?>(nil)
+
+    init(_ context: JobContext, helper: UpdateHelper?, homes: UpdateHomes) {
+        (self.context, self.helper, self.homes) = (context, helper, homes)
+        events = UpdateEvents(recorder: context.daemonState.events, logger: context.logger)
+        guard helper != nil else { return }
+        // A card may be in a trial. The node thread gets this message before it knows its interfaces.
+        context.mailbox.post(.setDrainedForUpdate(true))
+        drainedSince = MonotonicClock.now()
+    }
+
+    /// Returns what this node knows; nil until the node thread has started.
+    nonisolated func view(_ snapshot: DaemonState.Snapshot) -> RolloutView? {
+        let slots = slots.value
+        var view = RolloutView(snapshot, worker: context.daemonState.worker.value.jobWorker, system: slots.system)
+        let reports = view.flatMap { homes.reports(in: $0.records) }
+        view?.trialEndsAt = slots.trialEndsAt
+        view?.percent = percent.value
+        view?.homes = reports
+        return view
+    }
+
+    /// Runs until the task is cancelled.
+    func run() async {
+        let (state, wake) = (context.daemonState, wakeUps.continuation)
+        await withDiscardingTaskGroup { [announcedDigest, needsTicks, probes] group in
+            group.addTask {
+                await state.recordFeed.observe {
+                    announcedDigest.publish($0.digest)
+                    wake.yield()
+                }
+            }
+            group.addTask { for await _ in state.worker.values() { wake.yield() } }
+            group.addTask {
+                await needsTicks.run(forEach: { $0 ? true : nil }) { _ in
+                    while await sleepUnlessCancelled(Self.tickInterval) { wake.yield() }
+                }
+            }
+            group.addTask { await probes.run(forAll: { $0 }) { await self.sample($0) } }
+            if let helper {
+                group.addTask { await self.watchSlots(helper) }
+                group.addTask { await self.executeTasks(helper) }
+            }
+            for await _ in wakeUps.stream { step() }
+        }
+    }
+
+    private func step() {
+        let (snapshot, now) = (context.daemonState.snapshot, MonotonicClock.now())
+        guard var view = view(snapshot) else { return needsTicks.publish(true) }
+        guard helper == nil || view.system != nil else { return waitForHelper(view, at: now) }
+        if nodeID != view.node { (nodeID, rollout) = (view.node, Rollout()) }
+        view.isDrainFinished = isDrainFinished(snapshot, at: now)
+
+        let actions = rollout.step(view, at: now)
+        if !actions.changes.isEmpty { context.mailbox.post(.updateRecords { actions.changes.apply(to: &$0) }) }
+        if let report = actions.homeReport { homes.store(own: report) }
+        if view.isSynced { context.daemonState.bundles?.keep(Set([actions.keptBundle?.digest].compactMap { $0 })) }
+        setDrained(actions.isDrained, at: now)
+        if isUpdating != actions.isUpdating { context.mailbox.post(.setUpdating(actions.isUpdating)) }
+        isUpdating = actions.isUpdating
+        task.publish(actions.task)
+        probes.publish(actions.probes)
+        events.record(RolloutSummary(view), on: view.node)
+
+        let isPending = !actions.changes.isEmpty || actions.homeReport != nil || helper != nil && !view.isSynced
+        needsTicks.publish(rollout.needsTicks || isPending || announcedDigest.value != view.records.digest)
+    }
+
+    /// Without its helper, a card only stays drained if its record says that it may be in a trial.
+    private func waitForHelper(_ view: RolloutView, at now: Instant) {
+        guard slots.value.problem != nil else { return }
+        let step = RolloutSummary(view).nodes.first { $0.id == view.node }?.step
+        setDrained([.restarting, .checking, .soaking, .reverting].contains(step), at: now)
+    }
+
+    private func setDrained(_ isDrained: Bool, at now: Instant) {
+        guard isDrained != (drainedSince != nil) else { return }
+        drainedSince = isDrained ? now : nil
+        context.mailbox.post(.setDrainedForUpdate(isDrained))
+    }
+
+    private func isDrainFinished(_ snapshot: DaemonState.Snapshot, at now: Instant) -> Bool {
+        guard let drainedSince, drainedSince.duration(to: now) >= Self.minDrainDuration, let node = snapshot.node
+        else { return false }
+        return node.isDraining && !node.floatingAddresses.contains { $0.state == .active }
+            && snapshot.readTraffic?().requestsInFlight ?? 0 == 0
+            && context.daemonState.exchange.value?.tunnelCount() ?? 0 == 0
+    }
+
+    private func sample(_ probe: Probe) async {
+        repeat {
+            let finding = await NodeSampler(context).examine(probe)
+            guard !Task.isCancelled else { return }
+            rollout.report(finding, for: probe, at: MonotonicClock.now())
+            step()
+        } while await sleepUnlessCancelled(Self.sampleInterval)
+    }
+
+    // MARK: - The root helper
+
+    private func watchSlots(_ helper: UpdateHelper) async {
+        await readSlots(helper)
+        step()
+        while slots.value.system?.isTrial == true, await sleepUnlessCancelled(Self.trialPollInterval) {
+            // A running task reads them when it ends, and an earlier answer must not replace that one.
+            if task.value == nil { await readSlots(helper) }
+            step()
+        }
+    }
+
+    /// Asks for the status until the helper answers.
+    private func readSlots(_ helper: UpdateHelper) async {
+        var delay = Duration.seconds(2)
+        while !Task.isCancelled {
+            do throws(UpdateHelper.Failure) {
+                let (system, timeLeft) = try await helper.status()
+                return slots.publish(Slots(system: system, trialEndsAt: timeLeft.map(MonotonicClock.now().advanced)))
+            } catch {
+                guard !Task.isCancelled else { return }
+                if slots.value.problem == nil { context.logger.warning("the card's slots can't be read: \(error)") }
+                slots.update { $0.problem = error.description }
+            }
+            step()
+            _ = await sleepUnlessCancelled(delay)
+            delay = min(delay * 2, .seconds(300))
+        }
+    }
+
+    /// Executes one task at a time. Only a fetch is cancelled when it is no longer wanted: the helper would finish an
+    /// installation anyway, and the slots are only known after that.
+    private func executeTasks(_ helper: UpdateHelper) async {
+        for await _ in task.values() {
+            while let current = task.value, !Task.isCancelled {
+                percent.publish(0)
+                var isSuperseded = false
+                let error: String?
+                if case .fetch(let bundle) = current {
+                    let result = await unlessSuperseded(current) { await self.fetch(bundle, helper) }
+                    (isSuperseded, error) = (result == nil, result ?? nil)
+                } else {
+                    error = await execute(current, helper)
+                    await readSlots(helper)
+                }
+                guard !Task.isCancelled else { return }
+                if !isSuperseded, task.value == current {
+                    if let error { context.logger.warning("a step of the update has failed: \(error)") }
+                    rollout.taskEnded(current, error: error, at: MonotonicClock.now())
+                }
+                step()
+            }
+        }
+    }
+
+    /// Returns the result of `body`; nil if another task was wanted first.
+    private func unlessSuperseded(_ current: RolloutTask, _ body: @escaping @Sendable () async -> String?) async
+        -> String??
+    {
+        await withTaskGroup(of: String??.self) { [task] group in
+            group.addTask { .some(await body()) }
+            group.addTask {
+                for await wanted in task.values() where wanted != current { break }
+                return .none
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? .none
+        }
+    }
+
+    /// Gets and checks a bundle. Returns why that has failed.
+    private func fetch(_ bundle: UpdateBundle, _ helper: UpdateHelper) async -> String? {
+        do {
+            try await context.daemonState.bundles?.fetch(bundle.digest) { [percent] progress in
+                percent.publish(Int(100 * Double(min(progress.bytes, bundle.size)) / Double(max(bundle.size, 1))))
+            }
+            let info = try await helper.check(bundle.digest)
+            return info.version == bundle.version.text ? nil : "The bundle doesn't have version \(bundle.version)."
+        } catch {
+            return Self.sentence("\(error)")
+        }
+    }
+
+    /// Has the helper execute a task. Returns why that has failed.
+    private func execute(_ task: RolloutTask, _ helper: UpdateHelper) async -> String? {
+        do throws(UpdateHelper.Failure) {
+            switch task {
+            case .fetch: return nil
+            case .confirm:
+                try await helper.confirm()
+                return nil
+            case .install(let bundle):
+                // A rollback must not count on the slot that is being overwritten.
+                slots.update {
+                    $0.system = $0.system.map { SlotStatus(version: $0.version, compatible: $0.compatible) }
+                }
+                try await helper.install(bundle.digest) { [percent] in percent.publish($0) }
+                return nil
+            case .restart: try await helper.tryOtherSlot()
+            case .revert: try await helper.revert()
+            }
+        } catch {
+            // The answer to a restart can get lost.
+            guard !error.isReported, task == .restart || task == .revert else {
+                return Self.sentence(error.description)
+            }
+        }
+        _ = await sleepUnlessCancelled(Self.restartTimeout)
+        return "The machine didn't restart."
+    }
+
+    private static func sentence(_ text: String) -> String {
+        text.prefix(1).uppercased() + text.dropFirst() + (text.hasSuffix(".") ? "" : ".")
+    }
+}

@@ -1,0 +1,80 @@
+internal import ClusterState
+internal import Deploying
+internal import HomeLink
+internal import Homes
+internal import Updates
+internal import Wire
+
+/// Exchanges `HomeReport`s with the linked homes, and keeps the last one of each home in the shared records.
+///
+/// Nothing is sent or stored before a home's first update.
+struct UpdateHomes: Sendable {
+    private static let requestKind = LinkRequestKind(rawValue: 5)
+    private static let retryDelay = Duration.seconds(5)
+
+    private let context: JobContext
+    private var links: HomeLinks { context.daemonState.homeLinks }
+
+    init(_ context: JobContext) {
+        self.context = context
+        links.onRequest(Self.requestKind) { [self] home, bytes in
+            await receive(bytes, from: home) ? [1] : []
+        }
+        links.onSession { [self] home, _ in await sendReports(to: home) }
+    }
+
+    /// The keys of the stored reports.
+    var stateKeys: [String] { links.homes.map { ([$0.own] + $0.others).map { Self.key($0.id) } } ?? [] }
+
+    /// Returns the reports; nil if no other home is linked.
+    func reports(in records: SharedRecords) -> HomeReports? {
+        guard let homes = links.homes, !homes.others.isEmpty else { return nil }
+        func report(_ home: Home) -> HomeReport? {
+            records.jobState(Self.key(home.id)).flatMap { try? HomeReport(decoding: $0) }
+        }
+        let others = homes.others.compactMap { home in
+            report(home).map {
+                HomeReports.Other(
+                    id: home.id.value, name: home.name, report: $0,
+                    isReachable: records[.link(to: home.id)]?.isReachable == true, followsOnly: home.followsOnly)
+            }
+        }
+        return HomeReports(id: homes.own.id.value, own: report(homes.own), others: others)
+    }
+
+    /// Stores this home's report. Doesn't block.
+    func store(own report: HomeReport) {
+        guard let id = links.homes?.own.id else { return }
+        let (key, bytes) = (RecordKey<JobState>(Self.key(id)), report.encoded)
+        context.mailbox.post(
+            .updateRecords {
+                if $0.records[key]?.bytes != bytes { $0.write(JobState(bytes, after: $0.records[key]), to: key) }
+            })
+    }
+
+    private static func key(_ home: HomeID) -> String { "update \(home)" }
+
+    /// Returns whether the report is stored.
+    private func receive(_ bytes: [UInt8], from home: Home) async -> Bool {
+        guard (try? HomeReport(decoding: bytes)) != nil else { return false }
+        return await context.setState(bytes, for: Self.key(home.id))
+    }
+
+    /// Sends this home's report now and after each change, until the link ends.
+    private func sendReports(to home: Home) async {
+        guard let id = links.homes?.own.id else { return }
+        let own = LatestValue<[UInt8]?>(nil)
+        await withDiscardingTaskGroup { group in
+            group.addTask { await context.daemonState.recordFeed.observe { own.publish($0.jobState(Self.key(id))) } }
+            for await _ in own.values() {
+                // An older version refuses every request.
+                var delay = Self.retryDelay
+                while let bytes = own.value, (try? await links.request(Self.requestKind, bytes, to: home.id)) != [1],
+                    await sleepUnlessCancelled(delay)
+                {
+                    delay = min(delay * 2, .seconds(600))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+internal import Alerting
+internal import ControlAPI
+internal import Settings
+internal import Updates
+internal import Wire
+
+/// Presents a rollout: as status, warnings, metrics and the condition of the alert.
+struct UpdateReport {
+    /// The delay factor for a step that fails and is repeated.
+    private static let retryFactor = 20
+
+    let summary: RolloutSummary
+    let node: NodeID
+    /// Whether the owner has taken note of the plan's failure.
+    let isDismissed: Bool
+
+    /// Whether any member has slots.
+    var hasCards: Bool { summary.nodes.contains { $0.system != nil } }
+
+    var status: UpdateStatus {
+        let state: UpdateStatus.State =
+            switch summary.state {
+            case .idle: .idle
+            case .running, .waiting: .running
+            case .needsConsent: .asking
+            case .finished: .done
+            case .cancelled: .cancelled
+            case .failed: isDismissed ? .cancelled : .failed
+            }
+        var status = UpdateStatus(state, version: target, message: summary.reason, nodes: summary.nodes.map(Self.entry))
+        status.isRollback = summary.plan?.isRollback == true
+        status.blocked = summary.blocked.map { UpdateStatus.Blocked(version: $0.version.text, reason: $0.reason) }
+        return status
+    }
+
+    var warnings: [String] {
+        let (name, reason) = (summary.plan?.isRollback == true ? "rollback" : "update", summary.reason ?? "")
+        switch summary.state {
+        case .failed where !isDismissed:
+            return [TerminalText.escape("The \(name) has failed. \(reason) \(Self.failureAdvice)")]
+        case .needsConsent:
+            return [
+                TerminalText.escape("The \(name) waits for you. \(reason) To go on, run `bramble update continue`.")
+            ]
+        default: return []
+        }
+    }
+
+    /// Nil before the first update.
+    var alertCondition: AlertCondition? {
+        guard let plan = summary.plan else { return nil }
+        var condition = AlertCondition(AlertSubject(.update, ""), name: target ?? plan.version.text, .ok)
+        if summary.state == .failed, !isDismissed {
+            (condition.state, condition.detail) = (
+                .failing(delayFactor: 1), "\(summary.reason ?? "") \(Self.failureAdvice)"
+            )
+        } else if let node = summary.nodes.first(where: { $0.step == .delayed }) {
+            condition.state = .failing(delayFactor: Self.retryFactor)
+            condition.detail = "\(node.name) still runs its old system, and will try again. \(node.detail ?? "")"
+        } else if summary.nodes.contains(where: { [.fetching, .draining, .installing].contains($0.step) }) {
+            // This may be the repetition of a step that has failed.
+            condition.state = .unknown
+        }
+        return condition
+    }
+
+    func writeMetrics(to page: inout MetricsPage) {
+        let state = status.state
+        page.addGauge("bramble_update_running", "Whether an update or a rollback is under way.", state.isActive ? 1 : 0)
+        page.addGauge("bramble_update_failed", "Whether the last update has failed.", state == .failed ? 1 : 0)
+        guard let system = summary.nodes.first(where: { $0.id == node })?.system else { return }
+        page.addFamily("bramble_system_info", "gauge", "The version of the system on this node's card.")
+        page.addSample("bramble_system_info", ["version": system.version.text], 1)
+        page.addGauge("bramble_system_trial", "Whether that system is unconfirmed.", system.isTrial ? 1 : 0)
+    }
+
+    private static let failureAdvice = "No other node will try it. `bramble update cancel` clears this message."
+
+    /// The version that the plan leads to.
+    private var target: String? {
+        guard let plan = summary.plan else { return nil }
+        guard plan.isRollback else { return plan.version.text }
+        let systems = summary.nodes.compactMap(\.system)
+        return systems.compactMap { $0.version == plan.version ? $0.other : $0.version }.filter { $0 < plan.version }
+            .max()?.text
+    }
+
+    private static func entry(_ node: RolloutSummary.Node) -> UpdateStatus.Node {
+        let phase: UpdateStatus.Phase =
+            switch node.step {
+            case .idle: .idle
+            case .skipped: node.system == nil ? .unsupported : .idle
+            case .off: .off
+            case .fetching: .fetching
+            case .delayed, .waiting: .waiting
+            case .draining: .draining
+            case .installing: .installing
+            case .restarting: .restarting
+            case .checking: .checking
+            case .soaking: .trial
+            case .reverting: .reverting
+            case .done: .done
+            case .failed: .failed
+            }
+        return UpdateStatus.Node(
+            id: "\(node.id)", name: node.name, phase: phase, version: node.system?.version.text,
+            other: node.system?.other?.text, percent: node.percent, detail: node.detail)
+    }
+}
