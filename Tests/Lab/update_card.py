@@ -1,7 +1,7 @@
 """Stands in for a card with two slots: its update helper, its firmware and the timer that ends a trial.
 
-A restart stops the real daemon as systemd would, and starts it again. Bundles are small files with a version, a signature
-and a fault. The real helper and RAUC are tested on emulated cards, in Tests/System.
+A restart stops the real daemon as systemd would, and starts it again. Bundles are small files with a version, a
+signature and a fault. The real helper and RAUC are tested on emulated cards, in Tests/System.
 
     with cards(lab) as (first, second, third):
         lab.start()
@@ -46,8 +46,8 @@ class Refusal(Exception):
 def bundle(version: str, fault: str = "", key: bytes = KEY, compatible: str = COMPATIBLE, size: int = 300_000) -> bytes:
     """A bundle with RAUC's layout: the payload, the signed manifest, and the manifest's length."""
     payload = b"hsqs" + random.Random(version).randbytes(size)
-    manifest = {"version": version, "compatible": compatible, "fault": fault, "payload": hashlib.sha256(payload).hexdigest()}
-    text = json.dumps(manifest).encode()
+    digest = hashlib.sha256(payload).hexdigest()
+    text = json.dumps({"version": version, "compatible": compatible, "fault": fault, "payload": digest}).encode()
     signed = hmac.digest(key, text, "sha256") + text
     return payload + signed + len(signed).to_bytes(8, "big")
 
@@ -66,7 +66,7 @@ class Card:
     check_time = 0.3
     install_time = 2.0
     boot_time = 2.0
-    deadline = 600.0
+    deadline = 1200.0
 
     def __init__(self, node: Node, version: str = FIRST_VERSION, compatible: str = COMPATIBLE) -> None:
         self.node, self.compatible = node, compatible
@@ -81,7 +81,9 @@ class Card:
         self.on_boot: Callable[[System], None] = lambda _: None
         self.path = os.path.join(node.directory, "update-helper")
         self._lock = threading.RLock()
-        self._is_installing = self._is_restarting = False
+        # `check`, `install` and `try` wait for each other.
+        self._turn = threading.Lock()
+        self._is_restarting = False
         self._trial_ends = 0.0
         # Set when the running system goes down, which ends all that it does.
         self._down = threading.Event()
@@ -213,9 +215,10 @@ class Card:
             if not match:
                 raise Refusal("unknown command")
             if match[2]:
-                yield from self._install(match[3]) if match[2] == "install" else self._check(match[3])
+                with self._turn:
+                    yield from self._install(match[3]) if match[2] == "install" else self._check(match[3])
             else:
-                with self._lock:
+                with self._turn if match[1] == "try" else contextlib.nullcontext(), self._lock:
                     lines = self._status() if match[1] == "status" else self._switch(match[1])
                 yield from lines
             yield "ok"
@@ -236,14 +239,14 @@ class Card:
         if self._is_restarting:
             raise Refusal("The node is restarting.")
         if command == "try":
-            if self.is_trial or self._is_installing or not self.slots[self._other]:
+            if self.is_trial or not self.slots[self._other]:
                 raise Refusal("The other slot can't be started now.")
             self.failed = ""
             self._restart(self._other)
-        elif not self.is_trial:
-            raise Refusal("No trial is running.")
         elif command == "confirm":
             self.confirmed_slot = self.slot
+        elif not self.is_trial:
+            raise Refusal("No trial is running.")
         else:
             self._restart(self.confirmed_slot)
         return []
@@ -276,21 +279,18 @@ class Card:
 
     def _install(self, digest: str) -> Iterator[str]:
         with self._lock:
-            if self.is_trial or self._is_installing or self._is_restarting:
-                raise Refusal("A trial or another installation is running.")
-            self._is_installing, down, slot = True, self._down, self._other
-        try:
-            system = self._verify(digest)
-            self.slots[slot], self.failed = None, ""
-            for percent in range(0, 101, 10):
-                yield f"progress {percent}"
-                if down.wait(self.install_time / 10):
-                    raise Refusal("The node went down.")
-                if system.fault == "install" and percent == 50:
-                    raise Refusal("The other slot can't be written: Input/output error.")
-            self.slots[slot] = system
-        finally:
-            self._is_installing = False
+            if self.is_trial or self._is_restarting:
+                raise Refusal("Nothing can be installed during a trial.")
+            down, slot = self._down, self._other
+        system = self._verify(digest)
+        self.slots[slot], self.failed = None, ""
+        for percent in range(0, 101, 10):
+            yield f"progress {percent}"
+            if down.wait(self.install_time / 10):
+                raise Refusal("The node went down.")
+            if system.fault == "install" and percent == 50:
+                raise Refusal("The other slot can't be written: Input/output error.")
+        self.slots[slot] = system
 
 
 @contextlib.contextmanager

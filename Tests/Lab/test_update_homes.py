@@ -1,0 +1,60 @@
+"""Updates of linked homes, each with one stand-in card."""
+
+import contextlib
+from collections.abc import Iterator
+
+import pytest
+from internet import Internet
+from links import wait_linked
+from update_card import Card
+from update_cluster import ONE_NODE, order, status, update, wait_known, wait_state
+
+pytestmark = pytest.mark.update
+
+
+@pytest.fixture
+def both(internet: Internet) -> Iterator[list[Card]]:
+    """The cards of two linked homes."""
+    homes = [internet.add_home("home"), internet.add_home("parents", cgnat=True)]
+    with contextlib.ExitStack() as stack:
+        both = [stack.enter_context(Card(home.nodes[0])) for home in homes]
+        internet.start()
+        homes[0].publish({"index.html": "first"})
+        internet.link(*homes)
+        for home, card in zip(homes, both, strict=True):
+            home.wait_until(lambda home=home: home.http().body == b"first", "it has the site", 120)
+            wait_known(home, [card])
+        wait_linked(*homes)
+        yield both
+
+
+def test_a_home_follows_when_the_other_has_finished_and_gets_the_bundle_from_it(both):
+    first, second = both
+    order(first.node, "2.0", "", "--yes")
+    first.node.lab.wait_until(lambda: first.is_trial, "the first home restarts", ONE_NODE)
+    assert status(second.node)["state"] == "idle"
+
+    assert wait_state(second.node.lab, "asking")["version"] == "2.0"
+    assert first.confirmed_version == "2.0" and not second.sent("install")
+    update(second.node, "continue")
+    second.node.lab.wait_until(lambda: second.confirmed_version == "2.0", "the second home confirms", ONE_NODE)
+
+
+def test_homes_that_begin_together_take_turns(internet, both):
+    for card in both:
+        order(card.node, "2.0", "", "--yes")
+
+    def is_done() -> bool:
+        assert sum(card.sent("install") and card.confirmed_version == "1.0" for card in both) <= 1
+        return all(card.confirmed_version == "2.0" for card in both)
+
+    internet.wait_until(is_done, "both homes confirm", 2 * ONE_NODE)
+
+
+def test_a_version_that_fails_in_one_home_is_not_tried_in_the_other(both):
+    for card in both:
+        order(card.node, "2.0", "pages", "--yes")
+    messages = [wait_state(card.node.lab, "failed")["message"] for card in both]
+    assert sorted(card.sent("install") for card in both) == [0, 1]
+    assert all("with the wrong content" in message for message in messages)
+    assert sum(message.startswith("In the home") for message in messages) == 1
