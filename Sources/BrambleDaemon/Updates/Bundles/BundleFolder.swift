@@ -9,9 +9,9 @@ internal import Settings
 /// isn't known yet.
 struct BundleFolder: Sendable {
     /// The max size of a bundle, in bytes.
-    static let maxSize: UInt64 = 1 << 30
+    static let maxSize: UInt64 = 1_000_000_000
     /// The space that a bundle must leave free for settings, releases and apps.
-    static let reserve: UInt64 = 64 << 20
+    static let reserve: UInt64 = 64_000_000
     /// The name of `incoming.part` without its extension.
     static let incoming = "incoming"
     private static let chunkSize = 256 << 10
