@@ -3,6 +3,7 @@ internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import ServiceLifecycle
+internal import Updates
 internal import Wire
 
 /// Passes the gestures of the Pi's button to the node thread.
@@ -10,13 +11,16 @@ internal import Wire
 /// The driver may be loaded after the daemon has started, so a missing device is retried with exponential backoff. There
 /// is a thread only while the device is open, and it sleeps until the next edge.
 struct ButtonService: Service {
-    let mailbox: Mailbox
-    let logger: Logger
+    private let daemonState: DaemonState
+    private let mailbox: Mailbox
+    private let logger: Logger
     /// The input device. Only `bramble.service` sets the variable, so that a daemon that was started by hand leaves the
     /// button to the installed one.
     private let path = getenv("BRAMBLE_BUTTON").map { String(cString: $0) }
 
-    init(mailbox: Mailbox, logger: Logger) { (self.mailbox, self.logger) = (mailbox, logger) }
+    init(_ daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
+        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
+    }
 
     func run() async throws {
         guard let path else { return }
@@ -33,12 +37,18 @@ struct ButtonService: Service {
         }
     }
 
+    /// Passes a gesture on. While one node is out of service for an update, no other may switch off either.
+    private func post(_ gesture: ButtonGestures.Gesture) {
+        let rollout = daemonState.updates?.summary(daemonState.snapshot)
+        mailbox.post(.button(gesture, isClusterUpdating: rollout?.state == .running))
+    }
+
     /// Reads the device until the task is cancelled, or returns why it can't.
     private func read(_ path: String) async -> SystemError? {
         let stop: EventFD
         let thread: NamedThread<SystemError?>
         do throws(SystemError) {
-            let reader = ButtonReader(device: try ButtonDevice(path: path), stop: try EventFD(), mailbox: mailbox)
+            let reader = ButtonReader(device: try ButtonDevice(path: path), stop: try EventFD()) { post($0) }
             stop = reader.stop
             thread = try NamedThread(name: "bramble-button") { reader.run() }
         } catch {
@@ -57,7 +67,7 @@ struct ButtonService: Service {
 private struct ButtonReader: Sendable {
     let device: ButtonDevice
     let stop: EventFD
-    let mailbox: Mailbox
+    let handle: @Sendable (ButtonGestures.Gesture) -> Void
 
     /// Returns nil when `stop` is signalled, or the error that has ended it.
     func run() -> SystemError? {
@@ -84,7 +94,5 @@ private struct ButtonReader: Sendable {
         }
     }
 
-    private func post(_ gestures: [ButtonGestures.Gesture]) {
-        for gesture in gestures { mailbox.post(.button(gesture)) }
-    }
+    private func post(_ gestures: [ButtonGestures.Gesture]) { gestures.forEach(handle) }
 }

@@ -245,7 +245,7 @@ struct Bootstrap {
             .init(service: homeLinks),
             .init(service: settingsService),
             .init(service: nodeThread),
-            .init(service: KeptAliveService(ButtonService(mailbox: mailbox, logger: logger))),
+            .init(service: KeptAliveService(ButtonService(daemonState, mailbox: mailbox, logger: logger))),
             // Stops while the node and the settings still work, because a job may be waiting for them.
             .init(service: KeptAliveService(jobs)),
             // Stops first, while the node still answers the connectors' last requests.

@@ -56,7 +56,8 @@ extension NodeLoop {
         case .setDrainedForUpdate(let isDrained):
             drain.setDrainedForUpdate(isDrained, at: now)
             publishState(at: now)
-        case .button(let gesture): handleButton(gesture, at: now)
+        case .button(let gesture, let isClusterUpdating):
+            handleButton(gesture, isClusterUpdating: isClusterUpdating, at: now)
         case .powerOffFailed(let reason): driver.perform(driver.node.powerOffFailed(reason, at: now))
         case .setUpdating(let isUpdating): driver.perform(driver.node.setUpdating(isUpdating, at: now))
         case .controlRequest(let request, let reply):
@@ -66,8 +67,8 @@ extension NodeLoop {
     }
 
     /// Passes a gesture to the node, and has `PowerCommand` switch the machine off if the node agrees.
-    private func handleButton(_ gesture: ButtonGestures.Gesture, at now: Instant) {
-        let (actions, switchesOff) = driver.node.handleButton(gesture, at: now)
+    private func handleButton(_ gesture: ButtonGestures.Gesture, isClusterUpdating: Bool, at now: Instant) {
+        let (actions, switchesOff) = driver.node.handleButton(gesture, isClusterUpdating: isClusterUpdating, at: now)
         driver.perform(actions)
         guard switchesOff else { return }
         setup.maintenance.enqueue(.power(PowerRequest(.poweroff))) { [mailbox = setup.mailbox] reply in
