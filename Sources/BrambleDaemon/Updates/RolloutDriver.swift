@@ -101,15 +101,19 @@ actor RolloutDriver {
         let actions = rollout.step(view, at: now)
         if !actions.changes.isEmpty { context.mailbox.post(.updateRecords { actions.changes.apply(to: &$0) }) }
         if let report = actions.homeReport { homes.store(own: report) }
-        if view.isSynced { context.daemonState.bundles?.keep(Set([actions.keptBundle?.digest].compactMap { $0 })) }
+        let kept = Set([actions.keptBundle?.digest].compactMap { $0 })
+        if view.isSynced || !kept.isEmpty { context.daemonState.bundles?.keep(kept) }
         setDrained(actions.isDrained, at: now)
         if isUpdating != actions.isUpdating { context.mailbox.post(.setUpdating(actions.isUpdating)) }
         isUpdating = actions.isUpdating
         task.publish(actions.task)
         probes.publish(actions.probes)
-        events.record(RolloutSummary(view), on: view.node)
+        let summary = RolloutSummary(view)
+        events.record(summary, on: view.node)
 
-        let isPending = !actions.changes.isEmpty || actions.homeReport != nil || helper != nil && !view.isSynced
+        // No notification comes when the peers have synced.
+        let awaitsSync = !view.isSynced && summary.nodes.contains { $0.system != nil }
+        let isPending = !actions.changes.isEmpty || actions.homeReport != nil || awaitsSync
         needsTicks.publish(rollout.needsTicks || isPending || announcedDigest.value != view.records.digest)
     }
 
