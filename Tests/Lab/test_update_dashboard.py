@@ -4,12 +4,12 @@ import re
 from pathlib import Path
 
 import pytest
-from cluster_settings import config
 from dashboard import Dashboard, expect, open_dashboard
 from dashboard_uploads import drop
 from lab import Lab
 from update_card import bundle, cards, write_bundle
 from update_cluster import ONE_NODE, start
+from update_server import release_server
 
 pytestmark = pytest.mark.update
 
@@ -68,9 +68,6 @@ def test_a_single_pi_asks_first_and_the_page_comes_back_with_the_reason_of_a_fai
                 dashboard.button("Download and install").click()
 
             dashboard.go("updates")
-            dashboard.page.locator('[name="update.window"]').fill("01:00-02:00")
-            dashboard.button("Save").click()
-            single.wait_until(lambda: "01:00-02:00" in config(card.node, "get", "update.window"), "it is saved")
             download("bramble.deb")
             expect(dashboard.main).to_contain_text("which apt installs")
             download("missing.raucb")
@@ -96,6 +93,22 @@ def test_a_single_pi_asks_first_and_the_page_comes_back_with_the_reason_of_a_fai
             download("bramble.raucb")
             wait_for(dashboard, "The update to 2.0 waits for you.")
             expect(blocked).to_have_count(0)
+
+
+def test_the_daily_look_is_set_up_and_its_offer_is_installed(single):
+    with cards(single) as (card,), release_server(single) as server:
+        server.release("2.0", bundle("2.0"))
+        start(single, [card])
+        with open_dashboard(single) as dashboard:
+            dashboard.go("updates")
+            dashboard.page.locator('[name="update.from"]').fill(server.feed)
+            dashboard.button("Save").click()
+            expect(dashboard.button("Install it")).to_be_visible()
+            dashboard.go("overview")
+            wait_for(dashboard, "Version 2.0 is available.")
+            dashboard.page.get_by_role("link", name="Show the update").click()
+            dashboard.button("Install it").click()
+            wait_for(dashboard, "The update to 2.0 waits for you.")
 
 
 def test_the_read_only_password_sees_the_systems_and_no_controls(single):

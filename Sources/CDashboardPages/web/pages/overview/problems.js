@@ -5,7 +5,7 @@ import { saveKeyFix } from "../backups/key.js";
 import { placeOf } from "../deploy/parts.js";
 import { drain, forget, identify, resume } from "../nodes/actions.js";
 import { confirmMissing } from "../settings/confirm.js";
-import { busyNodes } from "../updates/state.js";
+import { busyNodes, isActive } from "../updates/state.js";
 
 /** @typedef {import("../../types.js").Status} Status */
 /** @typedef {import("../../types.js").Member} Member */
@@ -120,6 +120,10 @@ export function findProblems(status, nodes) {
     fix: link("Admit it", "#/nodes"),
   }));
 
+  const offer = status.update && !isActive(status.update) && status.update.available;
+  /** @type {Problem[]} */
+  const offers = offer ? [{ title: `Version ${offer} is available.`, text: "", tone: "accent", fix: showUpdate }] : [];
+
   const own = status.node.draining ? [] : status.health.reasons;
   const warnings = [...new Set([...status.warnings, status.site.problem ?? []].flat())].filter(
     (text) => !replaced.has(text) && !asking.some(({ fingerprint }) => text.includes(`admit ${fingerprint}`)),
@@ -130,5 +134,6 @@ export function findProblems(status, nodes) {
     ...hardware,
     ...warnings.map((text) => fromWarning(text, "warn", deployFix(status, text))),
     ...joining,
+    ...offers,
   ].sort((one, other) => ["bad", "warn", "accent"].indexOf(one.tone) - ["bad", "warn", "accent"].indexOf(other.tone));
 }
