@@ -205,6 +205,7 @@ let tests: [Target] = [
         exclude: ["Fixtures"], swiftSettings: tested),
     .testTarget(
         name: "AlertingTests", dependencies: ["Alerting", "Membership", "ClusterState", "Wire"], swiftSettings: tested),
+    .testTarget(name: "ImagerTests", dependencies: ["Imager"], exclude: ["Fixtures"], swiftSettings: tested),
     .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
     .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: tested),
     .testTarget(

@@ -41,6 +41,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         webhook, jobsMessage, bucketKeys,
         alertInputs,
         updateRecords, systemVersions,
+        imagerFiles,
         nightlyName, storageResponse,
         updateFeed,
         telemetryMessage, eventFile,
