@@ -18,6 +18,7 @@ from reader import Reader, block
 from test_apps import SETTINGS, asked, publish
 from test_package import repacked
 
+CLIENT = "10.77.0.200"
 # Far more than the sockets buffer.
 LARGE = os.urandom(16 << 20)
 
@@ -29,8 +30,8 @@ def served(rack: Rack, folder: Path):
     server = ["/usr/bin/python3", "-m", "http.server", "--directory", folder, "8080"]
     with subprocess.Popen(["nsenter", f"--net=/run/netns/{rack.client}", *server]) as process:
         try:
-            rack.wait_until(lambda: rack.http(address=rack.address_of(200), port=8080), "the repository is served")
-            yield f"http://{rack.address_of(200)}:8080"
+            rack.wait_until(lambda: rack.http(address=CLIENT, port=8080), "the repository is served")
+            yield f"http://{CLIENT}:8080"
         finally:
             process.kill()
 
