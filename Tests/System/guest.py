@@ -167,7 +167,7 @@ class Guest:
             time.sleep(0.05)
         threading.Thread(target=self._restart_after_reset, args=(self.process, events, options, memory), daemon=True).start()
 
-    def _restart_after_reset(self, process: subprocess.Popen, events: socket.socket, options: tuple[str, ...], memory: int) -> None:
+    def _restart_after_reset(self, process: subprocess.Popen, events: "socket.socket", options: tuple[str, ...], memory: int) -> None:
         offset = os.path.getsize(self.serial)
         try:
             with events, events.makefile() as lines:
