@@ -184,7 +184,11 @@ final class BundleService: Job {
             // The worker fetches for all, so that the bundle crosses the Internet once.
             let workerID = context.daemonState.worker.value.worker
             if asksWorker, !homes.isEmpty, let worker = peers.nodes.first(where: { $0.peer.node == workerID }) {
-                _ = try await peers.send(BundleRequest(action: .fetch, digest: digest.description), to: worker)
+                _ = try await peers.send(BundleRequest(action: .fetch, digest: digest.description), to: worker) { _ in
+                    // During a takeover, two nodes may each wait for the other.
+                    guard context.daemonState.worker.value.worker != workerID else { return }
+                    throw BundleError(.unavailable, "Another node has taken over the link to the other homes.")
+                }
                 if try await copier.copy(from: await peers.members(having: digest)) { return }
             }
             if try await copier.copy(from: homes) { return }
@@ -201,7 +205,8 @@ final class BundleService: Job {
             store.hold(digest, result: result)
             return result
         } catch {
-            await store.reject(digest)
+            // After another failure, the next try needs no download.
+            if error.kind == .refused || error == .noCard { await store.reject(digest) }
             context.logger.notice("a bundle wasn't accepted: \(error)")
             throw error
         }

@@ -88,8 +88,9 @@ struct UpdateFeedWorker {
             let bundle = listed.first(where: { $0.sha256 == offer.digest })
         else { return }
         await context.setState(state.bytes, for: UpdateFeedState.key)
+        let checked: CheckedBundle
         do throws(BundleError) {
-            _ = try await bundles.obtain(bundle, version: offer.version)
+            checked = try await bundles.obtain(bundle, version: offer.version)
         } catch {
             guard error.kind == .refused, let index = state.offers.firstIndex(of: offer) else { throw error }
             let refusal = NightlyState.shorten("Version \(version) isn't installed. \(error)")
@@ -100,9 +101,11 @@ struct UpdateFeedWorker {
         guard let policy = self.policy, installable(under: policy, at: minute) == offer, !Task.isCancelled else {
             return
         }
-        let request = UpdateRequest(.start, digest: offer.digest, allowsDowntime: policy.allowsDowntime)
-        let reply = await context.daemonState.control.execute(.update(request), userID: 0)
-        guard reply.ok else { throw BundleError(.failed, "Version \(version) isn't installed. \(reply.error ?? "")") }
+        do {
+            try await context.daemonState.updates?.start(checked, allowsDowntime: policy.allowsDowntime, retries: false)
+        } catch {
+            throw BundleError(.failed, "Version \(version) isn't installed. \(error)")
+        }
     }
 
     private func record(_ text: String, level: ClusterEvent.Level = .info) {
