@@ -52,6 +52,7 @@ def test_the_settings_are_taken_and_no_secret_stays_on_the_boot_partition(tmp_pa
     assert card.start() == "" and card.calls == 0 and card.files() == files
 
 
+@pytest.mark.update
 def test_a_power_cut_at_any_step_changes_nothing_about_the_result(tmp_path: Path) -> None:
     whole = Card(tmp_path / "whole", written_by("2.0.11"))
     whole.start()
