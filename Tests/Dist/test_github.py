@@ -78,6 +78,12 @@ def test_a_failed_upload_leaves_the_last_release_on_offer(checkout, github):
     assert status != 0 and "Validation Failed" in output and offered(github) == "0.1.0"
 
 
+def test_a_run_by_hand_publishes_a_tag_that_has_no_release(checkout, github):
+    checkout.run("git tag v0.1.0")
+    succeeds(github, checkout, "workflow_dispatch")
+    assert offered(github).startswith("0.1.0+build")
+
+
 @pytest.mark.parametrize("secret", ["SIGNING_KEY", "APT_KEY"])
 def test_it_fails_without_a_secret_and_makes_no_key(checkout, github, secret):
     del github.secrets[f"secrets.{secret}"]
