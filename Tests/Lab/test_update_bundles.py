@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 from certificates import make_certificate
-from cluster_settings import run
 from dashboard_access import PORT, call, scoped_token
 from issuer import ADDRESS as CLIENT
 from node import Node
