@@ -75,6 +75,7 @@ def test_a_bad_system_undoes_itself_and_an_alert_says_why(fault, reason):
 
 def test_the_neighbours_look_at_the_sites_of_other_hosts():
     with cluster(2) as (lab, all_cards):
+        write(f"{lab.directory}/blog/index.html", "123")
         write(f"{lab.directory}/blog/posts/a first post.html", "Hello")
         assert run(lab.nodes[0], "publish", "--site", BLOG, f"{lab.directory}/blog").returncode == 0
         order(lab.nodes[0], "2.0", "blog-pages")

@@ -25,6 +25,7 @@ def both(internet: Internet) -> Iterator[list[Card]]:
             home.wait_until(lambda home=home: home.http().body == b"first", "it has the site", 120)
             wait_known(home, [card])
         wait_linked(*homes)
+        internet.poll_interval = 0.4
         yield both
 
 

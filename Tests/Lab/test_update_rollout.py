@@ -5,9 +5,10 @@ import json
 import time
 
 import pytest
-from cluster_settings import SHARED, run, statuses, warnings
+from cluster_settings import SHARED, add_pages, run, statuses, warnings
 from lab import FLOATING, Lab
 from programs import SETTINGS, Program, well
+from test_releases import write
 from update_card import System, cards
 from update_cluster import (
     ONE_NODE,
@@ -18,6 +19,7 @@ from update_cluster import (
     status,
     update,
     visitor,
+    wait_known,
     wait_phase,
     wait_state,
     wait_trial,
@@ -142,7 +144,7 @@ def test_the_last_node_in_service_waits_for_the_owner():
         lab.wait_until(lambda: any(m["draining"] for m in card.node.status().report["cluster"]["members"]), "drained")
         with visitor(lab):
             order(without_slots, "2.0", code=3)
-            assert "n1 is the last node in service" in wait_state(lab, "asking")["message"]
+            assert "down while n1 restarts" in wait_state(lab, "asking")["message"]
             assert "bramble update continue" in warnings(card.node)
             lab.stays_true(lambda: not card.sent("install"), "nothing is installed", 10)
 
@@ -165,3 +167,17 @@ def test_a_single_node_serves_until_it_restarts_and_judges_itself():
         with visitor(lab):
             wait_state(lab, "done")
         assert (card.confirmed_version, card.boots) == ("2.0", ["2.0"])
+
+
+@pytest.mark.parametrize("nodes", [1, 2])
+def test_a_good_system_passes_with_rules_and_a_web_server_that_the_neighbours_cannot_reach(nodes):
+    with Lab(nodes, {"http": {"addresses": [FLOATING]}}) as lab, cards(lab) as all_cards:
+        for node in lab.nodes:
+            write(f"{node.site_path}/moved.html", "hidden by a rule")
+            write(f"{node.site_path}/_redirects", "/moved.html / 302!\n/ /papers/one.txt 200!\n")
+        add_pages(*lab.nodes)
+        lab.start()
+        lab.wait_formed()
+        wait_known(lab, all_cards)
+        order(lab.nodes[0], "2.0", "", "--yes")
+        wait_phase(wait_trial(lab, all_cards), "trial")

@@ -36,6 +36,9 @@ def start(lab: Lab, all_cards: list[Card], sections: str = "") -> None:
 
 
 def wait_known(lab: Lab, all_cards: list[Card]) -> None:
+    """Waits until each node knows the cards' systems. What follows takes minutes, so the lab then polls slowly."""
+    lab.poll_interval = 0.4
+
     def count(node: Node) -> int:
         return sum("version" in entry for entry in status(node).get("nodes", []))
 
@@ -85,7 +88,7 @@ def wait_phase(card: Card, phase: str) -> None:
 @contextlib.contextmanager
 def visitor(lab: Lab, path: str = "/") -> Iterator[Prober]:
     """Asks for a page all the time. No request may fail."""
-    with Prober(lab, path, patience=20, pause=0.05) as prober:
+    with Prober(lab, path, patience=20, pause=0.1) as prober:
         lab.wait_until(lambda: prober.fetched, "the visitor gets a page")
         yield prober
     assert prober.failures == 0, f"{prober.failures} requests failed, {len(prober.fetched)} didn't\n{lab.describe()}"
