@@ -91,7 +91,7 @@ def test_a_wrong_file_changes_nothing_and_says_what_it_is(single):
         }.items():
             output = update(card.node, argument, "--yes", "--json", code=1)
             assert '"ok":false' in output and words in output
-        assert "update.from" in update(card.node, code=1)
+        assert "from isn't set" in update(card.node, code=1)
         assert not card.sent("install")
 
 
