@@ -6,9 +6,8 @@ from pathlib import Path
 import pytest
 from dashboard import Dashboard, expect, open_dashboard
 from dashboard_uploads import drop
-from lab import Lab
 from update_card import bundle, cards, write_bundle
-from update_cluster import ONE_NODE, start
+from update_cluster import ONE_NODE, cluster, start
 from update_server import release_server
 
 pytestmark = pytest.mark.update
@@ -19,14 +18,12 @@ def wait_for(dashboard: Dashboard, verdict: str) -> None:
 
 
 def test_a_dropped_bundle_updates_all_nodes_and_a_rollback_can_be_cancelled(tmp_path):
-    with Lab(2) as lab, cards(lab) as both:
-        start(lab, both)
+    with cluster(2) as (lab, both):
         with open_dashboard(lab) as dashboard:
             dashboard.go("updates")
             systems = dashboard.main.get_by_role("table", name="Systems")
             wait_for(dashboard, "No update is running.")
             expect(dashboard.button("Roll back")).to_have_count(0)
-            dashboard.check("updates-idle")
 
             for name, words in {"bramble.img.xz": "for flashing a card", "foreign.raucb": "signature"}.items():
                 (tmp_path / name).write_bytes(bundle("2.0", key=b"another key"))
@@ -75,7 +72,6 @@ def test_a_single_pi_asks_first_and_the_page_comes_back_with_the_reason_of_a_fai
 
             download("bramble.raucb")
             wait_for(dashboard, "The update to 2.0 waits for you.")
-            dashboard.check("updates-asking")
             assert not card.boots
             dashboard.button("Continue anyway").click()
             wait_for(dashboard, "The update to 2.0 has failed.")

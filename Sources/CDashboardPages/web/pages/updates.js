@@ -131,7 +131,7 @@ export function show({ root, signal }) {
       header,
       summary(status),
       card({ key: "nodes", title: "Systems", text: hasOthers && withoutSlots() }, nodeTable(status)),
-      session.isAdmin && !isActive(status) && bundleBox(),
+      session.isAdmin && bundleBox(isActive(status)),
       status.blocked.length > 0 && blockedCard(status),
       settings,
     );

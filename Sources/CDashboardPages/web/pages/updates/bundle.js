@@ -77,12 +77,13 @@ function dropBox() {
   return box("reading", h("span", { class: "spinner" }), `Reading “${name}”`, text, progress, button("Cancel", { onclick: reset }));
 }
 
-export function bundleBox() {
+/** @param {boolean} hidden the form stays meanwhile, because a download that has begun may still be refused */
+export function bundleBox(hidden) {
   /** @param {import("../../ui/form.js").Values} values */
   const onsubmit = ({ url }) => api.post("/api/update", { url: url.trim(), retry: isRetry() }).then(reset);
   const address = field("Address of the update", { name: "url", type: "url", required: true, placeholder: "https://…/bramble.raucb" });
   const download = card({ icon: "link", title: "Or let a Pi download it", text: "One Pi downloads it, and passes it on." }, form({ submit: "Download and install", onsubmit }, address));
-  return h("div", { class: "pair bundle", key: "bundle" }, dropBox(), download);
+  return h("div", { class: "pair bundle", key: "bundle", hidden }, dropBox(), download);
 }
 
 /**
@@ -99,7 +100,7 @@ export function watchDrops(onupdate, signal) {
     if (!event.dataTransfer?.types.includes("Files")) return;
     // This also keeps the browser from leaving the page for the file.
     event.preventDefault();
-    const target = !document.querySelector("dialog") && document.querySelector(".bundle .upload");
+    const target = !document.querySelector("dialog") && document.querySelector(".bundle:not([hidden]) .upload");
     if (!target) return;
     target.classList.toggle("over", event.type === "dragover");
     if (event.type === "drop") install(event.dataTransfer.files[0]);
