@@ -21,6 +21,8 @@ actor RolloutDriver {
     }
 
     private static let tickInterval = Duration.milliseconds(500)
+    /// The interval while a plan waits for a member, whose return changes no record.
+    private static let slowTickInterval = Duration.seconds(10)
     private static let sampleInterval = Duration.seconds(2)
     /// How often the slots are read during a trial, which a person may also confirm by hand.
     private static let trialPollInterval = Duration.seconds(60)
@@ -36,7 +38,7 @@ actor RolloutDriver {
     private let task = LatestValue<RolloutTask?>(nil)
     private let probes = LatestValue([Probe]())
     private let percent = LatestValue(0)
-    private let needsTicks = LatestValue(false)
+    private let ticks = LatestValue<Duration?>(nil)
     private let wakeUps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     private var rollout = Rollout()
     private var nodeID: NodeID?
@@ -69,7 +71,7 @@ actor RolloutDriver {
     /// Runs until the task is cancelled.
     func run() async {
         let (state, wake) = (context.daemonState, wakeUps.continuation)
-        await withDiscardingTaskGroup { [announcedDigest, needsTicks, probes] group in
+        await withDiscardingTaskGroup { [announcedDigest, ticks, probes] group in
             group.addTask {
                 await state.recordFeed.observe {
                     announcedDigest.publish($0.digest)
@@ -78,8 +80,8 @@ actor RolloutDriver {
             }
             group.addTask { for await _ in state.worker.values() { wake.yield() } }
             group.addTask {
-                await needsTicks.run(forEach: { $0 ? true : nil }) { _ in
-                    while await sleepUnlessCancelled(Self.tickInterval) { wake.yield() }
+                await ticks.run(forEach: { $0 }) { interval in
+                    while await sleepUnlessCancelled(interval) { wake.yield() }
                 }
             }
             group.addTask { await probes.run(forAll: { $0 }) { await self.sample($0) } }
@@ -93,7 +95,7 @@ actor RolloutDriver {
 
     private func step() {
         let (snapshot, now) = (context.daemonState.snapshot, MonotonicClock.now())
-        guard var view = view(snapshot) else { return needsTicks.publish(true) }
+        guard var view = view(snapshot) else { return ticks.publish(Self.tickInterval) }
         guard helper == nil || view.system != nil else { return waitForHelper(view, at: now) }
         if nodeID != view.node { (nodeID, rollout) = (view.node, Rollout()) }
         view.isDrainFinished = isDrainFinished(snapshot, at: now)
@@ -114,7 +116,9 @@ actor RolloutDriver {
         // No notification comes when the peers have synced.
         let awaitsSync = !view.isSynced && summary.nodes.contains { $0.system != nil }
         let isPending = !actions.changes.isEmpty || actions.homeReport != nil || awaitsSync
-        needsTicks.publish(rollout.needsTicks || isPending || announcedDigest.value != view.records.digest)
+        let isBusy = rollout.needsTicks || isPending || announcedDigest.value != view.records.digest
+        let awaitsMember = summary.plan != nil && summary.nodes.contains { $0.step == .off || $0.step == .waiting }
+        ticks.publish(isBusy ? Self.tickInterval : awaitsMember ? Self.slowTickInterval : nil)
     }
 
     /// Without its helper, a card only stays drained if its record says that it may be in a trial.
