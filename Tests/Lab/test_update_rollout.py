@@ -6,6 +6,7 @@ import time
 
 import pytest
 from cluster_settings import SHARED, add_pages, run, statuses, warnings
+from dashboard_access import PLACEHOLDER
 from lab import FLOATING, Lab
 from programs import SETTINGS, Program, well
 from test_releases import write
@@ -180,4 +181,19 @@ def test_a_good_system_passes_with_rules_and_a_web_server_that_the_neighbours_ca
         lab.wait_formed()
         wait_known(lab, all_cards)
         order(lab.nodes[0], "2.0", "", "--yes")
+        wait_phase(wait_trial(lab, all_cards), "trial")
+
+
+def test_a_good_system_passes_on_cards_with_different_placeholder_pages_and_ports():
+    with Lab(2, site=PLACEHOLDER) as lab, cards(lab) as all_cards:
+        other = lab.nodes[1]
+        write(f"{other.site_path}/style.css", "/* of another image */")
+        other.configuration["node"]["own"] = ["http.port"]
+        other.configuration["http"] = {"port": 8080}
+        lab.start()
+        lab.wait_until(lambda: all(node.status().signal != "starting" for node in lab.nodes), "both have started")
+        wait_known(lab, all_cards)
+        style = lab.http("/style.css", other.address, port=8080).body
+        assert style != lab.http("/style.css", lab.nodes[0].address).body
+        order(other, "2.0")
         wait_phase(wait_trial(lab, all_cards), "trial")

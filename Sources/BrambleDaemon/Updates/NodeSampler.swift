@@ -2,6 +2,7 @@ internal import ControlAPI
 internal import Membership
 internal import NodeCore
 internal import Outside
+internal import Publishing
 internal import Releases
 internal import Settings
 internal import Updates
@@ -23,8 +24,8 @@ struct NodeSampler: Sendable {
         guard let node = snapshot.node, let member = node.members.first(where: { $0.id == probe.node }) else {
             return .inconclusive
         }
-        let (ownID, pages) = (node.session.node, SampledPage.all(snapshot, site: context.site))
-        guard probe.node != ownID else { return await examineOwn(probe, pages) }
+        let ownID = node.session.node
+        guard probe.node != ownID else { return await examineOwn(probe, SampledPage.all(snapshot, site: context.site)) }
         // The next update needs the connections between the nodes, too.
         let reply = await context.daemonState.nodeRPC.send(
             .update(UpdateRequest(.local)), to: probe.node, timeout: Self.timeout)
@@ -34,17 +35,24 @@ struct NodeSampler: Sendable {
         guard let address = Self.address(of: member, listeningAt: addresses) else {
             return examineFromAfar(probe, judge: ownID)
         }
-        let before = await sample(pages, of: ownID, at: Self.loopback)
-        let theirs = await sample(pages, of: probe.node, at: address)
-        return probe.compare(theirs, before: before, after: await sample(pages, of: ownID, at: Self.loopback))
+        // Until the first publish, each card serves the placeholder of the image that it was flashed with.
+        let isShared =
+            node.site.served != nil
+            || node.members.contains { $0.id == ownID && $0.info.release == member.info.release }
+        let pages = SampledPage.all(snapshot, site: context.site, includesMainSite: isShared)
+        let before = await sample(pages, of: ownID, at: Self.loopback, httpPort: snapshot.httpPort)
+        let theirs = await sample(pages, of: probe.node, at: address, httpPort: member.info.httpPort)
+        let after = await sample(pages, of: ownID, at: Self.loopback, httpPort: snapshot.httpPort)
+        return probe.compare(theirs, before: before, after: after)
     }
 
     /// Compares this node's answers with its releases.
     private func examineOwn(_ probe: Probe, _ pages: [SampledPage]) async -> Updates.Finding {
         var (before, sample) = (state(of: probe.node), state(of: probe.node))
         before.apps = [:]
-        let redirectsHTTP = context.daemonState.snapshot.configuration.https.redirectsHTTP
-        for (page, response) in await request(pages, at: Self.loopback) {
+        let snapshot = context.daemonState.snapshot
+        let redirectsHTTP = snapshot.configuration.https.redirectsHTTP
+        for (page, response) in await request(pages, at: Self.loopback, httpPort: snapshot.httpPort) {
             sample.pages[page.key] = response.map(page.describe)
             before.pages[page.key] = page.expectation(given: response, redirectsHTTP: redirectsHTTP)
         }
@@ -75,19 +83,24 @@ struct NodeSampler: Sendable {
     private func state(of node: NodeID) -> Sample {
         let snapshot = context.daemonState.snapshot
         let release = snapshot.node?.members.first { $0.id == node }?.info.release ?? 0
-        return Sample(revision: "\(release)", pages: [:], apps: snapshot.apps.health(on: node))
+        return Sample(
+            revision: snapshot.node?.site.served == nil ? "" : "\(release)", pages: [:],
+            apps: snapshot.apps.health(on: node))
     }
 
-    private func sample(_ pages: [SampledPage], of node: NodeID, at address: IPAddress) async -> Sample {
-        let responses = await request(pages, at: address)
+    private func sample(_ pages: [SampledPage], of node: NodeID, at address: IPAddress, httpPort: UInt16) async
+        -> Sample
+    {
+        let responses = await request(pages, at: address, httpPort: httpPort)
         var sample = state(of: node)
         for (page, response) in responses { sample.pages[page.key] = response.map(page.describe) }
         return sample
     }
 
-    private func request(_ pages: [SampledPage], at ip: IPAddress) async -> [(SampledPage, OutsideHTTPResponse?)] {
-        let configuration = context.daemonState.snapshot.configuration
-        let (httpPort, httpsPort) = (configuration.http.port, configuration.https.port)
+    private func request(_ pages: [SampledPage], at ip: IPAddress, httpPort: UInt16) async -> [(
+        SampledPage, OutsideHTTPResponse?
+    )] {
+        let httpsPort = context.daemonState.snapshot.configuration.https.port
         return await NodeRPC.map(pages) { page in
             let address = SocketAddress(ip: ip, port: page.request.isSecure ? httpsPort : httpPort)
             return (page, try? await page.request.send(to: address, timeout: Self.timeout).get())

@@ -52,11 +52,11 @@ struct SampledPage: Sendable {
     }
 
     /// Chooses the requests from what this node serves: a few files of each site, and the apps' checks.
-    static func all(_ snapshot: DaemonState.Snapshot, site: ServedSite) -> [Self] {
+    static func all(_ snapshot: DaemonState.Snapshot, site: ServedSite, includesMainSite: Bool = true) -> [Self] {
         let configuration = snapshot.configuration
         let hasHTTPS = configuration.https.isEnabled && snapshot.certificate != nil
         let isSecure = hasHTTPS && configuration.https.redirectsHTTP
-        let main = files(of: site, host: nil, count: 5, isSecure: isSecure, configuration)
+        let main = includesMainSite ? files(of: site, host: nil, count: 5, isSecure: isSecure, configuration) : []
         var pages = [Self(.server, host: nil, path: "/.bramble/health", isSecure: isSecure)] + main
         if hasHTTPS {
             pages += pages.prefix(2).map { Self($0.subject, host: nil, path: $0.request.path, isSecure: !isSecure) }
