@@ -1,0 +1,41 @@
+"""The button during an update."""
+
+import contextlib
+
+import pytest
+from button import Button
+from cluster_settings import SHARED
+from lab import Lab
+from system_helper import Helper
+from update_card import cards
+from update_cluster import order, start, update, wait_state
+
+pytestmark = pytest.mark.update
+
+
+def test_no_node_switches_off_while_one_installs():
+    with Lab(3, SHARED) as lab, cards(lab) as all_cards, contextlib.ExitStack() as stack:
+        buttons = [stack.enter_context(Button(node)) for node in lab.nodes]
+        helpers = [stack.enter_context(Helper(node)) for node in lab.nodes]
+        for card, helper in zip(all_cards, helpers, strict=True):
+            card.install_time = 20
+            environment = {**card.node.environment(), "BRAMBLE_HELPER": helper.path}
+            card.node.environment = environment.copy
+        start(lab, all_cards)
+        order(lab.nodes[0], "2.0")
+        lab.wait_until(lambda: any(card.sent("install") for card in all_cards), "a card installs")
+        idle = next(index for index, card in enumerate(all_cards) if not card.sent("install"))
+
+        for button in buttons:
+            button.set(True)
+        lab.wait_until(lambda: all("held during an update" in node.log() for node in lab.nodes), "each refuses")
+        for button in buttons:
+            button.set(False)
+        lab.stays_true(lambda: not any(helper.commands for helper in helpers), "all stay on", seconds=2)
+
+        update(lab.nodes[0], "cancel")
+        wait_state(lab, "cancelled", lab.nodes[idle])
+        buttons[idle].set(True)
+        lab.wait_until(lambda: lab.nodes[idle].status().signal == "button_held", "a hold counts again")
+        buttons[idle].set(False)
+        lab.wait_until(lambda: helpers[idle].commands == ["poweroff"], "it switches off")
