@@ -80,6 +80,18 @@ struct UpdateFeedPolicyTests {
         #expect(state.available(under: cancelled) != nil && !installs(cancelled))
     }
 
+    @Test("a later version replaces an update that waits, but no running one and no rollback")
+    func waitingPlans() {
+        var earlier = policy
+        earlier.planned = UpdateBundle(version: old, compatible: "pi", digest: Self.digest, size: 1)
+        earlier.rollout = .waiting
+        #expect(installs(earlier))
+        earlier.rollout = .running
+        #expect(!installs(earlier))
+        let rollback = changed { $0.rollout = .waiting }
+        #expect(!installs(rollback))
+    }
+
     @Test("a refused bundle is reported at once and not offered, and a failing feed after a day")
     func alerts() {
         func states(_ state: UpdateFeedState) -> [AlertCondition.State] {

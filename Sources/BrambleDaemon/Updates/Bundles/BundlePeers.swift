@@ -109,9 +109,10 @@ struct BundlePeers: Sendable {
         }.compactMap { $0 }
     }
 
-    /// Returns the linked homes that have a bundle.
+    /// Returns the linked homes that have a bundle. Follow-only homes aren't trusted, and could stall the transfer.
     func homes(having digest: ObjectID) async -> [any BundleSource] {
-        await NodeRPC.map(daemonState.homeLinks.homes?.others ?? []) { home -> HomeSource? in
+        let homes = (daemonState.homeLinks.homes?.others ?? []).filter { !$0.followsOnly }
+        return await NodeRPC.map(homes) { home -> HomeSource? in
             guard let size = await read(digest, from: home.id, offset: 0, count: 0)?.size else { return nil }
             return HomeSource(peers: self, home: home, digest: digest, size: size)
         }.compactMap { $0 }

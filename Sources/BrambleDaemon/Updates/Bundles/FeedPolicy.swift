@@ -53,7 +53,11 @@ struct FeedPolicy {
     func obstacle(to version: SystemVersion, for compatible: String, window: QuietHours?, minuteOfDay: Int?) -> String?
     {
         if isPlanned(version, for: compatible) { return "Its update was cancelled, so it doesn't start by itself." }
-        if [.running, .waiting, .needsConsent].contains(rollout) { return "It waits for the update that is running." }
+        // A later version replaces a waiting plan, so that one broken card doesn't stop the updates of all others.
+        let isLater = planned.map { $0.version < version } ?? false
+        if rollout == .running || [.waiting, .needsConsent].contains(rollout) && !isLater {
+            return "It waits for the update that is running."
+        }
         if servingCount < min(2, max(1, nodeCount)) { return "It waits, because too few nodes serve the site." }
         if window != nil, minuteOfDay == nil { return "It waits for [update] window, but the clock isn't set." }
         return nil
@@ -76,7 +80,7 @@ struct FeedPolicy {
 extension FeedPolicy {
     /// Reads the cluster from the shared records.
     init(_ node: NodeSnapshot) {
-        let members = node.members.map { member in
+        let members = node.members.filter { !$0.info.isForgotten }.map { member in
             RolloutMember(
                 id: member.id, name: member.info.name, presence: member.state.isPresent ? .alive : .gone,
                 isHealthy: member.info.isServing, isDraining: member.info.isDraining)
