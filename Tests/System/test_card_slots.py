@@ -223,7 +223,7 @@ def test_power_cuts_at_each_write_to_the_boot_partition(workshop):
         # The first cut comes while the card adds its partitions.
         guest.start()
         bench.wait_until(guest.shell.is_there, "it has a shell", BOOT)
-        guest.run("until [ -e /dev/vda4 ]; do sleep 0.05; done", BOOT)
+        guest.run("until [ -e /dev/loop0 ]; do sleep 0.05; done", BOOT)
         guest.kill()
         power_on(guest)
         bundle = workshop.bundle("+1", root=workshop.junk)
