@@ -107,8 +107,8 @@ def test_bad_bundles_are_refused_and_leave_the_other_slot_alone(card, workshop):
         (small("+5", compatible="bramble-other-arm64"), "for other hardware"),
         (small("0.0.1"), "older than this card's"),
         (small("+6", data_since=good.version), "can't open"),
-        (flipped, "damaged"),
-        (cut, "damaged"),
+        (flipped, "is damaged"),
+        (cut, "is damaged"),
     ]:
         digest = deliver(card, bundle)
         for command in ("check", "install"):
@@ -172,10 +172,10 @@ def test_with_tryboot_the_default_slot_changes_only_at_the_confirmation(card, wo
 
 
 def test_a_trial_that_nobody_confirms_ends_at_its_deadline(card, workshop):
-    """Even if the new system's start hangs."""
+    """Even if the new system's start hangs before it has mounted the boot partition."""
     slot, _, version = places(card)
-    hangs = {"etc/systemd/system/bramble-card.service.d/test.conf": "[Service]\nExecStartPost=/bin/sleep infinity\n"}
-    bundle = workshop.bundle("+11", IDLE | hangs | deadline(120))
+    hangs = {"etc/systemd/system/bramble-card.service.d/test.conf": "[Service]\nExecStartPre=/bin/sleep infinity\n"}
+    bundle = workshop.bundle("+11", IDLE | hangs | deadline(60))
     install(card, bundle)
     restart(card, helper_command("try"), starts=2)
     assert_runs(card, slot, version=version, trial="no", failed=bundle.version)
