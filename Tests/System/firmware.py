@@ -12,6 +12,8 @@ from dataclasses import dataclass
 BOOT_OFFSET = "4M"
 LINE_LIMIT = 98
 AUTOBOOT_LIMIT = 512
+# The firmware settles the prefix before it prefers the upstream name.
+TREE, UPSTREAM_TREE = "bcm2710-rpi-3-b.dtb", "bcm2837-rpi-3-b.dtb"
 MODELS = re.compile(r"pi\d.*|cm\d.*")
 
 
@@ -83,9 +85,9 @@ class Firmware:
 
         is_upstream = config.get("upstream_kernel") == "1"
         kernel = config.get("kernel", "kernel8.img")
-        tree = config.get("device_tree", "bcm2837-rpi-3-b.dtb" if is_upstream else "bcm2710-rpi-3-b.dtb")
+        tree = config.get("device_tree", UPSTREAM_TREE if is_upstream else TREE)
         prefix = config.get("os_prefix", "upstream/" if is_upstream else "")
-        if not (self.take(prefix + kernel) and self.take(prefix + tree)):
+        if not (self.take(prefix + kernel) and self.take(prefix + config.get("device_tree", TREE))):
             prefix = ""
         folder = (prefix if self.take(prefix + "overlays/README") else "") + "overlays/"
         names = [value.split(",")[0] for key, value in lines if key == "dtoverlay"]
