@@ -9,6 +9,7 @@ import json
 import os
 import re
 import secrets
+import socket
 import ssl
 import threading
 from collections.abc import Iterator
@@ -43,6 +44,7 @@ class ReleaseServer(ThreadingHTTPServer):
 
     def server_bind(self) -> None:
         """Binds without the lookup of a name, for which the lab has no resolver."""
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self.socket.bind(self.server_address)
 
     def release(self, version: str, content: bytes, compatible: str = COMPATIBLE) -> str:
