@@ -41,6 +41,16 @@ struct HomeTests {
         #expect(cluster.versions == ["2", "2"])
     }
 
+    @Test("a home that has lost its quorum keeps the others waiting, because a missing node may be in a trial")
+    func noQuorum() throws {
+        let cluster = try cluster(beside: { _ in })
+        try cluster.update(allowsDowntime: true)
+        try cluster.run(until: .installing)
+        cluster.cards[0].member.presence = .gone
+        cluster.settle()
+        #expect(cluster.versions == ["1", "1"] && cluster.homeReport?.activity == .running)
+    }
+
     @Test("a home that disappears during its update blocks only that version", arguments: ["2", "3"])
     func lostHome(text: String) throws {
         let cluster = try cluster(

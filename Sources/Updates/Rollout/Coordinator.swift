@@ -39,8 +39,12 @@ struct Coordinator: Sendable {
                 candidates = []
             }
             let mayRun = firstInLineSince.map { $0.duration(to: now) >= timing.homeDelay } ?? false
+            // Without a quorum, a node that is gone may be in a trial that this node has never heard of.
+            let mayBeInTrial =
+                homes.own.activity == .running && cluster.activePlan != nil
+                && cluster.obstacle(for: cluster.view.node, in: plan) == .noQuorum
             var report = HomeReport()
-            if !awaited.isEmpty || mayRun && (!candidates.isEmpty || Self.isAnyFetching(cluster)) {
+            if !awaited.isEmpty || mayBeInTrial || mayRun && (!candidates.isEmpty || Self.isAnyFetching(cluster)) {
                 (report.activity, report.installing) = (.running, plan.bundle?.version)
             } else if !candidates.isEmpty {
                 report.activity = .requesting

@@ -180,8 +180,8 @@ final class UpdateScenario {
         }
         let state = summaries.first?.state
         if let frozen = machines.first(where: { $0.power == .frozen }) {
-            // The owner pulls the plug when the alert says so, or when no node is left to send one.
-            guard state == nil || state == .failed else { return false }
+            // The owner pulls the plug when the status says so, or when no node is left to show one.
+            guard state == nil || state == .failed || state == .waiting else { return false }
             if state == .failed { occurred.insert("lost node") }
             world.unplug(frozen)
             world.plugIn(frozen)
