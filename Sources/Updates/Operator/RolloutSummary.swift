@@ -145,6 +145,8 @@ public struct RolloutSummary: Hashable, Sendable {
         guard update.plan == plan.id else { return (plan.isRollback ? .waiting : .fetching, nil) }
         if update.phase == .fetching { return (.fetching, nil) }
         if update.phase == .delayed { return (.delayed, problem) }
+        // An obstacle during the turn of another node ends with that turn.
+        guard cluster.awaitedNodes.isEmpty else { return (.waiting, nil) }
         return (.waiting, cluster.obstacle(for: member.id, in: plan)?.explanation(for: member.name))
     }
 }
