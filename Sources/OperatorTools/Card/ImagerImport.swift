@@ -95,7 +95,7 @@ struct ImagerImport {
         if wifi != nil {
             use("the interval for Wi-Fi", nil) { (result) throws(ImagerError) in
                 try result.editSettings { (editor) throws(FileEditError) in
-                    guard try !editor.has("floating", "interval") else { return }
+                    if try editor.has("floating", "interval") { return }
                     try editor.set("floating", "interval", to: "\"\(CardCustomization.wifiInterval)\"")
                 }
             }
