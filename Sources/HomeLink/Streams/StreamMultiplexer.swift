@@ -38,13 +38,21 @@ public final class StreamMultiplexer: Sendable {
     private let state = Mutex(State())
     private let server: Server
     private let limit: StreamLimit
+    private let connectTimeout: Duration
     private let send: @Sendable ([UInt8]) async -> Void
     /// The work of each new stream, which ``run(receiving:)`` executes.
     private let jobs = AsyncStream.makeStream(of: (@Sendable () async -> Void).self)
 
     /// Creates a multiplexer. `send` sends one frame, in order, and waits while the link is congested.
-    public init(server: Server, limit: StreamLimit, send: @escaping @Sendable ([UInt8]) async -> Void) {
-        (self.server, self.limit, self.send) = (server, limit, send)
+    public convenience init(server: Server, limit: StreamLimit, send: @escaping @Sendable ([UInt8]) async -> Void) {
+        let timeout = Duration.nanoseconds(HomeTunnelTarget.connectTimeout.nanoseconds)
+        self.init(server: server, limit: limit, connectTimeout: timeout, send: send)
+    }
+
+    init(
+        server: Server, limit: StreamLimit, connectTimeout: Duration, send: @escaping @Sendable ([UInt8]) async -> Void
+    ) {
+        (self.server, self.limit, self.connectTimeout, self.send) = (server, limit, connectTimeout, send)
     }
 
     /// Handles the frames that `nextFrame` returns. When it returns nil, all streams end.
@@ -78,7 +86,7 @@ public final class StreamMultiplexer: Sendable {
             state.nextNumber &+= 1
             return state.nextNumber
         }
-        let isStarted = start(Key(number: number, isOwn: true)) { await Self.connect($0, to: app, completion) }
+        let isStarted = start(Key(number: number, isOwn: true)) { await self.connect($0, to: app, completion) }
         if !isStarted { completion(.failure(.timedOut)) }
     }
 
@@ -115,12 +123,12 @@ public final class StreamMultiplexer: Sendable {
         await stream.relay(pair.relayed)
     }
 
-    private static func connect(_ stream: LinkStream, to app: String, _ completion: Completion) async {
+    private func connect(_ stream: LinkStream, to app: String, _ completion: Completion) async {
         await stream.send(.open(app: app))
         let isAccepted = await withTaskGroup(of: Bool?.self) { group -> Bool? in
             group.addTask { await stream.waitUntilAnswered() }
             group.addTask {
-                try? await Task.sleep(for: .nanoseconds(HomeTunnelTarget.connectTimeout.nanoseconds))
+                try? await Task.sleep(for: self.connectTimeout)
                 return nil
             }
             defer { group.cancelAll() }

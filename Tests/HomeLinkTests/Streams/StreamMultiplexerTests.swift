@@ -17,7 +17,9 @@ private final class Line: Sendable {
             sockets.yield($0)
             return true
         }
-        near = StreamMultiplexer(server: server, limit: StreamLimit()) { [queue = toFar.continuation] in queue.yield($0)
+        // Other tests can occupy the thread pool for longer than the default timeout.
+        near = StreamMultiplexer(server: server, limit: StreamLimit(), connectTimeout: .seconds(3600)) {
+            [queue = toFar.continuation] in queue.yield($0)
         }
         far = StreamMultiplexer(server: server, limit: farLimit) { [queue = toNear.continuation] in queue.yield($0) }
     }
