@@ -60,8 +60,8 @@ def emulator() -> str:
 class Guest:
     """A guest: `index` counts from 1."""
 
-    # Several guests that boot at once can keep a daemon from the CPU for longer than the unit's 10 s.
-    watchdog_seconds = 45
+    # Several guests that boot at once can keep a daemon from the CPU for longer than the unit's 10 s. They get 45, unless a test says more.
+    watchdog_seconds = 0
     # Whether `reboot "0 tryboot"` reaches the firmware, as it does with Raspberry Pi's kernel and doesn't with Debian's.
     passes_tryboot = False
 
@@ -118,7 +118,7 @@ class Guest:
         return [emulator(), "-M", "virt", "-cpu", "cortex-a72", "-smp", self.lab.processors, "-m", str(memory),
                 "-dtb", self.lab.tree, "-kernel", boot.kernel, "-initrd", boot.initramfs,
                 "-append", f"{without_consoles(boot)} {PATIENCE} {FAST_EMULATION} console=ttyAMA0 "
-                + (f"{slow_watchdog(self.watchdog_seconds)} " if len(self.lab.guests) > 1 else "")
+                + (f"{slow_watchdog(self.watchdog_seconds or 45)} " if self.watchdog_seconds or len(self.lab.guests) > 1 else "")
                 + shell.command_line("/dev/virtio-ports/" + SHELL),
                 "-drive", f"if=none,id=card,{self.drive}", "-device", "virtio-blk-pci,drive=card",
                 *self.wire(), "-device", f"virtio-net-pci,netdev=wire,mac={self.mac},romfile=",
