@@ -142,6 +142,7 @@ class Guest:
         """Gives it power. With the option -no-reboot, it stays off after a reset."""
         with self._power:
             self._is_on = True
+            self.shell.close()
             open(self.serial, "wb").close()
             self._launch(options, memory, tryboot=False)
         self.shell.connect()
@@ -185,7 +186,8 @@ class Guest:
                 tryboot = self.passes_tryboot and TRYBOOT in console.read()
             try:
                 self._launch(options, memory, tryboot)
-            except AssertionError as error:
+                self.shell.hold()
+            except (AssertionError, OSError) as error:
                 self.failure = error
 
     def boot(self, timeout: float = 600) -> None:

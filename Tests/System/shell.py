@@ -39,6 +39,7 @@ class Shell:
     def __init__(self, path: str):
         self.path = path
         self.line: socket.socket | None = None
+        self._held: socket.socket | None = None
         self.heard = ""
         self._count = itertools.count(1)
         # A letter may come in two pieces.
@@ -46,15 +47,25 @@ class Shell:
 
     def connect(self) -> None:
         """Takes the line up; what was heard before is forgotten."""
-        self.close()
-        self.line = socket.socket(socket.AF_UNIX)
-        self.line.connect(self.path)
-        self.heard = ""
-
-    def close(self) -> None:
         if self.line:
             self.line.close()
-            self.line = None
+        self.line, self._held = self._held or self._open(), None
+        self.heard = ""
+
+    def hold(self) -> None:
+        """Connects to a restarted guest from another thread, for the next command. Without a peer, the guest's shell
+        reads end-of-file again and again, and systemd gives it up."""
+        self._held = self._open()
+
+    def _open(self) -> socket.socket:
+        line = socket.socket(socket.AF_UNIX)
+        line.connect(self.path)
+        return line
+
+    def close(self) -> None:
+        for line in filter(None, (self.line, self._held)):
+            line.close()
+        self.line = self._held = None
 
     def is_there(self, timeout: float = 5) -> bool:
         """Whether somebody answers."""
@@ -79,6 +90,8 @@ class Shell:
                 self.line.sendall(data)
                 return
         try:
+            if self.line and not self._held:
+                raise ConnectionError("it has ended")
             self.connect()
             self.line.sendall(data)
         except OSError as error:
