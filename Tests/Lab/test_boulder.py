@@ -119,7 +119,11 @@ def test_a_name_that_fails_at_a_renewal_keeps_its_old_certificate(single):
     single.wait_until(lambda: issuer.certificate(FLOATING, GOOD) not in {None, *with_both}, "the new one is shown")
     wait_told(single, node, f"The certificate for {BAD} ")
     shown = issuer.certificate(FLOATING, BAD)
-    assert shown in with_both or "has expired" in single.wait_until(lambda: warnings(node), "or it has expired by now")
+    if shown is None:
+        # On a busy machine it has expired by now, and the warning follows a moment later.
+        wait_told(single, node, "has expired")
+    else:
+        assert shown in with_both
 
 
 def test_an_issuer_that_needs_an_account_gets_it(single):
