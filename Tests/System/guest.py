@@ -64,6 +64,8 @@ class Guest:
     watchdog_seconds = 0
     # Whether `reboot "0 tryboot"` reaches the firmware, as it does with Raspberry Pi's kernel and doesn't with Debian's.
     passes_tryboot = False
+    # More for the kernel's command line.
+    kernel_arguments = ""
 
     def __init__(self, lab: "Bench", index: int, image: str):
         self.lab, self.index = lab, index
@@ -119,7 +121,7 @@ class Guest:
                 "-dtb", self.lab.tree, "-kernel", boot.kernel, "-initrd", boot.initramfs,
                 "-append", f"{without_consoles(boot)} {PATIENCE} {FAST_EMULATION} console=ttyAMA0 "
                 + (f"{slow_watchdog(self.watchdog_seconds or 45)} " if self.watchdog_seconds or len(self.lab.guests) > 1 else "")
-                + shell.command_line("/dev/virtio-ports/" + SHELL),
+                + self.kernel_arguments + " " + shell.command_line("/dev/virtio-ports/" + SHELL),
                 "-drive", f"if=none,id=card,{self.drive}", "-device", "virtio-blk-pci,drive=card",
                 *self.wire(), "-device", f"virtio-net-pci,netdev=wire,mac={self.mac},romfile=",
                 "-device", "virtio-serial-pci", *self.socket(), "-device", f"virtserialport,chardev=shell,name={SHELL}",
@@ -153,7 +155,7 @@ class Guest:
                 os.unlink(os.path.join(self.directory, name))
         inside = ["nsenter", f"--net=/run/netns/{self.lab.switch}", "--"]
         with open(os.path.join(self.directory, "qemu.log"), "ab") as log:
-            command = [*inside, *self.command(self.load(tryboot), memory), "-accel", "tcg,thread=multi,tb-size=256", "-display", "none",
+            command = [*inside, *self.command(self.load(tryboot), memory), "-accel", "tcg,thread=multi,tb-size=1024", "-display", "none",
                        "-monitor", "none", "-no-reboot", "-qmp", f"unix:{self.directory}/qmp,server=on,wait=off",
                        "-qmp", f"unix:{self.directory}/events,server=on,wait=off", *options]
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
