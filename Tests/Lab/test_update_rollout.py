@@ -188,8 +188,9 @@ def test_a_good_system_passes_on_cards_with_different_placeholder_pages_and_port
     with Lab(2, site=PLACEHOLDER) as lab, cards(lab) as all_cards:
         other = lab.nodes[1]
         write(f"{other.site_path}/style.css", "/* of another image */")
-        other.configuration["node"]["own"] = ["http.port"]
+        other.configuration["node"]["own"] = ["http.port", "https.port"]
         other.configuration["http"] = {"port": 8080}
+        other.configuration["https"] = {"port": 8443}
         lab.start()
         lab.wait_until(lambda: all(node.status().signal != "starting" for node in lab.nodes), "both have started")
         wait_known(lab, all_cards)

@@ -14,6 +14,13 @@ struct NodeSampler: Sendable {
     private static let timeout = Duration.seconds(10)
     private static let loopback = IPAddress.v4(0x7F00_0001)
 
+    /// Where a node's web server listens.
+    private struct Server {
+        let ip: IPAddress
+        let httpPort: UInt16
+        let httpsPort: UInt16
+    }
+
     private let context: JobContext
 
     init(_ context: JobContext) { self.context = context }
@@ -29,7 +36,7 @@ struct NodeSampler: Sendable {
         // The next update needs the connections between the nodes, too.
         let reply = await context.daemonState.nodeRPC.send(
             .update(UpdateRequest(.local)), to: probe.node, timeout: Self.timeout)
-        guard let addresses = (try? reply.get())?.update?.webAddresses else {
+        guard let answer = (try? reply.get())?.update, let addresses = answer.webAddresses else {
             return .unavailable("didn't answer the other nodes' requests")
         }
         guard let address = Self.address(of: member, listeningAt: addresses) else {
@@ -40,9 +47,11 @@ struct NodeSampler: Sendable {
             node.site.served != nil
             || node.members.contains { $0.id == ownID && $0.info.release == member.info.release }
         let pages = SampledPage.all(snapshot, site: context.site, includesMainSite: isShared)
-        let before = await sample(pages, of: ownID, at: Self.loopback, httpPort: snapshot.httpPort)
-        let theirs = await sample(pages, of: probe.node, at: address, httpPort: member.info.httpPort)
-        let after = await sample(pages, of: ownID, at: Self.loopback, httpPort: snapshot.httpPort)
+        let own = Self.ownServer(snapshot)
+        let other = Server(ip: address, httpPort: member.info.httpPort, httpsPort: answer.httpsPort ?? own.httpsPort)
+        let before = await sample(pages, of: ownID, from: own)
+        let theirs = await sample(pages, of: probe.node, from: other)
+        let after = await sample(pages, of: ownID, from: own)
         return probe.compare(theirs, before: before, after: after)
     }
 
@@ -52,7 +61,7 @@ struct NodeSampler: Sendable {
         before.apps = [:]
         let snapshot = context.daemonState.snapshot
         let redirectsHTTP = snapshot.configuration.https.redirectsHTTP
-        for (page, response) in await request(pages, at: Self.loopback, httpPort: snapshot.httpPort) {
+        for (page, response) in await request(pages, from: Self.ownServer(snapshot)) {
             sample.pages[page.key] = response.map(page.describe)
             before.pages[page.key] = page.expectation(given: response, redirectsHTTP: redirectsHTTP)
         }
@@ -73,6 +82,10 @@ struct NodeSampler: Sendable {
         return probe.compare(sample(probe.node), before: sample(judge), after: sample(judge))
     }
 
+    private static func ownServer(_ snapshot: DaemonState.Snapshot) -> Server {
+        Server(ip: loopback, httpPort: snapshot.httpPort, httpsPort: snapshot.configuration.https.port)
+    }
+
     /// Returns the member's gossip address if its web server listens there. `addresses` is its `[http] addresses`.
     private static func address(of member: Member, listeningAt addresses: [String]) -> IPAddress? {
         guard let ip = member.address?.ip, !ip.isLinkLocal else { return nil }
@@ -88,21 +101,16 @@ struct NodeSampler: Sendable {
             apps: snapshot.apps.health(on: node))
     }
 
-    private func sample(_ pages: [SampledPage], of node: NodeID, at address: IPAddress, httpPort: UInt16) async
-        -> Sample
-    {
-        let responses = await request(pages, at: address, httpPort: httpPort)
+    private func sample(_ pages: [SampledPage], of node: NodeID, from server: Server) async -> Sample {
+        let responses = await request(pages, from: server)
         var sample = state(of: node)
         for (page, response) in responses { sample.pages[page.key] = response.map(page.describe) }
         return sample
     }
 
-    private func request(_ pages: [SampledPage], at ip: IPAddress, httpPort: UInt16) async -> [(
-        SampledPage, OutsideHTTPResponse?
-    )] {
-        let httpsPort = context.daemonState.snapshot.configuration.https.port
-        return await NodeRPC.map(pages) { page in
-            let address = SocketAddress(ip: ip, port: page.request.isSecure ? httpsPort : httpPort)
+    private func request(_ pages: [SampledPage], from server: Server) async -> [(SampledPage, OutsideHTTPResponse?)] {
+        await NodeRPC.map(pages) { page in
+            let address = SocketAddress(ip: server.ip, port: page.request.isSecure ? server.httpsPort : server.httpPort)
             return (page, try? await page.request.send(to: address, timeout: Self.timeout).get())
         }
     }

@@ -76,8 +76,9 @@ final class UpdateJob: Job {
         do throws(Failure) {
             switch request.action {
             case .local:
-                let addresses = context.daemonState.snapshot.configuration.http.addresses
-                return .update(UpdateReply(webAddresses: addresses.map(\.description)))
+                let configuration = context.daemonState.snapshot.configuration
+                let addresses = configuration.http.addresses.map(\.description)
+                return .update(UpdateReply(webAddresses: addresses, httpsPort: configuration.https.port))
             case .status: break
             case .start: try await place(Order(request: request))
             case .cancel: try await cancel()

@@ -13,7 +13,7 @@ public struct UpdateRequest: Codable, Hashable, Sendable {
         case cancel
         /// Starts the other slot on the nodes, one after the other, and blocks the version that they leave.
         case rollback
-        /// Between nodes: returns ``UpdateReply/webAddresses``, to a node that checks this one.
+        /// Between nodes: says where this node's web server listens, to a node that checks it.
         case local
 
         /// Whether one node sends it to another.
@@ -97,15 +97,20 @@ public struct UpdateReply: Codable, Hashable, Sendable {
     public var digest: String?
     /// For `local`: the node's `[http] addresses`, which are empty if its web server listens on all.
     public var webAddresses: [String]?
+    /// For `local`: the node's `[https] port`. Earlier versions leave it out.
+    public var httpsPort: UInt16?
 
     enum CodingKeys: String, CodingKey {
         case status, digest
         case webAddresses = "web_addresses"
+        case httpsPort = "https_port"
     }
 
     /// Creates a reply.
-    public init(status: UpdateStatus? = nil, digest: String? = nil, webAddresses: [String]? = nil) {
-        (self.status, self.digest, self.webAddresses) = (status, digest, webAddresses)
+    public init(
+        status: UpdateStatus? = nil, digest: String? = nil, webAddresses: [String]? = nil, httpsPort: UInt16? = nil
+    ) {
+        (self.status, self.digest, self.webAddresses, self.httpsPort) = (status, digest, webAddresses, httpsPort)
     }
 }
 
