@@ -1,14 +1,14 @@
-"""The button during an update."""
+"""The button and `bramble reboot` during an update."""
 
 import contextlib
 
 import pytest
 from button import Button
-from cluster_settings import SHARED
+from cluster_settings import SHARED, run
 from lab import Lab
 from system_helper import Helper
 from update_card import cards
-from update_cluster import order, start, update, wait_state
+from update_cluster import order, phases, start, update, wait_state
 
 pytestmark = pytest.mark.update
 
@@ -39,3 +39,18 @@ def test_no_node_switches_off_while_one_installs():
         lab.wait_until(lambda: lab.nodes[idle].status().signal == "button_held", "a hold counts again")
         buttons[idle].set(False)
         lab.wait_until(lambda: helpers[idle].commands == ["poweroff"], "it switches off")
+
+
+def test_a_restart_says_that_it_interrupts_the_update():
+    with Lab(2, SHARED) as lab, cards(lab) as all_cards, contextlib.ExitStack() as stack:
+        for card in all_cards:
+            card.install_time = 20
+            helper = stack.enter_context(Helper(card.node))
+            card.node.environment = {**card.node.environment(), "BRAMBLE_HELPER": helper.path}.copy
+        start(lab, all_cards)
+        order(lab.nodes[0], "2.0")
+        busy = lab.wait_until(lambda: next((card.node for card in all_cards if card.sent("install")), None), "install")
+        (other,) = [node for node in lab.nodes if node is not busy]
+        lab.wait_until(lambda: phases(other)[busy.name] == "installing", "the other node knows it")
+        said = " ".join(run(other, "reboot", busy.name, "--yes").stdout.split())
+        assert "This interrupts its update" in said and "stays out of service" not in said

@@ -4,6 +4,7 @@ internal import Membership
 internal import NodeCore
 internal import Settings
 internal import Synchronization
+internal import Updates
 internal import Wire
 
 /// `bramble reboot` and `bramble poweroff`.
@@ -40,13 +41,19 @@ final class PowerCommand: Sendable {
         if member.id == node.session.node { return await executeLocally(request.action, as: member, respond: respond) }
         // Another node may have got the address of the one that was meant.
         guard request.isLocal != true else {
-            return respond(.failure(PowerMessages(request.action, member).refusal("another node has its address")))
+            return respond(.failure(messages(request.action, member).refusal("another node has its address")))
         }
         respond(await forward(request.action, to: member))
     }
 
+    private func messages(_ action: PowerRequest.Action, _ member: Member) -> PowerMessages {
+        let step = daemonState.updates?.summary(daemonState.snapshot)?.nodes.first { $0.id == member.id }?.step
+        let isUpdating = [.draining, .installing, .restarting, .checking, .soaking, .reverting].contains(step)
+        return PowerMessages(isReboot: action == .reboot, member: member, isUpdating: isUpdating)
+    }
+
     private func forward(_ action: PowerRequest.Action, to member: Member) async -> ControlReply {
-        let messages = PowerMessages(action, member)
+        let messages = messages(action, member)
         let request = PowerRequest(action, node: "\(member.id)", isLocal: true)
         let timeout = NodeRPC.defaultTimeout + SystemHelper.timeout
         switch await daemonState.nodeRPC.send(.power(request), to: member.id, timeout: timeout) {
@@ -58,7 +65,7 @@ final class PowerCommand: Sendable {
 
     private func executeLocally(_ action: PowerRequest.Action, as member: Member, respond: (ControlReply) -> Void) async
     {
-        let messages = PowerMessages(action, member)
+        let messages = messages(action, member)
         guard !isPending.exchange(true, ordering: .sequentiallyConsistent) else {
             return respond(.failure(messages.refusal("it is already about to restart or switch off")))
         }
@@ -82,17 +89,20 @@ final class PowerCommand: Sendable {
 
 /// The user messages of `PowerCommand`.
 private struct PowerMessages {
-    private let isReboot: Bool
-    private let member: Member
-
-    init(_ action: PowerRequest.Action, _ member: Member) { (isReboot, self.member) = (action == .reboot, member) }
+    let isReboot: Bool
+    let member: Member
+    /// An update drains the member too, but that drain isn't stored.
+    let isUpdating: Bool
 
     private var name: String { TerminalText.escape(member.info.name) }
 
     var event: String { "\(name) was asked to \(isReboot ? "restart" : "switch off")." }
 
     var accepted: ControlReply {
-        let afterwards = member.info.isDraining ? "It stays out of service afterwards" : "It comes back by itself"
+        let afterwards =
+            isUpdating
+            ? "This interrupts its update. `bramble update status` says what becomes of that"
+            : member.info.isDraining ? "It stays out of service afterwards" : "It comes back by itself"
         var reply = ControlReply.success(
             isReboot
                 ? "\(name) finishes its requests and restarts. \(afterwards)"
