@@ -132,6 +132,7 @@ def test_a_card_that_cannot_be_written_goes_back_into_service_and_says_why():
         lab.wait_until(lambda: "Input/output error" in status(lab.nodes[0]).get("message", ""), "the status says why")
         update(lab.nodes[0], "cancel")
         lab.wait_settled()
+        assert "Input/output error" in " ".join(run(lab.nodes[0], "events").stdout.split())
         assert [(card.system, card.boots) for card in all_cards] == [(System("1.0"), [])] * 2
 
 

@@ -27,7 +27,7 @@ struct UpdateEvents: Sendable {
         if let own = summary.nodes.first(where: { $0.id == node }), let text = Self.text(of: own),
             !isNew, own.step != last.nodes.first(where: { $0.id == node })?.step
         {
-            recorder.record(.update, text, level: own.step == .reverting ? .warning : .info)
+            recorder.record(.update, text, level: [.delayed, .reverting].contains(own.step) ? .warning : .info)
             logger.notice("\(TerminalText.escape(text))")
         }
         guard isNew || summary.state != last.state else { return }
@@ -42,6 +42,7 @@ struct UpdateEvents: Sendable {
     private static func text(of node: RolloutSummary.Node) -> String? {
         let version = node.system?.version.text ?? ""
         return switch node.step {
+        case .delayed: "\(node.name) still runs its old system, and will try again. \(node.detail ?? "")"
         case .installing: "\(node.name) installs the update."
         case .restarting: "\(node.name) restarts into its other system."
         case .soaking: "\(node.name) has passed its checks with version \(version)."
