@@ -90,7 +90,8 @@ def test_of_two_lone_nodes_with_sites_the_older_admits_and_equals_refuse():
             close(lab, old, equal)
             for node in (old, equal):
                 lab.unblackhole(node)
-            lab.wait_formed(old)
+                # Either may get the floating address, so each is asked at its own.
+                lab.wait_until(lambda node=node: lab.http("/", address=node.address).status == 200, "it has a site")
             lab.wait_until(lambda: pairing(old)["asking"] and pairing(equal)["asking"], "each asks the other")
             on_old.press()
             on_equal.press()
