@@ -10,6 +10,8 @@ final class DescriptorExhaustionMonitor: Sendable {
     private let lastFailure = Mutex<NIODeadline?>(nil)
     /// How long `accept` must not fail before the exhaustion counts as over.
     private static let recoveryDelay = TimeAmount.seconds(10)
+    /// NIO's `accept` backoff of one second, plus time to answer the connections that the retry accepts.
+    private static let secondCloseDelay = TimeAmount.seconds(3)
     private let logger: Logger
     private let closeIdleConnections: @Sendable () -> Void
 
@@ -18,8 +20,11 @@ final class DescriptorExhaustionMonitor: Sendable {
     }
 
     /// Records a failed `accept`. The connection stays in the kernel's backlog, and is retried after a second.
-    func recordAcceptFailure() {
+    func recordAcceptFailure(on eventLoop: any EventLoop) {
         closeIdleConnections()
+        // The retry can take the last descriptor without failing. Its connections would then block the rest of the
+        // node until their idle timeout.
+        eventLoop.scheduleTask(in: Self.secondCloseDelay, closeIdleConnections)
         let isAlreadyLogged = lastFailure.withLock { last in
             defer { last = .now() }
             return last != nil
@@ -59,7 +64,7 @@ final class AcceptErrorHandler: ChannelInboundHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if let error = error as? IOError, [EMFILE, ENFILE, ENOBUFS, ENOMEM].contains(error.errnoCode) {
-            exhaustionMonitor.recordAcceptFailure()
+            exhaustionMonitor.recordAcceptFailure(on: context.eventLoop)
         }
         context.fireErrorCaught(error)
     }
