@@ -75,6 +75,8 @@ def test_the_settings_limit_connections_and_their_time(single):
 def test_a_node_without_descriptors_stays_in_its_cluster_and_recovers(formed):
     lab, leader = formed
     node = lab.backups(leader)[0]
+    # A backup may still be fetching the release, which takes descriptors.
+    lab.wait_until(lambda: lab.http("/", address=node.address).status == 200, "it serves the site")
     descriptors = f"/proc/{node.pid}/fd"
     soft, hard = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)
     resource.prlimit(
