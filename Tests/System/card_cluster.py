@@ -83,7 +83,7 @@ def belongings(guest: Guest) -> list[str]:
     guest.lab.wait_until(lambda: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
     commands = ["bramble key fingerprint", "bramble config get http.idle_timeout", "cat /data/apps/guestbook/entry"]
     found = [guest.run(command, BOOT) for command in commands]
-    assert found[1:] == ["31s", "kept"] and "laptop" in guest.run("bramble token list") and PAGE in page(guest)
+    assert found[1:] == ["31s", "kept"] and "laptop" in guest.run("bramble token list", BOOT) and PAGE in page(guest)
     return [*found, guest.status().node_id, page(guest, "/.bramble/authority").partition("\n\n")[2]]
 
 
