@@ -24,6 +24,8 @@ public final class ButtonDevice: Sendable {
     private static let dropped: (UInt16, UInt16) = (0, 3)
     /// EVIOCSCLOCKID.
     private static let setClock: UInt = 0x4004_45A0
+    /// EVIOCGKEY for all keys: a bit for each, in 96 bytes.
+    private static let getKeys: (request: UInt, size: Int) = (0x8060_4518, 96)
 
     private let file: Descriptor
     /// Whether the button was down when the device was opened.
@@ -38,14 +40,19 @@ public final class ButtonDevice: Sendable {
             }
         }
         let file = Descriptor(owning: descriptor)
-        // On open, gpio-keys queues the current level as if it were an edge.
+        // gpio-keys queues the current level as an edge, but only for the device's first reader.
         let initial = try Self.read(file.rawValue)
         var clock = CLOCK_MONOTONIC
         // A pipe has no clock to set: its writer supplies the times.
         guard ioctl(file.rawValue, Self.setClock, &clock) == 0 || errno == ENOTTY else {
             throw .fromErrno("set the clock of the button \(path)")
         }
-        wasDown = if case .edge(true, _)? = initial.last { true } else { false }
+        var keys = [UInt8](repeating: 0, count: Self.getKeys.size)
+        if ioctl(file.rawValue, Self.getKeys.request, &keys) >= 0 {
+            wasDown = keys[Int(Self.key.1) / 8] & (1 << (Self.key.1 % 8)) != 0
+        } else {
+            wasDown = if case .edge(true, _)? = initial.last { true } else { false }
+        }
         self.file = file
     }
 
