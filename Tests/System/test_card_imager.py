@@ -46,8 +46,8 @@ def test_cards_from_imager_become_one_cluster_with_its_settings(monkeypatch: pyt
             assert "keyboard" in guest.run("bramble events")
             assert guest.run("ls -A /run/bramble-notices 2>/dev/null | grep -c imager") == "0"
             assert "cfg80211" not in guest.run("cat /proc/cmdline")
-            # Not in free clusters either.
-            assert guest.run(f"grep -caF -e {WIFI_KEY} -e Qm3kTz8vLw1xNc5r -e h7Rk2pXw9c /dev/vda1", BOOT) == "0"
+            # Not in free clusters either. Without -z, the zeros are one line that exceeds the memory.
+            assert guest.run(f"grep -czF -e {WIFI_KEY} -e Qm3kTz8vLw1xNc5r -e h7Rk2pXw9c /dev/vda1", BOOT) == "0"
             assert failed_units(guest) == ""
 
         # After a restart, the key is only on the data partition. This card's country was only in cmdline.txt.
