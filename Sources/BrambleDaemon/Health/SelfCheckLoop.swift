@@ -74,7 +74,7 @@ final class SelfCheckLoop: ThreadService {
                     _ = try poller.wait(until: now.advanced(by: Self.startupInterval))
                 }
                 probe?.readFinished.clear()
-                telemetry?.tick(isDiskReadable: probe?.unhealthyReason(at: now) == nil, at: MonotonicClock.now())
+                telemetry?.tick(isDiskReadable: probe?.isDiskAtFault(at: now) != true, at: MonotonicClock.now())
                 let result = runChecks(floating: &floating)
                 mailbox.post(.selfCheckFinished(result))
                 // A slow read wakes the thread when it finishes.

@@ -11,21 +11,21 @@ final class StoreProbe: Sendable {
         /// When the read in progress started; nil if there is none.
         var readStartedAt: Instant?
         /// The error of the last finished read.
-        var problem: String?
+        var problem: StoreError?
         var isStopping = false
     }
 
     /// How long a read may take. SD cards stall for a second or two during their internal housekeeping.
     static let timeout = Duration.seconds(3)
 
-    private let read: @Sendable () -> String?
+    private let read: @Sendable () -> StoreError?
     private let state = Mutex(State())
     private let readRequested: EventFD
     /// Signalled whenever a read finishes.
     let readFinished: EventFD
 
-    /// Starts the thread. `read` returns an error message, or nil on success.
-    init(read: @escaping @Sendable () -> String?) throws(SystemError) {
+    /// Starts the thread. `read` returns its error, or nil on success.
+    init(read: @escaping @Sendable () -> StoreError?) throws(SystemError) {
         self.read = read
         readRequested = try EventFD()
         readFinished = try EventFD()
@@ -40,7 +40,7 @@ final class StoreProbe: Sendable {
                 try store.probe()
                 return nil
             } catch {
-                return "\(error)"
+                return error
             }
         }
     }
@@ -63,7 +63,13 @@ final class StoreProbe: Sendable {
 
     /// Returns why the store keeps the node from serving; nil if it is healthy.
     func unhealthyReason(at now: Instant) -> Health.Reason? {
-        isSlow(at: now) ? .storeSlow(Self.slowReadMessage) : state.withLock { $0.problem }.map { .storeUnreadable($0) }
+        if isSlow(at: now) { return .storeSlow(Self.slowReadMessage) }
+        return state.withLock { $0.problem }.map { .storeUnreadable("\($0)") }
+    }
+
+    /// Whether the last read points to a fault of the disk.
+    func isDiskAtFault(at now: Instant) -> Bool {
+        isSlow(at: now) || state.withLock { $0.problem }?.isOutOfDescriptors == false
     }
 
     /// Tells the thread to exit after the read in progress, without waiting for it.

@@ -32,6 +32,13 @@ public enum StoreError: Error, Equatable, Sendable {
     /// Any other system error, with the operation, the path and the `errno` value.
     case system(operation: String, path: String, code: Int32)
 
+    /// Whether the process or the system has run out of file descriptors. That says nothing about the disk.
+    public var isOutOfDescriptors: Bool {
+        if case .system(_, _, EMFILE) = self { return true }
+        if case .system(_, _, ENFILE) = self { return true }
+        return false
+    }
+
     /// Maps the `errno` of a failed system call to an error.
     init(_ operation: String, _ path: String, code: Int32) {
         self =

@@ -1,5 +1,7 @@
+import Glibc
 import LinuxPlatform
 import NodeCore
+import Releases
 import Synchronization
 import Testing
 import Wire
@@ -9,12 +11,12 @@ import Wire
 struct StoreProbeTests {
     /// A card that answers when it is told to, and what it answers.
     private final class Card: Sendable {
-        let answer = Mutex<String?>(nil)
+        let answer = Mutex<StoreError?>(nil)
         let released: EventFD
 
         init() throws { released = try EventFD() }
 
-        func read() -> String? {
+        func read() -> StoreError? {
             wait(for: released)
             released.clear()
             return answer.withLock { $0 }
@@ -52,17 +54,21 @@ struct StoreProbeTests {
         #expect(probe.unhealthyReason(at: later) == nil)
     }
 
-    @Test("a read that fails is a reason until one succeeds")
+    @Test("a read that fails is a reason until one succeeds; a lack of descriptors isn't blamed on the disk")
     func fails() throws {
         let card = try Card()
         let probe = try StoreProbe { card.read() }
         defer { probe.stop() }
-        for problem in ["input/output error", nil] {
+        let (failing, exhausted) = (
+            StoreError.diskFailing(path: "a"), StoreError.system(operation: "open", path: "a", code: EMFILE)
+        )
+        for problem in [failing, exhausted, nil] {
             card.answer.withLock { $0 = problem }
             #expect(probe.startRead())
             card.released.signal()
             waitForAnswer(probe)
-            #expect(probe.unhealthyReason(at: MonotonicClock.now()) == problem.map { .storeUnreadable($0) })
+            #expect(probe.unhealthyReason(at: MonotonicClock.now()) == problem.map { .storeUnreadable("\($0)") })
+            #expect(probe.isDiskAtFault(at: MonotonicClock.now()) == (problem == failing))
         }
     }
 }
