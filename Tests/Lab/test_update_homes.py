@@ -12,21 +12,41 @@ from update_cluster import ONE_NODE, order, status, update, wait_known, wait_sta
 pytestmark = pytest.mark.update
 
 
-@pytest.fixture
-def both(internet: Internet) -> Iterator[list[Card]]:
-    """The cards of two linked homes."""
-    homes = [internet.add_home("home"), internet.add_home("parents", cgnat=True)]
+@contextlib.contextmanager
+def linked_cards(internet: Internet, *names: str, hub_has_card: bool = True) -> Iterator[list[Card]]:
+    """The cards of a hub, and of homes behind CGNAT, which can only reach the hub."""
+    hub = internet.add_home("home")
+    homes = [hub, *(internet.add_home(name, cgnat=True) for name in names)]
     with contextlib.ExitStack() as stack:
-        both = [stack.enter_context(Card(home.nodes[0])) for home in homes]
+        cards = [stack.enter_context(Card(home.nodes[0])) for home in homes[0 if hub_has_card else 1 :]]
         internet.start()
-        homes[0].publish({"index.html": "first"})
-        internet.link(*homes)
-        for home, card in zip(homes, both, strict=True):
+        hub.publish({"index.html": "first"})
+        for home in homes[1:]:
+            internet.link(hub, home)
+        for home, card in zip(homes[-len(cards) :], cards, strict=True):
             home.wait_until(lambda home=home: home.http().body == b"first", "it has the site", 120)
             wait_known(home, [card])
-        wait_linked(*homes)
+        for home in homes[1:]:
+            wait_linked(hub, home)
         internet.poll_interval = 0.4
-        yield both
+        yield cards
+
+
+@pytest.fixture
+def both(internet: Internet) -> Iterator[list[Card]]:
+    with linked_cards(internet, "parents") as cards:
+        yield cards
+
+
+def assert_they_take_turns(internet: Internet, cards: list[Card]) -> None:
+    for card in cards:
+        order(card.node, "2.0", "", "--yes")
+
+    def is_done() -> bool:
+        assert sum(card.sent("install") and card.confirmed_version == "1.0" for card in cards) <= 1
+        return all(card.confirmed_version == "2.0" for card in cards)
+
+    internet.wait_until(is_done, "both homes confirm", 2 * ONE_NODE)
 
 
 def test_a_home_follows_when_the_other_has_finished_and_gets_the_bundle_from_it(both):
@@ -42,14 +62,12 @@ def test_a_home_follows_when_the_other_has_finished_and_gets_the_bundle_from_it(
 
 
 def test_homes_that_begin_together_take_turns(internet, both):
-    for card in both:
-        order(card.node, "2.0", "", "--yes")
+    assert_they_take_turns(internet, both)
 
-    def is_done() -> bool:
-        assert sum(card.sent("install") and card.confirmed_version == "1.0" for card in both) <= 1
-        return all(card.confirmed_version == "2.0" for card in both)
 
-    internet.wait_until(is_done, "both homes confirm", 2 * ONE_NODE)
+def test_homes_without_a_link_take_turns_through_a_third(internet):
+    with linked_cards(internet, "parents", "office", hub_has_card=False) as cards:
+        assert_they_take_turns(internet, cards)
 
 
 def test_a_version_that_fails_in_one_home_is_not_tried_in_the_other(both):

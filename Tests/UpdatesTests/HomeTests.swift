@@ -15,6 +15,58 @@ struct HomeTests {
         return cluster
     }
 
+    /// The homes as this one sees them, if its only link is to a hub that has this report from the attic.
+    private func throughHub(_ change: (inout HomeReport) throws -> Void, isReachable: Bool = true) throws
+        -> [HomeReports
+        .Other]
+    {
+        var report = HomeReport()
+        try change(&report)
+        let hub = HomeReports(
+            id: 7, own: nil, others: [.init(id: 9, name: "Attic", report: report, isReachable: isReachable)])
+        #expect(hub.report(for: 9) == HomeReport())
+        return [
+            .init(id: 7, name: "Hub", report: try HomeReport(decoding: hub.report(for: 5).encoded), isReachable: true),
+            .init(id: 9, name: "Attic", report: HomeReport(), isReachable: false),
+        ]
+    }
+
+    @Test("a home without a link to another waits for it, and learns how its update ended", arguments: [false, true])
+    func relayed(hasFailed: Bool) throws {
+        let cluster = try TestCluster(2)
+        cluster.otherHomes = try throughHub { ($0.activity, $0.installing) = (.running, try version("2")) }
+        try cluster.update()
+        cluster.settle()
+        #expect(cluster.versions == ["1", "1"] && cluster.summary.reason == "The home \"Attic\" updates first.")
+        let block = BlockedVersion(try version("2"), cause: .failed, reason: "It crashed.")
+        cluster.otherHomes = try throughHub { $0.blocked = hasFailed ? [block] : [] }
+        cluster.settle()
+        #expect(cluster.versions == (hasFailed ? ["1", "1"] : ["2", "2"]))
+        #expect(cluster.summary.state == (hasFailed ? .failed : .finished))
+    }
+
+    @Test("the hub's current report replaces an old one from a link that has broken")
+    func relayedAfterBreak() throws {
+        var old = HomeReport()
+        (old.activity, old.installing) = (.running, try version("2"))
+        let cluster = try TestCluster(2)
+        cluster.otherHomes = try throughHub { _ in }
+        cluster.otherHomes[1] = .init(id: 9, name: "Attic", report: old, isReachable: false)
+        try cluster.update()
+        cluster.settle()
+        #expect(cluster.versions == ["2", "2"])
+    }
+
+    @Test("a home that the hub has lost during its update blocks that version")
+    func relayedLoss() throws {
+        let cluster = try TestCluster(2)
+        cluster.otherHomes = try throughHub(
+            { ($0.activity, $0.installing) = (.running, try version("2")) }, isReachable: false)
+        try cluster.update()
+        cluster.settle()
+        #expect(cluster.summary.reason == "The home \"Attic\" went offline while it installed this version.")
+    }
+
     @Test("a home waits while another one updates, also one that only follows")
     func waits() throws {
         let cluster = try cluster(beside: { $0.activity = .running }, followsOnly: true)

@@ -62,7 +62,10 @@ struct RecordFormatTests {
         (report.activity, report.blocked, report.finished, report.installing) = (
             .running, [block], try bundle("2"), block.version
         )
-        #expect(report.encoded == bytes("0201013201017801\(bundleBytes)010132"))
+        let withoutRelayed = "0201013201017801\(bundleBytes)010132"
+        #expect(try HomeReport(decoding: bytes(withoutRelayed)) == report)
+        report.relayed = [RelayedReport(.init(id: 9, name: "Attic", report: report, isReachable: true))]
+        #expect(report.encoded == bytes(withoutRelayed + "0100000000000000090102010132010132"))
         #expect(try HomeReport(decoding: report.encoded + [1]) == report)
     }
 
@@ -80,5 +83,11 @@ struct RecordFormatTests {
         replica.write(update, to: NodeUpdate.key(node))
         replica.write(block, to: block.key)
         #expect(replica.records[NodeUpdate.key(node)] == update && replica.records[block.key] == block)
+        var report = HomeReport()
+        (report.blocked, report.installing) = (Array(repeating: block, count: HomeReport.maxBlockCount), long)
+        report.finished = try bundle(long.text)
+        let relayed = RelayedReport(.init(id: 9, name: "Attic", report: report, isReachable: true))
+        report.relayed = Array(repeating: relayed, count: HomeReport.maxRelayedCount)
+        #expect(report.encoded.count + 255 <= 4096, "with the longest name of hardware")
     }
 }

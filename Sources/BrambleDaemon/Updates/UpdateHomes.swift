@@ -7,7 +7,7 @@ internal import Wire
 
 /// Exchanges `HomeReport`s with the linked homes, and keeps the last one of each home in the shared records.
 ///
-/// Nothing is sent or stored before a home's first update.
+/// Nothing is sent or stored before the first update in any home.
 struct UpdateHomes: Sendable {
     private static let requestKind = LinkRequestKind(rawValue: 5)
     private static let retryDelay = Duration.seconds(5)
@@ -32,12 +32,10 @@ struct UpdateHomes: Sendable {
         func report(_ home: Home) -> HomeReport? {
             records.jobState(Self.key(home.id)).flatMap { try? HomeReport(decoding: $0) }
         }
-        let others = homes.others.compactMap { home in
-            report(home).map {
-                HomeReports.Other(
-                    id: home.id.value, name: home.name, report: $0,
-                    isReachable: records[.link(to: home.id)]?.isReachable == true, followsOnly: home.followsOnly)
-            }
+        let others = homes.others.map { home in
+            HomeReports.Other(
+                id: home.id.value, name: home.name, report: report(home) ?? HomeReport(),
+                isReachable: records[.link(to: home.id)]?.isReachable == true, followsOnly: home.followsOnly)
         }
         return HomeReports(id: homes.own.id.value, own: report(homes.own), others: others)
     }
@@ -62,10 +60,14 @@ struct UpdateHomes: Sendable {
 
     /// Sends this home's report now and after each change, until the link ends.
     private func sendReports(to home: Home) async {
-        guard let id = links.homes?.own.id else { return }
         let own = LatestValue<[UInt8]?>(nil)
         await withDiscardingTaskGroup { group in
-            group.addTask { await context.daemonState.recordFeed.observe { own.publish($0.jobState(Self.key(id))) } }
+            group.addTask {
+                await context.daemonState.recordFeed.observe { records in
+                    guard stateKeys.contains(where: { records.jobState($0) != nil }) else { return }
+                    own.publish(reports(in: records)?.report(for: home.id.value).encoded)
+                }
+            }
             for await _ in own.values() {
                 // An older version refuses every request.
                 var delay = Self.retryDelay

@@ -17,6 +17,7 @@ extension FuzzTarget {
         let block = BlockedVersion(version, cause: .failed, reason: "It crashed.")
         var report = HomeReport()
         (report.blocked, report.finished) = ([block], bundle)
+        report.relayed = [RelayedReport(.init(id: 3, name: "y", report: report, isReachable: true))]
         let values: [any RecordValue] = [
             UpdatePlan(id: 7, installing: bundle, isRetry: false, voters: [node]), PlanMark(plan: 7),
             UpdateTurn(plan: 7, node: node), update, Verdict(on: probe, by: node, .soaked), block,
@@ -45,7 +46,11 @@ extension FuzzTarget {
             try require((try? HomeReport(decoding: report.encoded)) == report, "a report changes")
             try require(report.encoded.count <= 4096, "a report is too large")
             view.homes = HomeReports(
-                id: 1, own: nil, others: [.init(id: 2, name: "x", report: report, isReachable: true)])
+                id: 1, own: nil,
+                others: [
+                    .init(id: 2, name: "x", report: report, isReachable: true),
+                    .init(id: 3, name: "y", report: HomeReport(), isReachable: false),
+                ])
         }
         var rollout = Rollout()
         for minute in 0..<8 {
