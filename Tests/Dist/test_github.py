@@ -103,6 +103,12 @@ def test_a_tag_that_nodes_wouldnt_take_is_refused(checkout, github, tags, compla
     assert status != 0 and complaint in output and not checkout.has_built(), output
 
 
+def test_the_monthly_run_refuses_a_tag_with_another_version_too(checkout, github):
+    checkout.run("git tag v0.3.0")
+    status, output = github.run_workflow(checkout, "schedule")
+    assert status != 0 and "Version.swift says 0.1.0." in output and not checkout.has_built(), output
+
+
 def test_the_monthly_run_does_nothing_before_the_first_tag(checkout, github):
     assert "nothing to rebuild" in succeeds(github, checkout, "schedule")
     assert not checkout.has_built() and not github.releases
