@@ -19,6 +19,12 @@ def start_on_small_disk(node: Node, megabytes: int) -> None:
     node.start(through=("unshare", "--mount", "--propagation", "private", "sh", "-c", script, "sh"))
 
 
+def free_megabytes(node: Node) -> float:
+    """The free space on the disk of `start_on_small_disk`."""
+    disk = os.statvfs(f"/proc/{node.pid}/root{node.data_path}")
+    return disk.f_bavail * disk.f_frsize / 2**20
+
+
 def folder(lab: Lab, name: str, megabytes: int) -> str:
     """A site that shares nothing with others."""
     write(f"{lab.directory}/{name}/index.html", name)
@@ -68,8 +74,11 @@ def test_a_full_disk_refuses_a_new_site_and_says_what_to_remove():
         node = lab.nodes[0]
         start_on_small_disk(node, 40)
         lab.wait_until(lambda: page(lab, node), "it serves a page")
-        for name in ("one", "two"):
-            assert run(node, "publish", folder(lab, name, 8)) == 0
+        for name, megabytes in (("one", 8), ("marker", 4), ("two", 8)):
+            assert run(node, "publish", folder(lab, name, megabytes)) == 0
+        # A garbage collection follows each change. If it ran during the next import, it would make room for it.
+        assert run(node, "releases", "remove", "2") == 0
+        lab.wait_until(lambda: free_megabytes(node) > 22, "the garbage collection has run")
         large = folder(lab, "three", 25)
         refused = node.run_command("publish", large, "--socket", node.socket_path)
         assert refused.returncode == 1 and "run `bramble releases remove 1`." in refused.stderr, refused.stderr
