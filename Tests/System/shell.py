@@ -21,6 +21,8 @@ ExecStart=/bin/sh -c 'until [ -c {line} ]; do sleep 0.2; done; {prepare} exec /b
 Restart=always
 RestartSec=0.5
 """
+# The bytes that stand for themselves in bash's $'…'.
+PLAIN = set(range(0x20, 0x7F)) - set(b"'\\")
 
 
 def command_line(line: str, prepare: str = "") -> str:
@@ -78,9 +80,10 @@ class Shell:
     def run(self, command: str, timeout: float = 60) -> str:
         """Runs a command, and answers what it printed, errors included."""
         mark = f"@@{next(self._count)}@@"
-        script = base64.b64encode(command.encode()).decode()
+        # Only builtins: a fork takes tenths of a second under emulation, and commands that have timed out still run.
+        script = "".join(f"\\x{byte:02x}" if byte not in PLAIN else chr(byte) for byte in command.encode())
         # The mark is put together there: a line that echoes would show the command, never the mark.
-        self._send(f"eval \"$(echo {script} | base64 -d)\" </dev/null 2>&1; echo; echo '{mark[:-1]}''@'\n".encode())
+        self._send(f"eval $'{script}' </dev/null 2>&1; echo; echo '{mark[:-1]}''@'\n".encode())
         return self._until(mark, timeout, command).strip()
 
     def _send(self, data: bytes) -> None:
