@@ -4,9 +4,9 @@ import base64
 import contextlib
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
-from card_updates import Workshop, slots
+from card_updates import Bundle, Workshop, slots
 from cards import BOOT, customized, floating_address, page, switch_on
 from dhcp import Dnsmasq
 from guest import INTERVAL, Bench, Guest
@@ -17,8 +17,21 @@ from write_log import RecordedBench, Recording
 
 PAGE = "Our own page"
 ROLLOUT = 3600
+UNCONFIRMED = ("restarting", "checking", "trial", "reverting")
 # Nobody looks at the screen, and redrawing it takes a fifth of an emulated processor.
 NO_SCREEN = "systemd.mask=bramble-screen.service"
+
+
+def succeed(guest: Guest, command: str) -> str:
+    """The output of a command that changes nothing. It is retried, because its own timeouts are meant for a real Pi."""
+
+    def output() -> str | None:
+        said, _, status = guest.run(f'{command}; echo " $?"', BOOT).rpartition(" ")
+        if status != "0":
+            raise NoAnswer(said)
+        return said
+
+    return guest.lab.wait_until(output, f"`{command}` succeeds", BOOT).strip()
 
 
 class Cluster:
@@ -27,6 +40,7 @@ class Cluster:
     def __init__(self, bench: Bench, downloads: list[str]) -> None:
         self.bench, self.guests, self.downloads = bench, bench.guests, downloads
         self.address = floating_address(bench)
+        self._own = {guest: (set(guest.addresses()) - {self.address}).pop() for guest in self.guests}
         program = base64.b64encode(PROGRAM.encode()).decode()
         said = self.guests[0].run(
             f"mkdir /tmp/site /tmp/book && echo -n '{PAGE}' >/tmp/site/index.html && bramble publish /tmp/site"
@@ -38,7 +52,7 @@ class Cluster:
         assert said.endswith("All done"), said
         for guest in self.guests:
             bench.wait_until(lambda guest=guest: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
-            bench.wait_until(lambda guest=guest: "laptop" in guest.run("bramble token list"), "it has the token", BOOT)
+            bench.wait_until(lambda guest=guest: "laptop" in succeed(guest, "bramble token list"), "it has it", BOOT)
             guest.run("echo kept >/data/apps/guestbook/entry; sync")
 
     def client(self) -> Prober:
@@ -49,31 +63,58 @@ class Cluster:
         said = guest.run(f"bramble update {arguments} --no-wait; echo status $?", BOOT)
         assert said.endswith("status 0"), said
 
+    def report(self, guest: Guest) -> dict:
+        """A card's status, by HTTP. A command would take seconds of an emulated processor from the update."""
+        answer = self.bench.http("/.bramble/api/status", address=self._own[guest], timeout=20)
+        if answer.status != 200:
+            raise NoAnswer(f"{guest.port}: status {answer.status}")
+        return json.loads(answer.body)
+
     def update(self, guests: list[Guest] | None = None) -> dict:
         """The update's status, from the first card that answers."""
         for guest in guests or self.guests:
-            with contextlib.suppress(NoAnswer, json.JSONDecodeError):
-                if guest.shell.is_there(20):
-                    return json.loads(guest.run("bramble update status --json", BOOT))
+            with contextlib.suppress(NoAnswer, KeyError):
+                return self.report(guest)["update"]
         raise NoAnswer("no card tells the update's status")
 
-    def wait_for_end(self, guests: list[Guest] | None = None) -> dict:
-        def ended() -> dict | None:
-            # Each question is a process under emulation, and takes the processor from the update.
-            time.sleep(10)
-            status = self.update(guests)
-            print(time.strftime("%X"), status["state"], [node["phase"] for node in status["nodes"]])
-            return status if status["state"] not in ("idle", "downloading", "running") else None
+    def wait_for_update(
+        self, is_reached: Callable[[dict], bool], what: str, guests: list[Guest] | None = None
+    ) -> dict:
+        """Waits for a status of the update, and prints each change on the way."""
+        last: list[object] = []
 
-        return self.bench.wait_until(ended, "the update has ended", ROLLOUT)
+        def reached() -> dict | None:
+            status = self.update(guests)
+            summary = [status["state"], *((node["phase"], node.get("detail", "")) for node in status["nodes"])]
+            if summary != last:
+                print(time.strftime("%X"), *summary, flush=True)
+                last[:] = summary
+            return status if is_reached(status) else None
+
+        return self.bench.wait_until(reached, what, ROLLOUT)
+
+    def wait_for_end(self, bundle: Bundle, guests: list[Guest] | None = None) -> dict:
+        """Waits until the update to this bundle has ended, in whichever way."""
+
+        def has_ended(status: dict) -> bool:
+            # A download that has failed has no version.
+            is_this = status.get("version", bundle.version) == bundle.version
+            return is_this and status["state"] not in ("idle", "downloading", "running")
+
+        return self.wait_for_update(has_ended, "the update has ended", guests)
 
     def wait_for_version(self, version: str) -> None:
+        """Waits until all cards run this version, and have confirmed its slot."""
         for guest in self.guests:
 
             def has_it(guest: Guest = guest) -> bool:
-                time.sleep(5)
-                status = slots(guest) if guest.shell.is_there() else {}
-                return (status.get("version"), status.get("trial")) == (version, "no")
+                report = self.report(guest)
+                nodes = {node["id"]: node for node in report.get("update", {}).get("nodes", [])}
+                own = nodes.get(report["node"]["id"], {})
+                if own.get("version") != version or own["phase"] in UNCONFIRMED:
+                    return False
+                status = slots(guest)
+                return (status["version"], status["trial"]) == (version, "no")
 
             self.bench.wait_until(has_it, f"{guest.port} has confirmed {version}", ROLLOUT)
 
@@ -82,9 +123,10 @@ def belongings(guest: Guest) -> list[str]:
     """What no update may change."""
     guest.lab.wait_until(lambda: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
     commands = ["bramble key fingerprint", "bramble config get http.idle_timeout", "cat /data/apps/guestbook/entry"]
-    found = [guest.run(command, BOOT) for command in commands]
-    assert found[1:] == ["31s", "kept"] and "laptop" in guest.run("bramble token list", BOOT) and PAGE in page(guest)
-    return [*found, guest.status().node_id, page(guest, "/.bramble/authority").partition("\n\n")[2]]
+    found = [succeed(guest, command) for command in commands]
+    assert found[1:] == ["31s", "kept"] and "laptop" in succeed(guest, "bramble token list") and PAGE in page(guest)
+    node_id = json.loads(page(guest, "/.bramble/api/status").partition("\n\n")[2])["node"]["id"]
+    return [*found, node_id, page(guest, "/.bramble/authority").partition("\n\n")[2]]
 
 
 @contextlib.contextmanager

@@ -272,10 +272,10 @@ class Bench(Lab):
     # Each check starts a process in the guest. Under emulation, a tight loop takes most of its CPU time.
     poll_interval = 2
 
-    def __init__(self, guests: int, path: str):
+    def __init__(self, guests: int, path: str, processors: int | None = None):
         super().__init__(0)
         # Several with two each are slower than with one.
-        self.processors = "2" if guests == 1 else "1"
+        self.processors = str(processors or (2 if guests == 1 else 1))
         self.tree = self._tree()
         self.guests = [self.guest_type(self, index + 1, os.path.abspath(path)) for index in range(guests)]
 

@@ -6,11 +6,12 @@ import random
 import shutil
 import time
 from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from card_cluster import PAGE, ROLLOUT, Cluster, belongings, running
+from card_cluster import NO_SCREEN, PAGE, Cluster, belongings, running
 from card_updates import UNITS, Bundle, Workshop, deadline, slots, without
 from cards import BOOT, failed_units, floating_address, image, page
 from dhcp import Dnsmasq
@@ -80,7 +81,7 @@ def update(three, workshop) -> Update:
     with three.client() as client:
         began = time.monotonic()
         three.start(three.guests[0], bundle.url)
-        status = three.wait_for_end()
+        status = three.wait_for_end(bundle)
         report(bundle, time.monotonic() - began, client)
     writes = {guest: range(first[guest], len(guest.recording.writes())) for guest in three.guests}
     print(list(writes.values()))
@@ -105,8 +106,7 @@ def test_a_bad_update_undoes_itself_on_the_first_card_and_never_reaches_the_seco
     before = {guest: (guest.starts, slots(guest)["version"], belongings(guest)) for guest in three.guests}
     with three.client() as client:
         three.start(three.guests[0], bundle.url)
-        three.bench.wait_until(lambda: three.update().get("version") == bundle.version, "it has begun", ROLLOUT)
-        status = three.wait_for_end()
+        status = three.wait_for_end(bundle)
         three.wait_for_version(before[three.guests[0]][1])
         floating_address(three.bench)
     assert status["state"] == "failed" and bundle.version in [each["version"] for each in status["blocked"]], status
@@ -123,20 +123,50 @@ def test_a_card_that_was_off_catches_up_in_spite_of_a_power_cut(three, workshop)
     floating_address(three.bench, others)
     with three.client() as client:
         three.start(others[0], bundle.url)
-        three.bench.wait_until(lambda: three.update(others).get("version") == bundle.version, "it has begun", ROLLOUT)
-        assert three.wait_for_end(others)["state"] == "done"
+        assert three.wait_for_end(bundle, others)["state"] == "done"
         off.start()
-
-        def is_installing() -> bool:
-            time.sleep(5)
-            return "installing" in [node["phase"] for node in three.update(others)["nodes"]]
-
-        three.bench.wait_until(is_installing, "it installs", ROLLOUT)
+        three.wait_for_update(
+            lambda status: "installing" in [node["phase"] for node in status["nodes"]], "it installs", others
+        )
         off.kill()
         off.start()
         three.wait_for_version(bundle.version)
     assert_no_failure(client)
     assert three.downloads.count(f"/{bundle.path.name}") == 1
+
+
+def start_after_power_cut(update: Update, workshop: Workshop, seed: int) -> None:
+    """Rebuilds a card from the writes of the good update, and starts it without its neighbours."""
+    chance = random.Random(seed)
+    original = list(update.writes)[seed % 3]
+    moment = original.recording.random_moment(update.writes[original], chance)
+    with Bench(1, image(), processors=1) as bench, Dnsmasq(bench):
+        (guest,) = bench.guests
+        guest.mac, guest.watchdog_seconds, guest.kernel_arguments = original.mac, original.watchdog_seconds, NO_SCREEN
+        original.recording.rebuild(guest.card, moment, chance)
+        guest.start()
+        guest.boot(BOOT)
+        status = slots(guest)
+        print(seed, original.recording.writes()[moment - 1], status)
+        assert (status["slot"], status["version"]) in [("a", workshop.version), ("b", update.bundle.version)]
+        assert belongings(guest) == update.before[original] and failed_units(guest) == ""
+        assert guest.run("findmnt -n -o FSTYPE /data; fsck.vfat -n /dev/vda1 >/dev/null; echo $?") == "ext4\n0"
+
+
+@pytest.fixture(scope="module")
+def cuts(update, workshop, request) -> Iterator[dict[int, Future[None]]]:
+    """The result for each selected seed. One card runs on each processor, so the three cards are switched off."""
+    for guest in update.writes:
+        guest.kill()
+    seeds = [item.callspec.params["seed"] for item in request.session.items if "cuts" in item.fixturenames]
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        yield {seed: pool.submit(start_after_power_cut, update, workshop, seed) for seed in seeds}
+        pool.shutdown(cancel_futures=True)
+
+
+@pytest.mark.parametrize("seed", range(CUTS))
+def test_a_card_starts_after_a_power_cut_at_a_random_moment(cuts, seed):
+    cuts[seed].result()
 
 
 def test_a_single_pi_updates_and_its_data_opens_after_a_rollback(workshop):
@@ -145,32 +175,12 @@ def test_a_single_pi_updates_and_its_data_opens_after_a_rollback(workshop):
         (guest,) = single.guests
         before = belongings(guest)
         single.start(guest, f"{bundle.url} --yes")
+        assert single.wait_for_end(bundle)["state"] == "done"
         single.wait_for_version(bundle.version)
-        assert single.wait_for_end()["state"] == "done" and belongings(guest) == before
+        assert belongings(guest) == before
         guest.run("mkdir /tmp/new; cp /data/apps/guestbook/entry /tmp/new/new.html")
         guest.run(f"echo -n '{PAGE}' >/tmp/new/index.html; bramble publish /tmp/new", BOOT)
         single.start(guest, "rollback --yes")
         single.wait_for_version(workshop.version)
         assert belongings(guest) == before and "kept" in page(guest, "/new.html")
         assert bundle.version in [each["version"] for each in single.update()["blocked"]]
-
-
-@pytest.mark.parametrize("seed", range(CUTS))
-def test_a_card_starts_after_a_power_cut_at_a_random_moment(update, workshop, seed):
-    """The cards are rebuilt from the writes of the good update, and start without their neighbours."""
-    for guest in update.writes:
-        guest.kill()
-    chance = random.Random(seed)
-    original = list(update.writes)[seed % 3]
-    moment = original.recording.random_moment(update.writes[original], chance)
-    with Bench(1, image()) as bench, Dnsmasq(bench):
-        (guest,) = bench.guests
-        guest.mac, guest.watchdog_seconds = original.mac, original.watchdog_seconds
-        original.recording.rebuild(guest.card, moment, chance)
-        guest.start()
-        guest.boot(BOOT)
-        status = slots(guest)
-        print(original.recording.writes()[moment - 1], status)
-        assert (status["slot"], status["version"]) in [("a", workshop.version), ("b", update.bundle.version)]
-        assert belongings(guest) == update.before[original] and failed_units(guest) == ""
-        assert guest.run("findmnt -n -o FSTYPE /data; fsck.vfat -n /dev/vda1 >/dev/null; echo $?") == "ext4\n0"
