@@ -10,6 +10,7 @@ import time
 from contextlib import suppress
 
 import pytest
+from card_cluster import NO_SCREEN
 from cards import BOOT, image
 from dhcp import Dnsmasq
 from guest import Bench, Guest
@@ -49,6 +50,7 @@ def test_a_stuck_button_is_ignored_a_press_is_seen_and_a_hold_switches_off():
         boot = guest.load(tryboot=False)
         subprocess.run(["fdtoverlay", "-i", boot.tree, "-o", boot.tree + ".new", *boot.overlays], check=True)
         with_button(bench.tree, overlay)
+        guest.watchdog_seconds, guest.kernel_arguments = 180, NO_SCREEN
         guest.start()
         guest.boot(BOOT)
 
