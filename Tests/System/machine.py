@@ -4,6 +4,7 @@ It boots in a second, and what it writes is kept in memory and gone with it. Its
 the lab's, so the lab's watchdog ends it too, should its owner be killed.
 """
 
+import contextlib
 import os
 import re
 import subprocess
@@ -121,10 +122,11 @@ class Machine(Node):
         if inside == "0":
             raise NoAnswer(f"{self.name}: the service has no process")
         for pid in self._processes():
-            with open(f"/proc/{pid}/status", encoding="utf-8") as file:
+            # Any of the machine's processes may have exited since it was listed.
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{pid}/status", encoding="utf-8") as file:
                 numbers = next(line.split()[1:] for line in file if line.startswith("NSpid:"))
-            if len(numbers) > 1 and numbers[-1] == inside:
-                return pid
+                if len(numbers) > 1 and numbers[-1] == inside:
+                    return pid
         raise NoAnswer(f"{self.name}: its process {inside} is gone")
 
     def _processes(self) -> list[int]:
