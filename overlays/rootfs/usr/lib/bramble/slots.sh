@@ -26,13 +26,17 @@ refuse() {
     exit 1
 }
 
+# A write barrier for the boot partition. On FAT, syncfs leaves the data in the card's cache, and only fsync flushes that.
+flush_boot() { sync --file-system "$boot" && sync "$boot/config.txt"; }
+
 # writing COMMAND...: runs COMMAND with the boot partition writable. `set -e` has no effect in COMMAND.
 writing() (
     flock 8
     mount -o remount,rw "$boot" || exit 1
     status=0
-    "$@" || status=$?
-    sync --file-system "$boot" || status=1
+    # The dirty bit must be on the card before the first change, and stay until after the last.
+    { flush_boot && "$@"; } || status=$?
+    flush_boot || status=1
     mount -o remount,ro "$boot" || true
     exit $status
 ) 8>$runtime/boot.lock
