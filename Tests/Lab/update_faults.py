@@ -64,6 +64,11 @@ def wrong_pages(node: Node, host: bytes = b"") -> contextlib.AbstractContextMana
     return _relay(node, garble)
 
 
+def wrong_types(node: Node) -> contextlib.AbstractContextManager[None]:
+    """Port 80 sends HTML as plain text, so browsers show its source."""
+    return _relay(node, lambda _, response: response.replace(b": text/html", b": text/plain", 1))
+
+
 @contextlib.contextmanager
 def _relay(node: Node, change: Callable[[bytes, bytes], bytes]) -> Iterator[None]:
     """Passes each request for port 80 to the daemon, and its response through `change`."""
@@ -105,6 +110,7 @@ FAULTS: dict[str, Callable[[Node], contextlib.AbstractContextManager[None]]] = {
     "network": dead_network,
     "late-network": late_network,
     "pages": wrong_pages,
+    "types": wrong_types,
     "blog-pages": lambda node: wrong_pages(node, b"blog.example.org"),
     "https": no_https,
 }

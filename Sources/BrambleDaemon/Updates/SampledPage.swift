@@ -73,8 +73,9 @@ struct SampledPage: Sendable {
     func describe(_ response: OutsideHTTPResponse) -> Sample.Page {
         switch subject {
         case .server where response.headers["x-served-by"] != nil: return Self.page(status: 200)
-        case .file where response.status == 200:
-            return Self.page(status: 200, content: ObjectID(hashing: response.body))
+        case .file(let file, _) where response.status == 200:
+            let type = Self.comparedType(of: file, in: response)
+            return Self.page(status: 200, type: type, content: ObjectID(hashing: response.body))
         case .file where (300..<400).contains(response.status):
             let location = Array((response.headers["location"] ?? "").utf8)
             return Self.page(status: response.status, content: ObjectID(hashing: location))
@@ -95,13 +96,21 @@ struct SampledPage: Sendable {
             if let response, export.redirectCount > 0, response.status < 500, response.headers["etag"] != file.etag {
                 return nil
             }
-            return Self.page(status: 200, content: file.object)
+            // The release doesn't determine the type: `_headers` can set any.
+            return Self.page(status: 200, type: Self.comparedType(of: file, in: response), content: file.object)
         }
     }
 
-    /// The content type isn't compared, because a new version may correct it.
-    private static func page(status: Int, content: ObjectID? = nil) -> Sample.Page {
-        Sample.Page(status: status, contentType: "", digest: content?.bytes ?? [])
+    private static func page(status: Int, type: String = "", content: ObjectID? = nil) -> Sample.Page {
+        Sample.Page(status: status, contentType: type, digest: content?.bytes ?? [])
+    }
+
+    /// Returns the response's media type without parameters for HTML and CSS files, which browsers accept with only
+    /// one type. It is empty for other files, because a new version may correct their types.
+    private static func comparedType(of file: SiteFile, in response: OutsideHTTPResponse?) -> String {
+        guard file.path.hasSuffix(".html") || file.path.hasSuffix(".css") else { return "" }
+        let field = response?.headers["content-type"] ?? ""
+        return field.prefix { $0 != ";" && $0 != " " }.lowercased()
     }
 
     /// Returns the front page, `count` other public files at most, and one private file.
