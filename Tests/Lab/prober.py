@@ -14,6 +14,7 @@ class Fetched(NamedTuple):
     at: float
     served_by: str
     body: bytes
+    content_type: str
 
 
 class Prober:
@@ -43,7 +44,7 @@ class Prober:
                 self.failures += 1
                 continue
             if answer.status == 200:
-                self.fetched.append(Fetched(time.monotonic(), answer.served_by, answer.body))
+                self.fetched.append(Fetched(time.monotonic(), answer.served_by, answer.body, answer.headers.get("content-type", "")))
             else:
                 self.failures += 1
 

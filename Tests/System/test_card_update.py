@@ -22,17 +22,23 @@ from write_log import RecordedGuest
 
 pytestmark = pytest.mark.card
 CUTS = int(os.environ.get("CUTS") or 50)
-GARBLE = f"""#!/bin/sh
-for file in $(grep -rl '{PAGE}' /var/lib/bramble/store/objects); do
-    tr a-z A-Z <$file >/run/garbled && chmod 644 /run/garbled && mount --bind /run/garbled $file
-done
+# A copy of the program that sends HTML as plain text. Both types have the same length, so no offset changes.
+PATCH = """#!/bin/sh
+LC_ALL=C sed 's|text/html; charset=utf-8|text/plain;charset=utf-8|g' /usr/bin/bramble >/data/patched
+chmod 755 /data/patched
+"""
+RUN_PATCHED = """[Service]
+TimeoutStartSec=600
+ExecStartPre=+/usr/bin/patch-program
+ExecStart=
+ExecStart=/data/patched run
 """
 DROP_IN = f"{UNITS}/bramble.service.d/fault.conf"
 FAULTS = {
     "daemon crashes": {DROP_IN: "[Service]\nExecStart=\nExecStart=/bin/sh -c 'kill -SEGV $$$$'\n"} | deadline(180),
     "root doesn't mount": {},
     "network is dead": without("systemd-networkd.service") | deadline(300),
-    "wrong pages": {"usr/bin/garble": GARBLE, DROP_IN: "[Service]\nExecStartPre=+/usr/bin/garble\n"},
+    "wrong pages": {"usr/bin/patch-program": PATCH, DROP_IN: RUN_PATCHED},
 }
 
 
@@ -51,7 +57,8 @@ def three(workshop) -> Iterator[Cluster]:
 
 
 def assert_no_failure(client: Prober) -> None:
-    assert client.failures == 0 and {each.body for each in client.fetched} == {PAGE.encode()}
+    assert client.failures == 0
+    assert {(each.content_type, each.body) for each in client.fetched} == {("text/html; charset=utf-8", PAGE.encode())}
 
 
 def report(bundle: Bundle, seconds: float, client: Prober) -> None:
@@ -107,9 +114,11 @@ def test_a_bad_update_undoes_itself_on_the_first_card_and_never_reaches_the_seco
     with three.client() as client:
         three.start(three.guests[0], bundle.url)
         status = three.wait_for_end(bundle)
+        assert status["state"] == "failed", status
         three.wait_for_version(before[three.guests[0]][1])
         floating_address(three.bench)
-    assert status["state"] == "failed" and bundle.version in [each["version"] for each in status["blocked"]], status
+    assert bundle.version in [each["version"] for each in status["blocked"]], status
+    assert ("wrong content type" in status["message"]) == (fault == "wrong pages"), status
     assert_no_failure(client)
     assert sorted(guest.starts - before[guest][0] for guest in three.guests) == [0, 0, 2]
     assert [slots(guest)["other"] for guest in three.guests].count(bundle.version) == 1
@@ -149,6 +158,10 @@ def start_after_power_cut(update: Update, workshop: Workshop, seed: int) -> None
         status = slots(guest)
         print(seed, original.recording.writes()[moment - 1], status)
         assert (status["slot"], status["version"]) in [("a", workshop.version), ("b", update.bundle.version)]
+        if status["trial"] == "yes":
+            bench.wait_until(lambda: guest.starts == 2, "it goes back, because no neighbour confirms it", BOOT)
+            guest.boot(BOOT)
+            assert slots(guest)["slot"] == "a"
         assert belongings(guest) == update.before[original] and failed_units(guest) == ""
         assert guest.run("findmnt -n -o FSTYPE /data; fsck.vfat -n /dev/vda1 >/dev/null; echo $?") == "ext4\n0"
 
