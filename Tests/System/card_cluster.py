@@ -99,7 +99,7 @@ class Cluster:
         def has_ended(status: dict) -> bool:
             # A download that has failed has no version.
             is_this = status.get("version", bundle.version) == bundle.version
-            return is_this and status["state"] not in ("idle", "downloading", "running")
+            return is_this and status["state"] not in ("idle", "downloading", "running", "asking")
 
         return self.wait_for_update(has_ended, "the update has ended", guests)
 
