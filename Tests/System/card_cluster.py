@@ -23,15 +23,15 @@ NO_SCREEN = "systemd.mask=bramble-screen.service"
 
 
 def succeed(guest: Guest, command: str) -> str:
-    """The output of a command that changes nothing. It is retried, because its own timeouts are meant for a real Pi."""
+    """The output of an idempotent command. It is retried, because its own timeouts are meant for a real Pi."""
 
-    def output() -> str | None:
-        said, _, status = guest.run(f'{command}; echo " $?"', BOOT).rpartition(" ")
-        if status != "0":
+    def output() -> str:
+        said = guest.run(f'{command}; echo "status $?"', BOOT)
+        if not said.endswith("status 0"):
             raise NoAnswer(said)
         return said
 
-    return guest.lab.wait_until(output, f"`{command}` succeeds", BOOT).strip()
+    return guest.lab.wait_until(output, f"`{command}` succeeds", BOOT).removesuffix("status 0").strip()
 
 
 class Cluster:
@@ -42,14 +42,15 @@ class Cluster:
         self.address = floating_address(bench)
         self._own = {guest: (set(guest.addresses()) - {self.address}).pop() for guest in self.guests}
         program = base64.b64encode(PROGRAM.encode()).decode()
-        said = self.guests[0].run(
-            f"mkdir /tmp/site /tmp/book && echo -n '{PAGE}' >/tmp/site/index.html && bramble publish /tmp/site"
-            f" && echo {program} | base64 -d >/tmp/book/run && chmod +x /tmp/book/run"
-            " && bramble app publish guestbook /tmp/book && bramble config set http.idle_timeout 31s"
-            " && bramble token new --name laptop && echo All done",
-            BOOT,
-        )
-        assert said.endswith("All done"), said
+        for command in (
+            f"mkdir -p /tmp/site /tmp/book && echo -n '{PAGE}' >/tmp/site/index.html",
+            f"echo {program} | base64 -d >/tmp/book/run && chmod +x /tmp/book/run",
+            "bramble publish /tmp/site",
+            "bramble app publish guestbook /tmp/book",
+            "bramble config set http.idle_timeout 31s",
+            "bramble token list | grep -q laptop || bramble token new --name laptop",
+        ):
+            succeed(self.guests[0], command)
         for guest in self.guests:
             bench.wait_until(lambda guest=guest: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
             bench.wait_until(lambda guest=guest: "laptop" in succeed(guest, "bramble token list"), "it has it", BOOT)
