@@ -143,16 +143,12 @@ extension SharePlan {
     /// The member to forward a packet to; nil if it is delivered locally. The kernel rules built from this plan do the
     /// same.
     public func nextHop(_ packet: inout Packet, owners: [Int], socketState: SocketState) -> Member? {
-        guard let localIndex else { return nil }
+        guard let localIndex, socketState != .established else { return nil }
         if packet.ttl > Self.ownerTTL {
             packet.ttl = Self.ownerTTL
             if owners[packet.slot] != localIndex { return members[owners[packet.slot]] }
         }
-        switch socketState {
-        case .established: return nil
-        case .listening where packet.opensConnection: return nil
-        case .listening, .closed: break
-        }
+        if socketState == .listening, packet.opensConnection { return nil }
         let ring = ring
         guard packet.ttl > finalTTL, ring.count > 1, let position = ring.firstIndex(of: localIndex) else { return nil }
         packet.ttl -= 1

@@ -70,6 +70,14 @@ struct SharePlanTests {
         }
     }
 
+    @Test("a holder keeps its own connections, although the others don't have it in their ring yet")
+    func newHolder() {
+        let plans = [plan([1, 1], of: 1), plan([1, 1], of: 2), plan([1, 1, 1], of: 3)]
+        for slot in 0..<50 {
+            #expect(way(plans, from: 3, .init(slot: slot, opensConnection: false), known: 3).end == 3)
+        }
+    }
+
     @Test("a node whose process is gone passes new connections on")
     func absent() {
         let plans = (1...3).map { plan([1, 1, 1], of: $0) }

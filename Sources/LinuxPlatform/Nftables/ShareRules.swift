@@ -147,7 +147,10 @@ struct IPFamilyRules {
     func address(_ index: Int) -> IPAddress? { rules.nextHops[index].address(ipv4: isIPv4) }
 
     var commands: String {
-        var chains = [chain("keep", ["meta mark set \(MarkedRoutes.mark)", "accept"])]
+        var chains = [
+            chain("keep", ["meta mark set \(MarkedRoutes.mark)", "accept"]),
+            chain("if-local", ["socket wildcard 1 return", "socket transparent 1 goto keep"]),
+        ]
         chains += peerIndices.map {
             chain("to-\($0)", ["dup to \(addressText($0)) device \"\(rules.interfaceName)\"", "drop"])
         }
@@ -213,6 +216,9 @@ struct IPFamilyRules {
 
     /// Builds a port group's chains. `arrived` picks the slot's owner, `here` sets the owner's TTL, `known` keeps the
     /// packet if its connection is local, and `elsewhere` forwards it along the ring.
+    ///
+    /// The holder keeps its own web connections without asking the owner (`if-local`). It may have accepted them right
+    /// after its start, before the other nodes had it in their ring.
     private func routingChains(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [Chain] {
         let next = nextNode(in: group)
         let connectionLookup =
@@ -241,10 +247,12 @@ struct IPFamilyRules {
             "\(ttl) <= \(Self.maxHandoverTTL) goto here-\(groupIndex)",
             "\(ttl) <= \(rules.ownerTTL) goto known-\(groupIndex)",
         ]
+        // This includes SYNs: a TIME-WAIT socket here would take the later packets of a connection on another node.
+        let localLookup = group.servicePort == nil ? ["jump if-local"] : []
         return [
             chain(
                 "arrived-\(groupIndex)",
-                forwardedRules + peerClientRules(groupIndex) + slotDispatchRules(group, groupIndex)),
+                forwardedRules + peerClientRules(groupIndex) + localLookup + slotDispatchRules(group, groupIndex)),
             chain("here-\(groupIndex)", ["\(ttl) set \(rules.ownerTTL)", "goto known-\(groupIndex)"]),
             chain("known-\(groupIndex)", isServicePending ? ["drop"] : connectionLookup),
             chain(
