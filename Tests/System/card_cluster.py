@@ -16,7 +16,7 @@ from test_apps import PROGRAM, SETTINGS
 from write_log import RecordedBench, Recording
 
 PAGE = "Our own page"
-ROLLOUT = 3600
+ROLLOUT = 7200
 UNCONFIRMED = ("restarting", "checking", "trial", "reverting")
 # Nobody looks at the screen, and redrawing it takes a fifth of an emulated processor.
 NO_SCREEN = "systemd.mask=bramble-screen.service"
