@@ -8,11 +8,12 @@ from lab import Lab
 from node import Node
 from sabotage import StandingStill
 from spinning import thread_called
-from test_handover import Download, active
-from test_maintenance import large_file
-from test_sharing import SHARED, takers, wait_shared
+from test_handover import Download, active, moved, rules
+from test_maintenance import command, large_file
+from test_sharing import SHARED, downloads_from_all, takers, wait_shared
 
 RULES = "bramble-share"
+TABLE = "ip bramble-share-7373"
 
 
 @contextlib.contextmanager
@@ -46,3 +47,23 @@ def test_a_holder_keeps_its_connections_before_the_others_have_it_in_their_rules
                 downloads = [Download(lab) for _ in range(24)]
             lab.wait_until(lambda: takers(third) == ["n1", "n2", "n3"], "it passes connections on")
             assert all(download.finish() == content for download in downloads), lab.describe()
+
+
+def test_a_new_holder_passes_on_the_connections_of_a_node_that_its_rules_lack():
+    with Lab(2, SHARED) as lab:
+        first, second = lab.nodes
+        content = large_file(lab.nodes)
+        lab.start()
+        wait_shared(lab)
+        assert second.stop() == 0
+        lab.wait_until(lambda: second.address not in rules(first, TABLE), "the first has only itself in its rules")
+        with rules_frozen(first):
+            second.start()
+            wait_shared(lab)
+            lab.wait_settled()
+            assert command(first, "resign").returncode == 0
+            moved(lab, first)
+            downloads = downloads_from_all(lab)
+            assert command(second, "resign").returncode == 0
+            moved(lab, second)
+            assert all(download.finish() == content for download in downloads.values()), lab.describe()

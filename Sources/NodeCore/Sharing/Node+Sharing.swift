@@ -28,6 +28,9 @@ extension Node {
     /// Whether this node can serve connections to a floating address while another node holds it.
     public var isSharing: Bool { sharing.appliedPlan != nil && sharing.plan != nil }
 
+    /// The plan that the packet filter follows now. It lags behind the last `Action.applySharePlan`.
+    public var appliedSharePlan: SharePlan? { sharing.appliedPlan }
+
     /// The gossip address of a present peer.
     public func address(of node: NodeID) -> SocketAddress? {
         membershipView.presentPeers.first { $0.node == node }?.address
