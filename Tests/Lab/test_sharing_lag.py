@@ -1,6 +1,7 @@
 """Connections survive while the nodes' packet filter rules disagree, because a busy node installs them late."""
 
 import contextlib
+import signal
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -10,7 +11,7 @@ from sabotage import StandingStill
 from spinning import thread_called
 from test_handover import Download, active, moved, rules
 from test_maintenance import command, large_file
-from test_sharing import SHARED, downloads_from_all, takers, wait_shared
+from test_sharing import SHARED, answering, downloads_from_all, takers, wait_shared
 
 RULES = "bramble-share"
 TABLE = "ip bramble-share-7373"
@@ -67,3 +68,17 @@ def test_a_new_holder_passes_on_the_connections_of_a_node_that_its_rules_lack():
             assert command(second, "resign").returncode == 0
             moved(lab, second)
             assert all(download.finish() == content for download in downloads.values()), lab.describe()
+
+
+def test_a_node_that_stops_passes_on_new_connections_that_the_holder_still_sends():
+    """It ends when it has none. One that it accepted after its last count would be reset."""
+    with Lab(3, SHARED) as lab:
+        content = large_file(lab.nodes)
+        lab.start()
+        leader = wait_shared(lab)
+        stopping = lab.backups(leader)[0]
+        downloads = downloads_from_all(lab)
+        with rules_frozen(leader):
+            stopping.signal(signal.SIGTERM)
+            lab.wait_until(lambda: stopping.name not in answering(lab), "it gets no new connections")
+        assert all(download.finish() == content for download in downloads.values()), lab.describe()

@@ -58,6 +58,8 @@ public struct ShareRules: Hashable, Sendable {
     public var groups: [PortGroup]
     /// Whether the hash includes the client's port, which spreads one client's connections across nodes.
     public var hashesClientPort = false
+    /// Whether this node takes new web connections. If not, it passes them along the ring.
+    public var acceptsConnections = true
     /// The TTL (or hop limit) of a packet that has reached its slot's owner.
     public var ownerTTL: UInt8
 
@@ -221,11 +223,13 @@ struct IPFamilyRules {
     /// after its start, before the other nodes had it in their ring.
     private func routingChains(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [Chain] {
         let next = nextNode(in: group)
-        let connectionLookup =
+        // A SYN stays if it matches the listener or an existing connection.
+        let synRules: [String] =
+            rules.acceptsConnections
+            ? ["tcp flags & (syn | ack | rst | fin) == syn socket transparent 1 goto keep"] : []
+        let connectionLookup: [String] =
             group.servicePort == nil
-            ? [
-                // A SYN stays if it matches the listener or an existing connection.
-                "tcp flags & (syn | ack | rst | fin) == syn socket transparent 1 goto keep",
+            ? synRules + [
                 // Only the listener matches, so the connection is not on this node.
                 "socket wildcard 1 goto elsewhere-\(groupIndex)",
                 "socket transparent 1 goto keep",

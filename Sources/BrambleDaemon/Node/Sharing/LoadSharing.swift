@@ -165,7 +165,8 @@ final class LoadSharing {
             .init(
                 plan: plan, addresses: sharedAddresses, interfaceName: link,
                 services: configuration.sharingRestriction == nil ? services : [], webPorts: webPorts,
-                sharesByConnection: configuration.floating.shareBy == .connection))
+                sharesByConnection: configuration.floating.shareBy == .connection,
+                acceptsConnections: driver.node.stopDeadline == nil))
     }
 
     /// Returns the ports of an address whose connections are routed by the share plan, including those that started at

@@ -19,6 +19,9 @@ final class ShareRuleManager: Sendable {
         /// The web server's ports.
         var webPorts: [UInt16]
         var sharesByConnection: Bool
+        /// False while the node stops. The holder's rules may lag, and a connection accepted after the last count
+        /// would be reset.
+        var acceptsConnections: Bool
     }
 
     fileprivate struct PendingRequests: Sendable {
@@ -210,6 +213,7 @@ private final class ShareRuleWorker {
             nextHops: plan.members.map { .init(ipv4: $0.address.ipv4, ipv6: $0.address.ipv6) }, ownIndex: ownIndex,
             groups: [web] + groups, ownerTTL: SharePlan.ownerTTL)
         (rules.hashesClientPort, rules.knownNodes) = (desired.sharesByConnection, knownNodes)
+        rules.acceptsConnections = desired.acceptsConnections
         return rules
     }
 
