@@ -69,7 +69,7 @@ def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
             owner.paste(block("restore.md", "tar --create") + f"mv old-pi.tar {guest.port}.tar")
 
         owner.paste(f".build/debug/bramble image customize {new} --ssh-key key.pub")
-        owner.paste(block("pis.md", "mcopy"))
+        owner.paste(f"cp {first.port}.tar old-pi.tar\n" + block("pis.md", "mcopy"))
         owner.paste(block("pis.md", "--key-file -"))
         for guest in bench.guests:
             guest.kill()
