@@ -10,7 +10,7 @@ import pytest
 
 from cards import BOOT, customized, failed_units, floating_address, image, page, serves, shows, watched
 from dhcp import Dnsmasq
-from guest import Bench, Guest
+from guest import CARD_SIZE, Bench, Guest
 from namespace import ip
 
 pytestmark = pytest.mark.card
@@ -118,6 +118,10 @@ def test_a_data_partition_that_is_not_one_is_made_anew(bench):
     with open(guest.card, "r+b") as card:
         card.seek(start * 512)
         card.write(os.urandom(32 << 20))
+        # e2fsck would repair it from a backup superblock. Those are at the starts of block groups, which have 128 MiB.
+        for group in range(start * 512 + (128 << 20), CARD_SIZE, 128 << 20):
+            card.seek(group)
+            card.write(os.urandom(1 << 20))
     with Dnsmasq(bench):
         guest.start()
         guest.boot(BOOT)
