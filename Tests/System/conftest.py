@@ -29,9 +29,10 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "card: the image in QEMU, run by `make card-test`")
     config.addinivalue_line("markers", "pi: the image on a Pi that QEMU plays")
     config.addinivalue_line("markers", "short: run by SHORT=1, too")
+    config.addinivalue_line("markers", "longest(seconds): a time limit in place of the usual one")
 
 
-# Seconds, twice and more what the longest test takes; an emulated start takes minutes, and one test has twenty.
+# Seconds, twice and more what the longest test without its own limit takes. An emulated start takes minutes.
 LONGEST = 420
 LONGEST_OF_CARDS = 4800
 
@@ -39,7 +40,9 @@ LONGEST_OF_CARDS = 4800
 @pytest.fixture(autouse=True)
 def bounded(request):
     """A test that hangs fails, and the others go on."""
-    with ends_within(LONGEST_OF_CARDS if request.node.get_closest_marker("card") else LONGEST):
+    usual = LONGEST_OF_CARDS if request.node.get_closest_marker("card") else LONGEST
+    own = request.node.get_closest_marker("longest")
+    with ends_within(own.args[0] if own else usual):
         yield
 
 

@@ -254,6 +254,7 @@ WRITER = ("(while :; do head -c 200000 /dev/urandom | base64 >/data/bramble/site
           "systemctl reload bramble; done) >/dev/null 2>&1 &")
 
 
+@pytest.mark.longest((CUTS + 2) * 600)
 def test_power_cuts_while_the_site_changes(keyed):
     """A page that was served once is served after each of them, and the node is the one that it was. Each page comes with a copy of
     the whole site, as the README has it: the store knows the others' content, and yet they must last."""

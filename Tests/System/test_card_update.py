@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from card_cluster import NO_SCREEN, PAGE, Cluster, belongings, running
+from card_cluster import NO_SCREEN, PAGE, ROLLOUT, Cluster, belongings, running
 from card_updates import UNITS, Bundle, Workshop, deadline, slots, without
 from cards import BOOT, failed_units, floating_address, image, page
 from dhcp import Dnsmasq
@@ -125,6 +125,7 @@ def test_a_bad_update_undoes_itself_on_the_first_card_and_never_reaches_the_seco
     assert all(belongings(guest) == before[guest][2] for guest in three.guests)
 
 
+@pytest.mark.longest(2 * ROLLOUT)
 def test_a_card_that_was_off_catches_up_in_spite_of_a_power_cut(three, workshop):
     bundle = workshop.bundle("+3")
     *others, off = three.guests
