@@ -129,6 +129,7 @@ def test_a_bad_update_undoes_itself_on_the_first_card_and_never_reaches_the_seco
 def test_a_card_that_was_off_catches_up_in_spite_of_a_power_cut(three, workshop):
     bundle = workshop.bundle("+3")
     *others, off = three.guests
+    off_id = three.bench.wait_until(lambda: three.report(off), "it answers", BOOT)["node"]["id"]
     off.kill()
     floating_address(three.bench, others)
     with three.client() as client:
@@ -136,7 +137,9 @@ def test_a_card_that_was_off_catches_up_in_spite_of_a_power_cut(three, workshop)
         assert three.wait_for_end(bundle, others)["state"] == "done"
         off.start()
         three.wait_for_update(
-            lambda status: "installing" in [node["phase"] for node in status["nodes"]], "it installs", others
+            lambda status: (off_id, "installing") in [(node["id"], node["phase"]) for node in status["nodes"]],
+            "it installs",
+            others,
         )
         off.kill()
         off.start()
