@@ -54,7 +54,7 @@ def test_the_first_five_minutes_a_restart_and_a_forgotten_password(tmp_path: Pat
             dashboard.go("nodes")
             expect(dashboard.main).to_contain_text("2 of 2 are in service")
         assert first.run("ls /boot/firmware | grep -c password") == "0"
-        assert first.run("grep -c 'I forgot' /dev/vda1") == "0"
+        assert first.run("grep -czF 'I forgot' /dev/vda1", BOOT) == "0"
         assert [failed_units(guest) for guest in bench.guests] == ["", ""]
 
 

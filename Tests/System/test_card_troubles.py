@@ -236,7 +236,7 @@ def test_a_full_card(bench):
         guest.start()
         guest.boot(BOOT)
         identity = bench.wait_until(lambda: guest.status().node_id, "it runs", BOOT)
-        guest.run("dd if=/dev/zero of=/data/filler bs=1M; sync; df /data")
+        guest.run("dd if=/dev/zero of=/data/filler bs=1M; sync; df /data", BOOT)
         guest.run("echo hello >/data/bramble/site/new.html")
         for _ in range(2):
             bench.wait_until(lambda: serves(guest), "it serves the page", BOOT)
