@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from card_cluster import succeed
 from card_updates import slots
 from cards import BOOT, floating_address, image, page, switch_on
 from cluster_settings import protection
@@ -55,16 +56,16 @@ def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
             assert "for ann" not in page(guest, "/private/")
             return "public" in page(guest) and '"starts"' in page(guest, "/guestbook/")
 
-        first.run(
+        succeed(
+            first,
             "mkdir -p /tmp/site/private /tmp/book && echo public >/tmp/site/index.html"
             " && echo for ann >/tmp/site/private/index.html && bramble publish /tmp/site"
             f" && echo {base64.b64encode(PROGRAM.encode()).decode()} | base64 -d >/tmp/book/run"
             " && chmod +x /tmp/book/run && bramble app publish guestbook /tmp/book",
-            BOOT,
         )
         for guest in bench.guests:
             bench.wait_until(lambda guest=guest: serves(guest), "the old card serves", BOOT)
-            guest.run(f"echo {guest.port} >/data/apps/guestbook/entry")
+            succeed(guest, f"echo {guest.port} >/data/apps/guestbook/entry")
             reach(guest)
             owner.paste(block("restore.md", "tar --create") + f"mv old-pi.tar {guest.port}.tar")
 

@@ -4,6 +4,7 @@ import base64
 from pathlib import Path
 
 import pytest
+from card_cluster import succeed
 from cards import BOOT, customized, floating_address, switch_on
 from cluster_settings import PLUM, protection
 from dhcp import Dnsmasq
@@ -22,10 +23,10 @@ def test_private_pages_stay_private_when_each_card_is_flashed_in_turn(tmp_path: 
             guest.write_boot("bramble.toml", guest.read_boot("bramble.toml") + protection())
         switch_on(bench)
         floating = floating_address(bench)
-        bench.guests[0].run(
+        succeed(
+            bench.guests[0],
             "mkdir -p /tmp/site/private && cd /tmp/site && echo public >index.html && echo for ann >private/index.html"
             " && bramble publish /tmp/site",
-            BOOT,
         )
 
         def is_private(address: str) -> bool:
