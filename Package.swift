@@ -13,7 +13,8 @@ let strict: [SwiftSetting] = [
 ]
 
 /// Compiled as a whole, for files share much of the work: each `@Test` has the compiler read all of its suite, once for each step.
-let whole = ["-whole-module-optimization", "-num-threads", "2"]
+/// A separate job for the module file would expand the macros and check the types again, and no other target starts earlier for it.
+let whole = ["-whole-module-optimization", "-num-threads", "2", "-no-emit-module-separately-wmo"]
 let tested = strict + [.unsafeFlags(whole, .when(configuration: .debug))]
 
 /// The node's logic is optimized in debug builds too, with all its checks: the simulation runs it for hours of virtual time.
