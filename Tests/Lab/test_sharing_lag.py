@@ -9,7 +9,7 @@ from lab import Lab
 from node import Node
 from sabotage import StandingStill
 from spinning import thread_called
-from test_handover import Download, active, moved, rules
+from test_handover import Download, active, rules
 from test_maintenance import command, large_file
 from test_sharing import SHARED, answering, downloads_from_all, takers, wait_shared
 
@@ -29,6 +29,16 @@ def rules_frozen(node: Node) -> Iterator[None]:
     node.lab.wait_until(is_idle, "the thread for the rules is idle")
     with StandingStill(node, RULES):
         yield
+
+
+def hand_over(holder: Node, successor: Node) -> None:
+    """The holder is asked again, because it may not know yet that the successor is ready."""
+
+    def has_moved() -> bool:
+        command(holder, "resign")
+        return active(holder.lab) is successor
+
+    holder.lab.wait_until(has_moved, f"{successor.name} has the address")
 
 
 def test_a_holder_keeps_its_connections_before_the_others_have_it_in_their_rules():
@@ -60,14 +70,12 @@ def test_a_new_holder_passes_on_the_connections_of_a_node_that_its_rules_lack():
         lab.wait_until(lambda: second.address not in rules(first, TABLE), "the first has only itself in its rules")
         with rules_frozen(first):
             second.start()
-            wait_shared(lab)
-            lab.wait_settled()
-            assert command(first, "resign").returncode == 0
-            moved(lab, first)
-            downloads = downloads_from_all(lab)
-            assert command(second, "resign").returncode == 0
-            moved(lab, second)
-            assert all(download.finish() == content for download in downloads.values()), lab.describe()
+            lab.wait_until(lambda: "sharing" in first.status().report, "its plan has both")
+            hand_over(first, second)
+            downloads = [Download(lab) for _ in range(24)]
+            assert second.name in {download.served_by for download in downloads}
+            hand_over(second, first)
+            assert all(download.finish() == content for download in downloads), lab.describe()
 
 
 def test_a_node_that_stops_passes_on_new_connections_that_the_holder_still_sends():
