@@ -37,6 +37,13 @@ class Stranger:
         ip("link", "set", "s", "master", "br0", "up", inside=lab.switch)
         ip("link", "set", "eth0", "address", ":".join(f"{byte:02x}" for byte in MAC), "up", inside=self.namespace)
 
+        # The kernel handles a new carrier asynchronously, and drops frames until then.
+        def is_connected() -> bool:
+            port = ip("-details", "link", "show", "s", inside=lab.switch)
+            return "state forwarding" in port and "state UP" in ip("link", "show", "eth0", inside=self.namespace)
+
+        lab.wait_until(is_connected, "the stranger's port forwards")
+
     def take(self, address: str) -> None:
         """Takes an address without asking whether anyone has it, and says nothing."""
         ip("address", "add", f"{address}/{128 if ':' in address else 32}", "dev", "eth0",
