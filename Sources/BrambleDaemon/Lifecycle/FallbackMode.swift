@@ -49,13 +49,13 @@ struct FallbackMode {
         let control = FallbackControlService(configuration, problems: problems)
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
-                services: (control.map { [.init(service: $0)] } ?? []) + [
-                    .init(service: web),
-                    .init(service: FallbackNetworkService(daemonState: daemonState)),
-                    .init(
-                        service: FallbackLightsService(
+                services: (control.map { [.named($0)] } ?? []) + [
+                    .named(web),
+                    .named(FallbackNetworkService(daemonState: daemonState)),
+                    .named(
+                        FallbackLightsService(
                             configuration: configuration, daemonState: daemonState, logger: logger)),
-                    .init(service: retryMonitor, successTerminationBehavior: .gracefullyShutdownGroup),
+                    .named(retryMonitor, onSuccess: .gracefullyShutdownGroup),
                 ],
                 gracefulShutdownSignals: [.sigterm, .sigint], logger: lifecycleLogger))
         try await group.run()
