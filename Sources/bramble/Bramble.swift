@@ -2,6 +2,7 @@ import ArgumentParser
 import ControlAPI
 import OperatorTools
 
+/// Every command sets its `commandName`. A default name is derived by reflection, for all commands at each start.
 @main
 struct Bramble: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -47,6 +47,7 @@ struct AlertCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Send alerts to a service, or replace its settings. Then send a test.",
             discussion: """
                 This asks for the URL, and for the token if there is one. From standard input, it reads one on each \
@@ -111,6 +112,7 @@ struct AlertCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the services that get alerts, and why one fails.",
             discussion: """
                 EXAMPLES
@@ -129,6 +131,7 @@ struct AlertCommand: ParsableCommand {
 
     struct Test: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "test",
             abstract: "Send a test message from this node, and ping the heartbeat.",
             discussion: """
                 Exit status: 0 if every service has taken it, 1 if not, 2 if the daemon can't be reached.
@@ -150,6 +153,7 @@ struct AlertCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Stop sending alerts to a service, or stop the heartbeat.",
             discussion: """
                 EXAMPLES

@@ -7,6 +7,7 @@ import Wire
 
 struct App: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "app",
         abstract: "Put a program of yours on all nodes, and keep it the same everywhere.",
         discussion: """
             The program belongs to an app from your settings ([[app]]), which says where visitors find it and at which port \
@@ -32,6 +33,7 @@ struct App: ParsableCommand {
 
     struct Publish: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "publish",
             abstract: "Put a program on all nodes.",
             discussion: """
                 The folder needs a program called `run`, which may be a script. It finds its port in the environment variable \
@@ -120,6 +122,7 @@ struct App: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show the statistics of an app, for each node and for the whole cluster.",
             discussion: """
                 EXAMPLES
@@ -144,6 +147,7 @@ struct App: ParsableCommand {
 
     struct Releases: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "releases",
             abstract: "List the versions of a program.",
             discussion: """
                 EXAMPLES
@@ -168,6 +172,7 @@ struct App: ParsableCommand {
 
     struct Rollback: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "rollback",
             abstract: "Have all nodes run an earlier version of a program.",
             discussion: """
                 EXAMPLES
@@ -214,6 +219,7 @@ struct App: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Take a program off all nodes.",
             discussion: """
                 The app stays in the settings. What the program has written into its own folder stays on each node.

@@ -2,6 +2,7 @@ import ArgumentParser
 
 struct Backup: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "backup",
         abstract: "Save everything that makes the cluster in one encrypted file.",
         discussion: """
             A backup has the sites with their releases, the apps with their state, the settings, secrets, tokens, \

@@ -6,6 +6,7 @@ import Settings
 
 struct Drain: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "drain",
         abstract: "Take a node out of service without losing a request.",
         discussion: """
             Use this before you switch a node off or work on it. The node hands its floating addresses to another \
@@ -74,6 +75,7 @@ struct Drain: ParsableCommand {
 
 struct Resume: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "resume",
         abstract: "Put a drained node back into service.",
         discussion: """
             The node can then have floating addresses again. A healthy leader keeps its address, unless you have set \

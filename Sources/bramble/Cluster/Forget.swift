@@ -4,6 +4,7 @@ import OperatorTools
 
 struct Forget: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "forget",
         abstract: "Remove a node that is gone for good from the cluster.",
         discussion: """
             When a node is dead, the other nodes warn you, and their lights show that one is missing. This command \

@@ -5,6 +5,7 @@ import OperatorTools
 
 struct Identify: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "identify",
         abstract: "Blink a node's lights, so that you can find it on the shelf.",
         discussion: """
             You can run this on any node, for any node of the cluster. `bramble status` lists the names and IDs.

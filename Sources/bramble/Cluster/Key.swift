@@ -3,6 +3,7 @@ import Settings
 
 struct Key: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "key",
         abstract: "Make, show and change the cluster key.",
         discussion: "Nodes with the same key form one cluster. Anyone who has the key can join, so keep it secret.",
         subcommands: [KeyNew.self, KeyShow.self, KeyFingerprint.self, KeyRotate.self, KeyDrop.self])

@@ -5,6 +5,7 @@ import Settings
 
 struct Logs: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "logs",
         abstract: "Show the latest log lines of all nodes, merged.",
         discussion: """
             Each node keeps its last 1000 lines in memory, from when Bramble started there. With --app or --tunnel, \

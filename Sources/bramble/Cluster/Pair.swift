@@ -5,6 +5,7 @@ import OperatorTools
 
 struct Pair: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "pair",
         abstract: "Join nodes that have no key into one cluster.",
         discussion: """
             Nodes without a key in bramble.toml find each other and agree on one. This ends three minutes after the \
@@ -75,6 +76,7 @@ struct PairJoin: ParsableCommand {
 
 struct Admit: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "admit",
         abstract: "Let a new node into this cluster.",
         discussion: """
             `bramble status` lists the nodes that ask to join, each with a fingerprint. Anyone on the network can \

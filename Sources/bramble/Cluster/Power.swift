@@ -4,6 +4,7 @@ import OperatorTools
 
 struct Reboot: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "reboot",
         abstract: "Restart a node's machine without losing a request.",
         discussion: """
             The node hands its floating addresses to another node and finishes its requests. Then the whole machine \
@@ -30,6 +31,7 @@ struct Reboot: ParsableCommand {
 
 struct Poweroff: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "poweroff",
         abstract: "Switch a node's machine off without losing a request.",
         discussion: """
             The node hands its floating addresses to another node and finishes its requests. Then the whole machine \

@@ -4,6 +4,7 @@ import OperatorTools
 
 struct Resign: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "resign",
         abstract: "Hand this node's floating addresses to another node, and stay in service.",
         discussion: """
             Another healthy node takes over before this one lets go. This node may take the addresses again later. If \

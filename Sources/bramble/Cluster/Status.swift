@@ -5,6 +5,7 @@ import OperatorTools
 
 struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "status",
         abstract: "Show how the cluster is doing, as this node sees it.",
         discussion: """
             Exit status: 0 if all is well, 1 if something is wrong, 2 if the daemon can't be reached, 3 if the only \

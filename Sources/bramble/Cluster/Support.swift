@@ -6,6 +6,7 @@ import SystemPackage
 
 struct Support: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "support",
         abstract: "Write a file that helps others to find a problem in your cluster.",
         discussion: """
             The file is a zip archive with the status, the settings, the events and the log of all nodes. It has no \

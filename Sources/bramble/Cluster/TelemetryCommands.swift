@@ -26,6 +26,7 @@ struct TelemetryOptions: ParsableArguments {
 
 struct Vitals: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "vitals",
         abstract: "Show each node's lights, temperature, power, memory and card.",
         discussion: """
             A question mark means that the node has no such sensor, is gone, or runs an older version.
@@ -42,6 +43,7 @@ struct Vitals: ParsableCommand {
 
 struct Traffic: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "traffic",
         abstract: "Show the requests, errors and latency of all nodes in the last hour or day.",
         discussion: """
             Each node counts in memory. Another node has a copy, so its part is lost only when both have restarted.
@@ -65,6 +67,7 @@ struct Events: ParsableCommand {
     private static let kindNames = ClusterEvent.Kind.allCases.map(\.rawValue).joined(separator: ", ")
 
     static let configuration = CommandConfiguration(
+        commandName: "events",
         abstract: "List what has happened on all nodes: takeovers, releases, changes and faults.",
         discussion: """
             The kinds are \(kindNames).

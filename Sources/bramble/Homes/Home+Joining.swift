@@ -7,6 +7,7 @@ import Settings
 extension Home {
     struct Invite: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "invite",
             abstract: "Print a code with which another home joins this one.",
             discussion: """
                 The code works once. Whoever has it gets your sites, private pages and secrets, so pass it on like a \
@@ -82,6 +83,7 @@ extension Home {
 
     struct Join: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "join",
             abstract: "Join another home, with the code that it has printed.",
             discussion: """
                 The sites, apps and site settings of the other home replace those of this one, so the command asks first. \

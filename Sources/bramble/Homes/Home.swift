@@ -5,6 +5,7 @@ import OperatorTools
 
 struct Home: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "home",
         abstract: "Link this cluster with one in another place.",
         discussion: """
             A home is a cluster in one place. Linked homes have the same sites, apps and site settings, so the site \
@@ -47,6 +48,7 @@ struct Home: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the homes: reachable or not, since when, and their releases.",
             discussion: """
                 EXAMPLES
@@ -65,6 +67,7 @@ struct Home: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a home, or withdraw its invitation.",
             discussion: """
                 A removed home gets nothing new and can't change anything. It keeps what it has, and serves on alone. \
@@ -84,6 +87,7 @@ struct Home: ParsableCommand {
 
     struct Rename: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "rename",
             abstract: "Name this home, or rename another one.",
             usage: "bramble home rename [<old>] <new> [--json] [--config <file>] [--socket <path>]",
             discussion: """
@@ -112,6 +116,7 @@ struct Home: ParsableCommand {
 
     struct Address: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "address",
             abstract: "Change where other homes reach a home.",
             discussion: """
                 If the link is down because an address has changed, run this in the home that dials.

@@ -55,6 +55,7 @@ struct MirrorCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Copy a site to a bucket, or replace a mirror's settings. Then wait for the first sync.",
             discussion: """
                 This asks for the secret of the access key, or reads it from standard input. Objects that have the \
@@ -124,6 +125,7 @@ struct MirrorCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the mirrors, why one fails, and which rules its bucket can't follow.",
             discussion: """
                 EXAMPLES
@@ -145,6 +147,7 @@ struct MirrorCommand: ParsableCommand {
 
     struct Sync: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "sync",
             abstract: "Compare the bucket with the release now, repair it, and wait until that is done.",
             discussion: """
                 Exit status: 0 if every bucket has the current release, 1 if not, 2 if the daemon can't be reached.
@@ -166,6 +169,7 @@ struct MirrorCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Stop updating a bucket. It keeps its objects, also of pages that become private later.",
             discussion: """
                 EXAMPLES

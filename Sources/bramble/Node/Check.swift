@@ -6,6 +6,7 @@ import Wire
 
 struct Check: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "check",
         abstract: "Check the settings and this machine, and say what won't work.",
         discussion: """
             This changes nothing, and you can run it while the node runs. It checks the cluster's settings together \

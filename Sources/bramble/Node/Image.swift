@@ -6,6 +6,7 @@ import Settings
 
 struct Image: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "image",
         abstract: "Prepare the card image before you flash it.",
         discussion: "You flash the same image onto every card, so what you put on the image is on every card.",
         subcommands: [ImageCustomize.self, ImageReadImager.self])

@@ -3,6 +3,7 @@ import BrambleDaemon
 
 struct Run: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "run",
         abstract: "Run a node: join the cluster and serve the site.",
         discussion: """
             SIGTERM and SIGINT stop the node. It hands its floating addresses to another node first. SIGHUP reloads \

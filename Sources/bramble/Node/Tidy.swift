@@ -3,6 +3,7 @@ import BrambleDaemon
 
 struct Tidy: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "tidy",
         abstract: "Clean up after a daemon that was killed: its addresses and its lights.",
         discussion: """
             Removes floating addresses and interfaces with virtual MAC addresses, and switches off wired lights. The \

@@ -5,6 +5,7 @@ import Settings
 
 struct Restore: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "restore",
         abstract: "Restore a backup, or the data folder of an earlier version.",
         discussion: """
             This needs root. `bramble restore --help` explains a restore, and lists its options.
@@ -47,6 +48,7 @@ struct Restore: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show what waits after a restore.",
             discussion: """
                 EXAMPLES
@@ -67,6 +69,7 @@ struct Restore: ParsableCommand {
 
     struct Confirm: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "confirm",
             abstract: "Put in force what waits after a restore.",
             discussion: """
                 Run it on any node, once the cluster in the backup is gone or switched off. This cluster then takes \
@@ -83,6 +86,7 @@ struct Restore: ParsableCommand {
 
     struct Cancel: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "cancel",
             abstract: "Drop what waits for the confirmation after a restore.",
             discussion: """
                 The sites and the other settings stay restored.
@@ -98,6 +102,7 @@ struct Restore: ParsableCommand {
 
     struct Assign: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "assign",
             abstract: "Give the apps' state that waits after a restore to a node.",
             discussion: """
                 It replaces the state that those apps have on that node.

@@ -53,6 +53,7 @@ extension Config {
 
     struct Unset: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "unset",
             abstract: "Put a setting back to its default, or remove an entry, on all nodes.",
             discussion: """
                 EXAMPLES
@@ -72,6 +73,7 @@ extension Config {
 
     struct Apply: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "apply",
             abstract: "Make the settings of all nodes those in a file.",
             discussion: """
                 What the file lacks goes back to its default, and a private path that it lacks becomes public. Secrets \
@@ -100,6 +102,7 @@ extension Config {
 
     struct Undo: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "undo",
             abstract: "Bring back the values before a change, on all nodes.",
             discussion: """
                 This is a new change, so a second undo takes it back. If the change is that a node joined, all nodes \
@@ -121,6 +124,7 @@ extension Config {
 
     struct Keep: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "keep",
             abstract: "Keep a change that would otherwise be undone.",
             discussion: """
                 That is a change with --undo-after, or one in the dashboard that could lock you out. Run this on any node.
@@ -140,6 +144,7 @@ extension Config {
 
     struct Confirm: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "confirm",
             abstract: "Confirm that private pages or the fixed address are to go.",
             discussion: """
                 If you remove them from bramble.toml, they stay in force at first, because a file that was cut off \

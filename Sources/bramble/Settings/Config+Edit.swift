@@ -6,6 +6,7 @@ import Settings
 extension Config {
     struct Edit: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "edit",
             abstract: "Change the settings of all nodes in your editor.",
             discussion: """
                 It opens $VISUAL or $EDITOR, or else editor, nano or vi. Your text is checked before anything changes. \

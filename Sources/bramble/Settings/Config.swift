@@ -6,6 +6,7 @@ import Settings
 
 struct Config: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "config",
         abstract: "Show and change the settings of all nodes.",
         discussion: """
             Settings belong to the cluster, so you change them once, on any node. A change is checked on all nodes \
@@ -27,12 +28,11 @@ struct Config: ParsableCommand {
         ], defaultSubcommand: Show.self)
 
     /// The subcommands as people type them.
-    static var subcommandNames: [String] {
-        configuration.subcommands.map { $0.configuration.commandName ?? String(describing: $0).lowercased() }
-    }
+    static var subcommandNames: [String] { configuration.subcommands.compactMap { $0.configuration.commandName } }
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Print the settings in force as TOML, and where each came from.",
             discussion: """
                 Secrets are left out. At the end, it names the lines of this node's bramble.toml that are out of \
@@ -57,6 +57,7 @@ struct Config: ParsableCommand {
 
     struct Get: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "get",
             abstract: "Print the value of one setting.",
             discussion: """
                 Text has no quotes, so scripts can use it. Secrets are never printed.
@@ -81,6 +82,7 @@ struct Config: ParsableCommand {
 
     struct History: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "history",
             abstract: "List the latest changes of the settings, newest first.",
             discussion: """
                 It also has the changes that were undone automatically, and the settings that a node had before it \

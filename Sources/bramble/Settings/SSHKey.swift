@@ -20,7 +20,9 @@ struct SSHKey: ParsableCommand {
         subcommands: [List.self, Add.self, Remove.self], defaultSubcommand: List.self)
 
     struct List: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the keys: fingerprint, type and comment.")
+        static let configuration = CommandConfiguration(
+            commandName: "list",
+            abstract: "List the keys: fingerprint, type and comment.")
 
         @OptionGroup var options: SettingsOptions
 
@@ -29,6 +31,7 @@ struct SSHKey: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Let the keys in a file log in to all cards.",
             discussion: """
                 EXAMPLES
@@ -52,6 +55,7 @@ struct SSHKey: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a key from all cards, even if their files still have it.",
             discussion: """
                 Whoever is logged in with it stays logged in.

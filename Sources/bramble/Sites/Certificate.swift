@@ -6,6 +6,7 @@ import Settings
 
 struct Certificate: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "certificate",
         abstract: "Show the certificate for HTTPS, renew it now, or set your own.",
         discussion: """
             EXAMPLES
@@ -30,6 +31,7 @@ struct Certificate: ParsableCommand {
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show its names, its issuer, when it expires, the next attempt and the last error.")
 
         @Flag(name: .long, help: "Print it as JSON, on one line.")
@@ -71,6 +73,7 @@ struct Certificate: ParsableCommand {
 
     struct Renew: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "renew",
             abstract: "Ask the issuer for a new certificate now.",
             discussion: """
                 Run this on any node, after you have repaired a port forward or a DNS record. Don't run it again and again: \

@@ -4,6 +4,7 @@ import OperatorTools
 
 struct Diff: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "diff",
         abstract: "Show which files differ between two releases.",
         discussion: """
             With one release, this compares it with the current one. Without any, it shows what the current release has \
@@ -42,6 +43,7 @@ struct Diff: ParsableCommand {
 
 struct Checkout: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "checkout",
         abstract: "Copy the current release into a folder.",
         discussion: """
             Use this before you edit the site folder of a node, if somebody has published on another one. Files that you \

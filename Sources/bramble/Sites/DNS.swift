@@ -18,6 +18,7 @@ struct DNS: ParsableCommand {
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show where the names point, and why.",
             discussion: """
                 It shows what this home last read at the provider, and doesn't ask the provider itself.

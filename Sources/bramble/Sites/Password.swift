@@ -7,6 +7,7 @@ import Settings
 
 struct Password: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "password",
         abstract: "Set a password: for the dashboard, or for pages that only some people may see.",
         discussion: """
             Asks for the password twice and shows nothing of it, or reads it from another command. With --protect, \

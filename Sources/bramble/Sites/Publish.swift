@@ -8,6 +8,7 @@ import Wire
 
 struct Publish: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "publish",
         abstract: "Publish a site on all nodes.",
         discussion: """
             Run this on any node. The node copies the site to all others, and when all have it, they show it together. \

@@ -5,6 +5,7 @@ import OperatorTools
 extension Releases {
     struct Preview: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "preview",
             abstract: "Show the address of a draft.",
             discussion: """
                 Anyone who has the address can see the draft.
@@ -30,6 +31,7 @@ extension Releases {
 
     struct Download: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "download",
             abstract: "Save a release or a draft as a zip.",
             discussion: """
                 A file that exists isn't replaced. `bramble publish` takes the zip as it is.

@@ -7,6 +7,7 @@ import Wire
 
 struct Releases: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "releases",
         abstract: "List the versions of your site, or remove one.",
         discussion: """
             Each time you publish, your site gets a new release. The last ten are kept on every node, so you can go back \
@@ -24,7 +25,9 @@ struct Releases: ParsableCommand {
         subcommands: [List.self, Remove.self, Publish.self, Preview.self, Download.self], defaultSubcommand: List.self)
 
     struct List: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the releases, the current one first.")
+        static let configuration = CommandConfiguration(
+            commandName: "list",
+            abstract: "List the releases, the current one first.")
 
         @Flag(name: .long, help: "Print the list as JSON, on one line.")
         var json = false
@@ -53,6 +56,7 @@ struct Releases: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a release and its files from every node.",
             discussion: """
                 For files that should never have been public. The current release can't be removed: publish another one \
@@ -82,6 +86,7 @@ struct Releases: ParsableCommand {
 extension Releases {
     struct Publish: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "publish",
             abstract: "Publish a draft, exactly as it is.",
             discussion: """
                 `bramble publish --draft` makes a draft, and `bramble releases` lists those that there are.
@@ -107,6 +112,7 @@ extension Releases {
 
 struct Rollback: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "rollback",
         abstract: "Go back to an earlier version of your site, on all nodes.",
         discussion: """
             Without a number, this goes back to the release before the current one. The old version gets a new number, so \

@@ -3,6 +3,7 @@ import BrambleDaemon
 
 struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "serve",
         abstract: "Serve a folder on this machine, to look at a site before you publish it.",
         discussion: """
             Needs no cluster and no settings. You see the site as your nodes would serve it, with its _redirects, \

@@ -6,6 +6,7 @@ import Wire
 
 struct Sites: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "sites",
         abstract: "List the hosts that have a site of their own, or remove such a site.",
         discussion: """
             The cluster has one main site, which answers at every address. With `bramble publish --site`, a host gets a site of \
@@ -18,7 +19,9 @@ struct Sites: ParsableCommand {
         subcommands: [List.self, Remove.self], defaultSubcommand: List.self)
 
     struct List: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the hosts that have a site of their own.")
+        static let configuration = CommandConfiguration(
+            commandName: "list",
+            abstract: "List the hosts that have a site of their own.")
 
         @Flag(name: .long, help: "Print the list as JSON, on one line.")
         var json = false
@@ -35,6 +38,7 @@ struct Sites: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Have a host show the main site again.",
             discussion: """
                 This removes all releases of the host's own site from every node.

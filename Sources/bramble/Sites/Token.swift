@@ -7,6 +7,7 @@ import Wire
 
 struct Token: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "token",
         abstract: "Let programs publish your site, or use the dashboard's API.",
         discussion: """
             A token is a password for one program or computer. Without a scope, whoever has it can replace your sites, \
@@ -23,6 +24,7 @@ struct Token: ParsableCommand {
 
     struct New: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "new",
             abstract: "Make a token, and print it once.",
             discussion: """
                 It's valid on every node. Only the token itself goes to the standard output, so scripts can take it from \
@@ -87,7 +89,9 @@ struct Token: ParsableCommand {
     }
 
     struct List: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the tokens by name, with their scopes.")
+        static let configuration = CommandConfiguration(
+            commandName: "list",
+            abstract: "List the tokens by name, with their scopes.")
 
         @Flag(name: .long, help: "Print the list as JSON, on one line.")
         var json = false
@@ -103,6 +107,7 @@ struct Token: ParsableCommand {
 
     struct Revoke: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "revoke",
             abstract: "Make a token invalid, on every node.",
             discussion: """
                 EXAMPLES

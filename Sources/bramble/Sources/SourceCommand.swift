@@ -50,6 +50,7 @@ struct SourceCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the sources, with their latest commits and previews.",
             discussion: """
                 EXAMPLES
@@ -68,6 +69,7 @@ struct SourceCommand: ParsableCommand {
 
     struct Deploy: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "deploy",
             abstract: "Build and publish the latest commit now, even after a rollback or a failed build.",
             discussion: """
                 Exit status: 0 if it is published, 1 if not, 2 if the daemon can't be reached, 3 if it takes longer than \
@@ -101,6 +103,7 @@ struct SourceCommand: ParsableCommand {
 
     struct Log: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "log",
             abstract: "Show the end of the last build's output, whichever node has built it.",
             discussion: """
                 EXAMPLES
@@ -150,6 +153,7 @@ struct SourceCommand: ParsableCommand {
 
     struct Trust: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "trust",
             abstract: "Accept the new SSH host key of a repository's server.",
             discussion: """
                 Use it only if you know why the server has another key.
@@ -173,6 +177,7 @@ struct SourceCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Stop following a source. What it has published stays.",
             discussion: """
                 EXAMPLES

@@ -7,6 +7,7 @@ import Settings
 extension Tunnel {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Run a tunnel's connector on all nodes, or replace a tunnel's settings.",
             discussion: """
                 Without --command, the connector is cloudflared. This asks for the token, or reads it from standard \

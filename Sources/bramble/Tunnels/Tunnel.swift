@@ -10,6 +10,7 @@ import Wire
 
 struct Tunnel: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "tunnel",
         abstract: "Bring visitors from the Internet to all nodes, without an open port.",
         discussion: """
             A tunnel's connector runs on every node, in a sandbox, and only while that node can serve.
@@ -43,6 +44,7 @@ struct Tunnel: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the tunnels, with the connector on each node.",
             discussion: """
                 EXAMPLES
@@ -63,6 +65,7 @@ struct Tunnel: ParsableCommand {
 
     struct Update: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "update",
             abstract: "Give all nodes a new version of a tunnel's program.",
             discussion: """
                 For cloudflared, this downloads the latest release. The nodes change to it one after the other. If it \
@@ -96,6 +99,7 @@ struct Tunnel: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Stop a tunnel on all nodes, and remove its settings and its program.",
             discussion: """
                 Its token stays in the history of the settings, and stays valid. Delete the tunnel at its provider, too.
@@ -128,6 +132,7 @@ struct Tunnel: ParsableCommand {
 
     struct Download: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "download",
             abstract: "Give all nodes cloudflared for a tunnel that may not exist yet. The dashboard starts this.",
             discussion: """
                 EXAMPLES
@@ -146,6 +151,7 @@ struct Tunnel: ParsableCommand {
 
     struct Supervise: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "supervise",
             abstract: "Run a connector while the daemon allows it. systemd starts this.",
             discussion: """
                 EXAMPLES

@@ -6,6 +6,7 @@ import Settings
 
 struct Update: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "update",
         abstract: "Update the system on all cards, or go back to the previous one.",
         discussion: """
             Run it on any node. `bramble update --help` explains an update, and lists its options.
@@ -76,6 +77,7 @@ struct Update: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show each node's system, the progress of an update, and the blocked versions.",
             discussion: """
                 It exits with 0 if the daemon answers. With --wait, it exits as `bramble update` does.
@@ -98,6 +100,7 @@ struct Update: ParsableCommand {
 
     struct Continue: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "continue",
             abstract: "Let an update restart the last healthy node.",
             discussion: """
                 An update waits for this if no other node could serve the site. The site is down until the node is \
@@ -114,6 +117,7 @@ struct Update: ParsableCommand {
 
     struct Cancel: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "cancel",
             abstract: "Stop the running update.",
             discussion: """
                 Nodes that are done keep the new system, and the others keep the old one. One that is on trial goes \
@@ -130,6 +134,7 @@ struct Update: ParsableCommand {
 
     struct Rollback: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "rollback",
             abstract: "Go back to the system from before the last update.",
             discussion: """
                 One node after the other restarts into its other slot. The version that they leave is blocked. Your \
