@@ -142,7 +142,7 @@ struct SettingsChangeTests {
         #expect(downloads.nextDeadline == Instant.zero.advanced(by: .seconds(1)))
     }
 
-    @Test("nodes restart one at a time, each when the one before it serves again", arguments: [0, 0.4])
+    @Test("nodes restart one at a time, each shortly after the one before it serves again", arguments: [0, 0.4])
     mutating func restarts(loss: Double) {
         network.loss = loss
         for index in 0..<3 { network.hosts[index].replica.setNeedsRestart(true) }
@@ -154,6 +154,8 @@ struct SettingsChangeTests {
             #expect(network.hosts.count(where: \.hasRestartTurn) == 1)
             network.hosts[index].side = 0
             network.restart(index)
+            network.run(for: .milliseconds(1900))
+            #expect(network.hosts.allSatisfy { !$0.hasRestartTurn })
         }
     }
 

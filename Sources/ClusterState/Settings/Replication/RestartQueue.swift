@@ -3,10 +3,12 @@ internal import Wire
 /// Lets the nodes restart one at a time, by mutual exclusion as in Ricart and Agrawala (1981).
 ///
 /// A node announces that it is waiting. Once all live peers have acknowledged that, it has seen every peer that might
-/// not have seen it, and the lowest node ID goes first. The next node goes when that one serves again.
+/// not have seen it, and the lowest node ID goes first. The next node goes shortly after that one serves again.
 struct RestartQueue: Sendable {
     /// How long the others wait for a restarted node to serve again.
     private static let timeout = Duration.seconds(60)
+    /// How long they wait after that, so that all nodes have it in their load sharing rules before the next one stops.
+    private static let settlingTime = Duration.seconds(2)
 
     private(set) var state = SettingsStatus.Restart.notNeeded
     /// The sessions that are restarting, or that left while they waited to, with the end of the wait for them.
@@ -24,10 +26,11 @@ struct RestartQueue: Sendable {
 
     /// Returns true once, when it is this node's turn.
     mutating func takeTurn(of node: NodeID, among peers: [SettingsPeer], at now: Instant) -> Bool {
-        restarting = restarting.filter { id, restart in
-            restart.deadline > now
-                && !peers.contains { $0.id == id && $0.member.session != restart.session && $0.member.isServing }
+        for peer in peers where peer.member.isServing {
+            guard let restart = restarting[peer.id], restart.session != peer.member.session else { continue }
+            restarting[peer.id]?.deadline = min(restart.deadline, now.advanced(by: Self.settlingTime))
         }
+        restarting = restarting.filter { $0.value.deadline > now }
         guard state == .waiting, restarting.isEmpty else { return false }
         let isFirst = peers.allSatisfy { peer in
             guard let other = peer.status?.restart else { return !peer.member.isAlive }
