@@ -175,8 +175,12 @@ struct IPFamilyRules {
     func preroutingChain(
         _ name: String, priority: Int, for groups: [Int], _ extraRules: [String] = []
     ) -> Chain {
-        let ports = groups.map { groupIndex in
-            "\(family) daddr \(floatingSet) tcp dport \(Self.setLiteral(rules.groups[groupIndex].ports)) goto arrived-\(groupIndex)"
+        // No sets here: a lookup misses if the rules are replaced meanwhile, and the kernel would reset the connection.
+        var ports: [String] = []
+        for ip in rules.addresses where ip.isIPv4 == isIPv4 {
+            for index in groups {
+                ports += rules.groups[index].ports.map { "\(family) daddr \(ip) tcp dport \($0) goto arrived-\(index)" }
+            }
         }
         return chain(
             name,
@@ -288,7 +292,8 @@ struct IPFamilyRules {
         }
         let slots = owners.enumerated().map { "\($0) : goto \(targetChain(of: $1))" }.joined(separator: ", ")
         let hashKey = rules.hashesClientPort || group.servicePort != nil ? "saddr . tcp sport" : "saddr"
-        return [setTTL, "jhash \(family) \(hashKey) mod \(owners.count) seed 0x62726d62 vmap { \(slots) }"]
+        // The lookup misses if the rules are replaced meanwhile. The client then retransmits.
+        return [setTTL, "jhash \(family) \(hashKey) mod \(owners.count) seed 0x62726d62 vmap { \(slots) }", "drop"]
     }
 
     /// Resets new connections at once. Packets of established ones are dropped, so they can resume when a node is back.
