@@ -21,10 +21,12 @@ public enum Daemon {
         // SIGHUP must not kill the daemon before the reload service runs, or in fallback mode.
         signal(SIGHUP, SIG_IGN)
         logger.notice("bramble \(Version.current) starts")
+        var stopSignals = StopSignalRepeater()
+        defer { stopSignals.stop() }
         while true {
             do {
                 let bootstrap = try Bootstrap(file, threshold: threshold, logger: logger)
-                guard try await bootstrap.run(logHistory: writer.history) else {
+                guard try await bootstrap.run(logHistory: writer.history, stopSignals: &stopSignals) else {
                     return logger.notice("bramble has stopped")
                 }
                 // The shutdown has extended the watchdog interval.

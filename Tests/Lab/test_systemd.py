@@ -132,6 +132,8 @@ def test_a_daemon_of_which_a_part_fails_begins_anew_and_does_not_say_that_it_sto
 
 def test_a_stop_that_comes_while_it_begins_anew_is_obeyed(single):
     node = single.nodes[0]
+    # The signal should arrive between two service groups.
+    single.poll_interval = 0.002
     with ServiceManager(node) as manager:
         node.start(environment=manager.environment)
         single.wait_until(lambda: single.holders() == [node], "it leads")

@@ -28,7 +28,7 @@ struct Bootstrap {
     /// Runs all services until the daemon is told to stop. They stop in reverse order, so the node thread resigns
     /// before the web server finishes its requests.
     /// - Returns: Whether the daemon has to start again, for a setting that needs a restart.
-    func run(logHistory: LogHistory) async throws -> Bool {
+    func run(logHistory: LogHistory, stopSignals: inout StopSignalRepeater) async throws -> Bool {
         let (configuration, readResult, settings) = (startup.configuration, startup.readResult, startup.settings)
         let (session, keys, files, store) = (startup.session, startup.keys, startup.files, startup.store)
         let daemonState = DaemonState()
@@ -256,6 +256,7 @@ struct Bootstrap {
             configuration: ServiceGroupConfiguration(
                 services: serviceConfigurations, gracefulShutdownSignals: [.sigterm, .sigint],
                 logger: lifecycleLogger))
+        await stopSignals.start()
         do {
             try await group.run()
         } catch let error where shutdown.isFinal {
