@@ -141,7 +141,7 @@ extension SharePlan {
     }
 
     /// The member to forward a packet to; nil if it is delivered locally. The kernel rules built from this plan do the
-    /// same.
+    /// same, except that a stopping node also forwards new connections.
     public func nextHop(_ packet: inout Packet, owners: [Int], socketState: SocketState) -> Member? {
         guard let localIndex, socketState != .established else { return nil }
         if packet.ttl > Self.ownerTTL {

@@ -175,7 +175,7 @@ struct IPFamilyRules {
     func preroutingChain(
         _ name: String, priority: Int, for groups: [Int], _ extraRules: [String] = []
     ) -> Chain {
-        // No sets here: a lookup misses if the rules are replaced meanwhile, and the kernel would reset the connection.
+        // No sets here: a lookup may miss during a rule change, and the kernel would then reset the connection.
         var ports: [String] = []
         for ip in rules.addresses where ip.isIPv4 == isIPv4 {
             for index in groups {
@@ -292,7 +292,7 @@ struct IPFamilyRules {
         }
         let slots = owners.enumerated().map { "\($0) : goto \(targetChain(of: $1))" }.joined(separator: ", ")
         let hashKey = rules.hashesClientPort || group.servicePort != nil ? "saddr . tcp sport" : "saddr"
-        // The lookup misses if the rules are replaced meanwhile. The client then retransmits.
+        // If the lookup misses during a rule change, the packet is dropped and the client retransmits.
         return [setTTL, "jhash \(family) \(hashKey) mod \(owners.count) seed 0x62726d62 vmap { \(slots) }", "drop"]
     }
 
