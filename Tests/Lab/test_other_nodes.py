@@ -8,6 +8,8 @@ from node import Node
 from test_releases import all_serve, page, publish
 
 RELEASES = 7374
+# A node probes open ports once a minute, and warns after two failed probes. That takes up to 80 s.
+PORT_WARNING_TIMEOUT = 240
 SERVING, UNWELL, UNEVEN = 0, 1, 3
 
 
@@ -32,7 +34,8 @@ def test_a_firewall_before_the_port_for_releases_is_named(formed, verdict):
     all_serve(lab, "old")
     assert command(walled, "status").returncode == SERVING
     firewall(walled, f"tcp dport {RELEASES} {verdict}")
-    lab.wait_until(lambda: f"This node can't connect to TCP port {RELEASES} of" in warnings(walled), "it says so")
+    warning = f"This node can't connect to TCP port {RELEASES} of"
+    lab.wait_until(lambda: warning in warnings(walled), "it says so", PORT_WARNING_TIMEOUT)
     lab.wait_until(lambda: f"{walled.name} can't connect to TCP port {RELEASES} of any" in warnings(other), "so do others")
     assert answers(lab, walled), "what it has is current, so it goes on serving"
     assert walled.status().signal == "attention", "its lights say that it needs a person"
