@@ -21,13 +21,17 @@ TABLE = "ip bramble-share-7373"
 def rules_frozen(node: Node) -> Iterator[None]:
     """Stops the thread that installs the rules. It is stopped while idle, when it holds no lock."""
 
-    def is_idle() -> bool:
-        with contextlib.suppress(LookupError, FileNotFoundError):
-            return "poll" in Path(f"/proc/{node.pid}/task/{thread_called(node.pid, RULES)}/wchan").read_text("ascii")
-        return False
+    def freeze_if_idle() -> contextlib.ExitStack | None:
+        with contextlib.suppress(LookupError, FileNotFoundError), contextlib.ExitStack() as frozen:
+            task = Path(f"/proc/{node.pid}/task/{thread_called(node.pid, RULES)}")
+            call = (task / "syscall").read_text("ascii")
+            if "poll" in (task / "wchan").read_text("ascii"):
+                frozen.enter_context(StandingStill(node, RULES))
+                if (task / "syscall").read_text("ascii") == call:
+                    return frozen.pop_all()
+        return None
 
-    node.lab.wait_until(is_idle, "the thread for the rules is idle")
-    with StandingStill(node, RULES):
+    with node.lab.wait_until(freeze_if_idle, "the thread for the rules is stopped while idle"):
         yield
 
 
@@ -76,6 +80,25 @@ def test_a_new_holder_passes_on_the_connections_of_a_node_that_its_rules_lack():
             assert second.name in {download.served_by for download in downloads}
             hand_over(second, first)
             assert all(download.finish() == content for download in downloads), lab.describe()
+
+
+def test_a_new_holder_stops_using_the_former_one_when_its_rules_are_complete():
+    """The former holder has exited by then. The download times out before the handover would end by itself."""
+    with Lab(1, SHARED) as lab:
+        (successor,) = lab.nodes
+        holder = lab.add_node({"floating": SHARED["floating"] | {"priority": 200, "preempt": True}})
+        late = lab.add_node({"floating": SHARED["floating"] | {"priority": 50}})
+        content = large_file(lab.nodes)
+        lab.start(successor, holder)
+        wait_shared(lab, successor, holder)
+        lab.wait_until(lambda: active(lab) is holder and holder.address in rules(successor, TABLE), "the two share")
+        with rules_frozen(successor):
+            late.start()
+            wait_shared(lab)
+            downloads = downloads_from_all(lab)
+            assert downloads[holder.name].finish() == content
+            assert holder.stop() == 0
+        assert downloads[late.name].finish() == content, lab.describe()
 
 
 def test_a_node_that_stops_passes_on_new_connections_that_the_holder_still_sends():

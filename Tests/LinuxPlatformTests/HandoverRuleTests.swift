@@ -45,6 +45,8 @@ struct HandoverRuleTests {
             let clients = [SocketAddress(ip: .v4(0xC000_0202), port: 40000), SocketAddress(ip: .v4(1), port: 1)]
             var text = try change { $0.adopt(four, on: link, from: .broadcast, localClients: clients) }
             #expect(text.contains("fwd to \"a\"") && text.contains("192.0.2.2 . 40000"))
+            text = try change { $0.setSharedPorts([80], of: four) }
+            #expect(text.contains("192.0.2.9 tcp dport 80 accept") && text.contains("192.0.2.2 . 40000"))
             text = try change { $0.adopt(six, on: link, from: .broadcast, localClients: []) }
             #expect(text.contains("ip6 hoplimit set 2"))
             text = try change { $0.adopt(four, on: link, from: .zero, localClients: []) }

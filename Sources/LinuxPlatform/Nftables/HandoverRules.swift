@@ -63,7 +63,7 @@ public struct HandoverRules: Hashable, Sendable {
         let link: Link
         let formerHolder: MACAddress
         let localClients: [SocketAddress]
-        let sharedPorts: [UInt16]
+        var sharedPorts: [UInt16]
     }
 
     /// An address for which ARP and neighbour discovery are suppressed.
@@ -103,6 +103,11 @@ public struct HandoverRules: Hashable, Sendable {
             Adoption(
                 id: lastAdoptionID, ip: ip, link: link, formerHolder: formerHolder, localClients: localClients,
                 sharedPorts: sharedPorts))
+    }
+
+    /// Changes which ports of `ip` are not forwarded, if it is adopted.
+    public mutating func setSharedPorts(_ ports: [UInt16], of ip: IPAddress) {
+        for index in adoptions.indices where adoptions[index].ip == ip { adoptions[index].sharedPorts = ports }
     }
 
     /// Stops forwarding connections of `ip` to its former holder.
@@ -150,14 +155,18 @@ public struct HandoverRules: Hashable, Sendable {
             )
             lines += [link.ingressChain, link.egressChain].map { "flush chain \(table) \($0)" }
         }
-        for adoption in old.adoptions where !adoptions.contains(adoption) {
+        for adoption in old.adoptions where !adoptions.contains(where: { $0.id == adoption.id }) {
             lines += ["flush chain", "delete chain"].map { "\($0) \(table) \(adoption.chain)" }
             lines.append("delete set \(table) \(adoption.set)")
         }
-        for adoption in adoptions where !old.adoptions.contains(adoption) { lines += adoptionCommands(adoption) }
+        for adoption in adoptions where !old.adoptions.contains(where: { $0.id == adoption.id }) {
+            lines += adoptionCommands(adoption)
+        }
         for adoption in adoptions {
-            lines.append(
-                rule(adoption.link.ingressChain, "\(adoption.ip.family) daddr \(adoption.ip) jump \(adoption.chain)"))
+            let verdicts = adoption.sharedPorts.map { "tcp dport \($0) accept" } + ["jump \(adoption.chain)"]
+            lines += verdicts.map {
+                rule(adoption.link.ingressChain, "\(adoption.ip.family) daddr \(adoption.ip) \($0)")
+            }
         }
         for suppression in suppressions { lines += suppressionCommands(suppression) }
         for link in old.links where !links.contains(where: { $0.index == link.index }) {
@@ -180,7 +189,6 @@ public struct HandoverRules: Hashable, Sendable {
                 + "flags dynamic,timeout; timeout \(setTimeoutSeconds)s; size 65535; }",
             "add chain \(table) \(adoption.chain)",
         ]
-        lines += adoption.sharedPorts.map { rule(adoption.chain, "tcp dport \($0) accept") }
         lines += [
             // If the set is full, the SYN falls through to the former holder, so no connection is lost.
             "tcp flags & (syn | ack) == syn add @\(adoption.set) { \(client) } accept",

@@ -28,8 +28,11 @@ extension Node {
     /// Whether this node can serve connections to a floating address while another node holds it.
     public var isSharing: Bool { sharing.appliedPlan != nil && sharing.plan != nil }
 
-    /// The plan that the packet filter follows now. It lags behind the last `Action.applySharePlan`.
-    public var appliedSharePlan: SharePlan? { sharing.appliedPlan }
+    /// Whether the packet filter has every member of the plan. It lags behind the last `Action.applySharePlan`.
+    public var doShareRulesReachAllMembers: Bool {
+        guard let plan = sharing.plan, let installed = sharing.appliedPlan?.members.map(\.node) else { return false }
+        return plan.members.allSatisfy { installed.contains($0.node) }
+    }
 
     /// The gossip address of a present peer.
     public func address(of node: NodeID) -> SocketAddress? {

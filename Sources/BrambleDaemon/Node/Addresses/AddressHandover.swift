@@ -39,6 +39,8 @@ final class AddressHandover {
     private var manager: HandoverManager?
     /// The addresses that have moved to another node but stay here until their open connections finish.
     private var lingering: [IPAddress: LingeringAddress] = [:]
+    /// The shared ports of adopted addresses that go to the former holder until the share rules reach all members.
+    private var pendingSharedPorts: [IPAddress: [UInt16]] = [:]
 
     init(
         _ setup: NodeSetup, driver: NodeDriver, interfaceManager: InterfaceManager, network: NetworkState,
@@ -86,10 +88,21 @@ final class AddressHandover {
         guard let manager, let link = handoverLink(on: addresses.targetInterface(of: address)?.index) else {
             return mailbox.post(.adopted(address.ip))
         }
+        // Share rules that lack a member would reset its connections.
+        let (ports, areRulesReady) = (sharing.sharedPorts(at: address.ip), driver.node.doShareRulesReachAllMembers)
+        pendingSharedPorts[address.ip] = areRulesReady ? nil : ports
         manager.post(
             .adopt(
-                address.ip, on: link, from: holder.ip, sharedPorts: sharing.sharedPorts(at: address.ip),
+                address.ip, on: link, from: holder.ip, sharedPorts: areRulesReady ? ports : [],
                 duration: lingerDuration + .seconds(1)))
+    }
+
+    /// Leaves the pending ports to the share rules once they are ready. The former holder can't route them for long:
+    /// it may exit, and it drops the packets of services that it doesn't run.
+    func handleSharePlanApplied() {
+        guard driver.node.doShareRulesReachAllMembers else { return }
+        for (ip, ports) in pendingSharedPorts { manager?.post(.setSharedPorts(ports, of: ip)) }
+        pendingSharedPorts = [:]
     }
 
     /// Tells the node that forwarding to the former holder is set up, so that it can claim the address.

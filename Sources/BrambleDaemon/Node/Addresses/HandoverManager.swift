@@ -10,6 +10,8 @@ final class HandoverManager: Sendable {
     enum Job: Sendable {
         /// Temporarily forward the address's existing connections to its former holder, except those to `sharedPorts`.
         case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress, sharedPorts: [UInt16], duration: Duration)
+        /// Change the `sharedPorts` of an adopted address.
+        case setSharedPorts([UInt16], of: IPAddress)
         /// Stop replying to ARP and NDP for the address, and periodically report its number of open connections.
         case suppressARP(IPAddress, on: HandoverRules.Link)
         /// Undo `suppressARP`.
@@ -120,6 +122,7 @@ private final class HandoverWorker {
             rules.maxAdoptionDuration = duration
             adopt(ip, on: link, from: holder, sharedPorts: sharedPorts)
             mailbox.post(.adopted(ip))
+        case .setSharedPorts(let ports, let ip): updateRules { $0.setSharedPorts(ports, of: ip) }
         case .suppressARP(let ip, let link):
             updateRules { $0.suppress(ip, on: link) }
             let isSuppressed = rules.isSuppressed(ip)

@@ -27,7 +27,9 @@ extension NodeLoop {
         case .lingeringConnectionCounts(let counts): handover.updateConnectionCounts(counts, at: now)
         case .services(let services, let localPorts): sharing.updateServices(services, localPorts: localPorts, at: now)
         case .sharingSupportChecked(let problem): sharing.handleSupportCheck(problem, at: now)
-        case .sharePlanApplied(let plan): driver.perform(driver.node.didApplySharePlan(plan, at: now))
+        case .sharePlanApplied(let plan):
+            driver.perform(driver.node.didApplySharePlan(plan, at: now))
+            handover.handleSharePlanApplied()
         case .sharedConnectionCounts(let counts):
             sharing.handleConnectionCounts(counts, at: now)
             drain.handleConnectionCount(counts?.values.reduce(0, +), at: now)

@@ -170,13 +170,11 @@ final class LoadSharing {
     }
 
     /// Returns the ports of an address whose connections are routed by the share plan, including those that started at
-    /// its holder. There are none while the installed rules lack a member, because they would reset its connections.
+    /// its holder.
     func sharedPorts(at ip: IPAddress) -> [UInt16] {
         guard driver.node.isSharing, let plan, sharedAddresses.contains(ip),
             let formerHolder = driver.node.holder(of: ip),
-            plan.members.contains(where: { $0.node == formerHolder }),
-            let installed = driver.node.appliedSharePlan?.members.map(\.node),
-            plan.members.allSatisfy({ installed.contains($0.node) })
+            plan.members.contains(where: { $0.node == formerHolder })
         else { return [] }
         return webPorts + services.map(\.port)
     }
