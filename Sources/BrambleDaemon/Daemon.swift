@@ -36,6 +36,7 @@ public enum Daemon {
                 logger.notice(
                     "this node can't join its cluster until this is fixed; its page and `bramble status` show why")
                 let fallback = FallbackMode(startupError, file: file, logger: logger)
+                await stopSignals.start()
                 guard try await fallback.run() else {
                     Systemd.notify(.stopping)
                     return
