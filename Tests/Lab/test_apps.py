@@ -10,8 +10,8 @@ import time
 
 import pytest
 from lab import FLOATING, Lab
-from namespace import socket_in
-from programs import SETTINGS, Program, ask, running, well
+from namespace import firewall, socket_in
+from programs import PATIENT, SETTINGS, Program, ask, running, well
 from raw_http import exchange, replies, until
 from test_app_load import crowd
 from test_private_pages import hash_of
@@ -42,11 +42,21 @@ def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):
 
 
 def test_one_request_does_not_bring_all_copies_down(lab):
-    with running(lab) as (leader, _):
+    with running(lab, PATIENT) as (leader, _):
         assert lab.http("/guestbook/crash").status == 502
         assert ask(lab)["app"]
         assert well(leader) >= 1
         lab.wait_until(lambda: "wasn't answered" in leader.log(), "the log says why")
+
+
+def test_a_slow_copy_gets_another_try_when_the_others_fail(lab):
+    with running(lab, PATIENT) as (leader, programs):
+        programs[leader.name].kill()
+        lab.wait_until(lambda: well(leader) == 2, "two copies are left")
+        # The first connection gets no answer, and the second is refused.
+        first_syn = f"ip saddr {leader.address} tcp dport 7374 tcp flags syn numgen inc mod 1000 0"
+        firewall(leader, f"{first_syn} drop", f"{first_syn} reject with tcp reset")
+        assert lab.http("/guestbook/", address=leader.address, timeout=30).status == 200
 
 
 def test_what_waits_for_a_hung_copy_goes_elsewhere(lab):

@@ -22,6 +22,8 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     private var failedUpstream: Upstream?
     /// The upstreams that have already failed this request.
     private(set) var triedUpstreams: [ObjectIdentifier] = []
+    /// The tried upstreams that only missed the short connect timeout; nil once they have been given another attempt.
+    private var slowUpstreams: [ObjectIdentifier]? = []
     /// How many attempts failed after the request was sent and before a response started.
     var failedAttempts = 0
     /// Whether the upstream may have received part of the request body.
@@ -60,8 +62,16 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         case .upstream(let upstream): send(to: upstream)
         case .allBusy: enqueueForAnyUpstream()
         case .unavailable where app.isUpdating && failedAttempts == 0: enqueueForAnyUpstream()
+        case .unavailable where slowUpstreams?.isEmpty == false: retrySlowUpstreams()
         case .unavailable: fail(failedAttempts > 0 ? .connectionBroken : .noHealthyUpstream)
         }
+    }
+
+    /// Tries the slow upstreams again with the full connect timeout, because all others have failed.
+    private func retrySlowUpstreams() {
+        let slow = slowUpstreams.take() ?? []
+        triedUpstreams.removeAll(where: slow.contains)
+        start()
     }
 
     /// Takes an in-flight slot at `upstream`, and sends the request over a pooled or a new connection.
@@ -89,7 +99,9 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     private func connect(to upstream: Upstream, isReconnect: Bool = false) {
         let timeout = TimeAmount(app.route.connectTimeout)
         // A dead host sends no reset, so use a short timeout if there is another upstream to try.
-        let usesShortTimeout = upstream.address.isRemote && app.hasAlternative(to: upstream, excluding: triedUpstreams)
+        let usesShortTimeout =
+            slowUpstreams != nil && upstream.address.isRemote
+            && app.hasAlternative(to: upstream, excluding: triedUpstreams)
         pool.openConnection(to: upstream, within: usesShortTimeout ? min(timeout, Self.failoverTimeout) : timeout) {
             result in
             guard self.downstream != nil else {
@@ -100,7 +112,9 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
             case .success(let connection): self.startRequest(over: connection)
             case .failure(.resourcesExhausted): self.fail(.nodeOverloaded)
             // The host may just be slow, so it isn't marked down and can get the next request.
-            case .failure(.upstream(.timedOut)) where usesShortTimeout: self.retryNextUpstream(nil)
+            case .failure(.upstream(.timedOut)) where usesShortTimeout:
+                self.slowUpstreams?.append(ObjectIdentifier(upstream))
+                self.retryNextUpstream(nil)
             case .failure(.upstream(let problem)):
                 // The earlier connection was not merely stale: the upstream died while handling this request.
                 if isReconnect { self.failedAttempts += 1 }
