@@ -95,6 +95,7 @@ def update(three, workshop) -> Update:
     return Update(bundle, status, client, before, writes)
 
 
+@pytest.mark.longest(ROLLOUT + 2 * BOOT)
 def test_a_good_update_fails_no_request_and_changes_nothing_else(three, update):
     assert update.status["state"] == "done", update.status
     assert_no_failure(update.client)
@@ -186,6 +187,7 @@ def test_a_card_starts_after_a_power_cut_at_a_random_moment(cuts, seed):
     cuts[seed].result()
 
 
+@pytest.mark.longest(ROLLOUT + 2 * BOOT)
 def test_a_single_pi_updates_and_its_data_opens_after_a_rollback(workshop):
     bundle = workshop.bundle("+1")
     with running(1, workshop) as single:
