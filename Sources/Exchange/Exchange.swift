@@ -13,6 +13,7 @@ public final class Exchange: Sendable {
     struct Settings: Sendable {
         /// The address to listen on; nil for all addresses.
         var address: IPAddress?
+        var readTimeout = ExchangeConnectionPool.defaultReadTimeout
         var connectionLimits = PeerAuthenticator.Limits()
         var fetching = FetchSettings()
     }
@@ -70,7 +71,7 @@ public final class Exchange: Sendable {
         self.store = store
         self.logger = logger
         (self.settings, self.visitStatistics, self.appPort) = (settings, visitStatistics, appPort)
-        pool = ExchangeConnectionPool(keys: keys)
+        pool = ExchangeConnectionPool(keys: keys, readTimeout: settings.readTimeout)
         streams = PeerStreams(pool: pool)
     }
 

@@ -18,7 +18,7 @@ struct SharingTests {
         var settings = Exchange.Settings.test
         settings.fetching.plan.chunkBytes = 500_000
         // Tests share two processors with each other: nobody is late only because of that.
-        settings.fetching.plan.minRelayTimeout = .seconds(10)
+        settings.fetching.plan.minRelayTimeout = .seconds(120)
         return try (0..<count).map { try TestNode(100 + $0, settings: settings) }
     }
 

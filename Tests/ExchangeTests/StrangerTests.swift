@@ -101,7 +101,7 @@ struct StrangerTests {
         let publisher = try TestNode(1)
         let manifest = try publisher.publish(site)
         try await running([publisher]) {
-            let connections = ExchangeConnectionPool(keys: { .test })
+            let connections = ExchangeConnectionPool(keys: { .test }, readTimeout: .seconds(120))
             var connection = try await connections.checkOut(to: try await publisher.peer.address)
             _ = connection.stream.write(ByteBuffer(bytes: Frames.header(99, count: 3) + [1, 2, 3]))
             #expect(try await connection.stream.read(5).elements == Frames.header(0, count: 0))
@@ -120,7 +120,7 @@ struct StrangerTests {
     func nonsense(question: [UInt8]) async throws {
         let publisher = try TestNode(1)
         try await running([publisher]) {
-            var connection = try await ExchangeConnectionPool(keys: { .test }).checkOut(
+            var connection = try await ExchangeConnectionPool(keys: { .test }, readTimeout: .seconds(120)).checkOut(
                 to: try await publisher.peer.address)
             _ = connection.stream.write(ByteBuffer(bytes: question))
             await #expect(throws: StreamError.closed) { try await connection.stream.read(1) }

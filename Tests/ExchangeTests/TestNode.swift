@@ -1,5 +1,6 @@
 import Foundation
 import Logging
+import NIOCore
 import Synchronization
 import Testing
 import Wire
@@ -56,7 +57,7 @@ final class TestNode: Sendable {
         get async throws {
             while true {
                 if let port = exchange.listeningPort {
-                    return Peer(node: id, address: SocketAddress(ip: .v4(0x7F00_0001), port: port))
+                    return Peer(node: id, address: Wire.SocketAddress(ip: .v4(0x7F00_0001), port: port))
                 }
                 try await Task.sleep(for: .milliseconds(2))
             }
@@ -140,6 +141,9 @@ extension Exchange.Settings {
     static var test: Exchange.Settings {
         var settings = Exchange.Settings()
         settings.address = .v4(0x7F00_0001)
+        // Other tests can occupy the thread pool for longer than the default timeouts.
+        settings.readTimeout = .seconds(120)
+        settings.connectionLimits.authenticationTimeout = .seconds(120)
         return settings
     }
 }

@@ -15,7 +15,7 @@ struct ExchangeConnection: Sendable {
 final class ExchangeConnectionPool: Sendable {
     private static let connectTimeout = TimeAmount.seconds(2)
     /// How long to wait for bytes from a peer, whose disk may be slow.
-    private static let readTimeout = TimeAmount.seconds(5)
+    static let defaultReadTimeout = TimeAmount.seconds(5)
     private static let idleTimeout = TimeAmount.seconds(30)
 
     private struct IdleConnection {
@@ -24,9 +24,12 @@ final class ExchangeConnectionPool: Sendable {
     }
 
     private let keys: @Sendable () -> SealingKeys
+    private let readTimeout: TimeAmount
     private let idle = Mutex<[IdleConnection]>([])
 
-    init(keys: @escaping @Sendable () -> SealingKeys) { self.keys = keys }
+    init(keys: @escaping @Sendable () -> SealingKeys, readTimeout: TimeAmount) {
+        (self.keys, self.readTimeout) = (keys, readTimeout)
+    }
 
     deinit { for idle in idle.withLock({ $0 }) { idle.connection.stream.close() } }
 
@@ -78,7 +81,7 @@ final class ExchangeConnectionPool: Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     let readBuffer = ReadBufferHandler()
                     try channel.pipeline.syncOperations.addHandlers(PeerTLS.makeClientHandler(key), readBuffer)
-                    return ByteStream(channel, readBuffer, ByteStream.Timeouts(read: Self.readTimeout))
+                    return ByteStream(channel, readBuffer, ByteStream.Timeouts(read: self.readTimeout))
                 }
             }
         } catch {
