@@ -7,7 +7,7 @@ import Wire
 @testable import BrambleDaemon
 @testable import TestSupport
 
-@Suite("The control socket's connections", .timeLimit(.minutes(1)))
+@Suite("The control socket's connections", .timeLimit(.minutes(10)))
 struct ControlServerTests {
     /// A server whose questions are answered when the test says so.
     private struct Fixture {

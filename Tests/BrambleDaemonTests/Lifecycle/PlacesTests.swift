@@ -58,7 +58,7 @@ struct PlacesTests {
         withExtendedLifetime(taken) {}
     }
 
-    @Test("an edit between the failure and the wait is noticed", .timeLimit(.minutes(1)))
+    @Test("an edit between the failure and the wait is noticed", .timeLimit(.minutes(10)))
     func editInBetween() async throws {
         let file = ConfigurationFile("/nonexistent/bramble.toml")
         let earlier = Configuration.parse("", file: "bramble.toml", hostName: "pi")

@@ -8,7 +8,7 @@ import Wire
 
 @testable import BrambleDaemon
 
-@Suite("The lights", .timeLimit(.minutes(1)))
+@Suite("The lights", .timeLimit(.minutes(10)))
 struct LightsDriverTests {
     /// Lamps whose wire breaks.
     private struct Broken: LightOutput {

@@ -170,7 +170,7 @@ struct PublishSocketServerTests {
         #expect(publishServer.sites.isEmpty)
     }
 
-    @Test("junk is answered, and one too many is told to wait")
+    @Test("junk is answered")
     func junk() throws {
         let publishServer = try TestPublishServer(in: directory.path)
         let deadline = MonotonicClock.now().advanced(by: .seconds(10))
@@ -178,6 +178,12 @@ struct PublishSocketServerTests {
         try first.send(line: "GET / HTTP/1.1")
         #expect(try first.receiveLine(until: deadline)?.contains("doesn't understand") == true)
         #expect(try first.receiveLine(until: deadline) == nil)
+        withExtendedLifetime(publishServer) {}
+    }
+
+    @Test("one too many is told to wait")
+    func busy() throws {
+        let publishServer = try TestPublishServer(in: directory.path)
         let silent = try (0..<PublishSocketServer.maxSessions).map { _ in
             try UnixChannel(path: directory.file("publish.sock"))
         }

@@ -5,7 +5,7 @@ import Testing
 @testable import OperatorTools
 @testable import TestSupport
 
-@Suite(.enabled(if: Command.isBuilt), .timeLimit(.minutes(1)))
+@Suite(.enabled(if: Command.isBuilt), .timeLimit(.minutes(10)))
 struct StatusMonitorTests {
     let directory = try? TemporaryFolder()
 

@@ -135,8 +135,8 @@ private struct LightsWorker {
     /// Publishes and logs a change in the available outputs.
     private func reportOutputChange(_ outputs: LightOutputs) {
         markIdle()
-        inbox.withLock { $0.isAvailable = outputs.isAvailable }
         publishStatus(of: outputs)
+        inbox.withLock { $0.isAvailable = outputs.isAvailable }
         logger.info("status lights: \(outputs.outputNames)")
     }
 
