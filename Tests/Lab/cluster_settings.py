@@ -193,11 +193,11 @@ def listing(lab: Lab) -> list[bool]:
 
 
 def wait_private(node: Node, path: str = PRIVATE) -> None:
-    """Waits until a node asks for a password, and fails if it shows the page before."""
+    """Waits until a node asks for a password, and fails if it looks for the page without one before."""
 
     def asks() -> bool:
         status = status_at(node, path)
-        assert status != 200, f"{node.name} shows {path} to everyone\n{node.lab.describe()}"
+        assert status not in (200, 404), f"{node.name} shows {path} to everyone\n{node.lab.describe()}"
         return status == 401
 
     node.lab.wait_until(asks, f"{node.name} asks for a password")
