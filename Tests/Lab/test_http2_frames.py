@@ -175,6 +175,7 @@ def test_a_node_that_stops_answers_what_was_asked(served):
         assert any("END_STREAM" in frame.flags for frame in received)
 
 
+@pytest.mark.alone
 @pytest.mark.parametrize("version", ["HTTP/2", "HTTP/1.1"])
 def test_one_fast_download_leaves_the_others_their_turn(served, version):
     """A client that takes everything at once never has the server wait, so only a rule can end its turn."""

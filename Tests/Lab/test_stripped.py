@@ -5,6 +5,8 @@ import shlex
 import subprocess
 import time
 
+import pytest
+
 from lab import FLOATING, Lab
 from meddlers import Meddler, Missing
 from namespace import ip
@@ -98,6 +100,7 @@ def test_network_manager_takes_it(single):
         is_back(single, node, missing, "NetworkManager")
 
 
+@pytest.mark.alone
 def test_a_dhcp_client_that_gives_its_lease_back_and_gets_it_again_takes_it(single):
     node = single.nodes[0]
     with Meddler(node, "dhcp", {"dhclient.conf": "timeout 30;\nrequest subnet-mask, broadcast-address;\n"}) as dhcp:
