@@ -29,7 +29,7 @@ USER = "postgres"
 
 # Seconds. A primary renews its lock every `loop_wait`, and another takes over when the lock is `ttl` old. With a `ttl`
 # below 5, a primary sometimes says for a moment that it is none, when the replica dies that led the Raft.
-TIMES = {"ttl": 3, "loop_wait": 1, "retry_timeout": 3}
+TIMES = {"ttl": 8, "loop_wait": 1, "retry_timeout": 3}
 
 
 class Member:

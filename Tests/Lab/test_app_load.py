@@ -148,7 +148,7 @@ def test_requests_wait_for_a_busy_app(single):
             return answers
 
         assert {answer["busy"] for answer in together(12, 0.1)} == {1, 2}
-        assert sorted(map(str, (a if a == 503 else 200 for a in together(5, 8)))) == ["200", "200", "503", "503", "503"]
+        assert sorted(a if a == 503 else 200 for a in together(5, 14)) == [200, 200, 503, 503, 503]
         single.wait_until(lambda: node.status().report["apps"][0]["hour"]["turned_away"] == 3, "they are counted")
         hour = node.status().report["apps"][0]["hour"]
         assert hour["most_under_way"] == 2 and hour["most_waiting"] >= 3 and hour["queue_ms"] > 0

@@ -172,7 +172,7 @@ def test_the_holder_alone_renews_and_a_lease_that_nobody_renews_ends_everywhere(
 
 
 def test_an_address_that_the_server_takes_back_is_let_go_and_another_is_asked_for():
-    with unconfigured(2) as lab, Kea(lab, lifetime=9) as server:
+    with unconfigured(2) as lab, Kea(lab, lifetime=30) as server:
         lab.start()
         address = wait_leased(lab)
         server.stop()

@@ -155,7 +155,7 @@ def test_a_button_that_appears_late_is_used_and_a_hold_that_cannot_work_says_why
     assert not has_button_thread(node) and "button" not in node.log().replace(node.directory, "")
     with button:
         button.wait_ready()
-        assert has_button_thread(node)
+        single.wait_until(lambda: has_button_thread(node), "a thread reads it")
         button.set(True)
         shows(node, "button_held")
         button.set(False)

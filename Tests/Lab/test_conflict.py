@@ -60,6 +60,7 @@ def test_a_stranger_that_comes_while_we_lead_is_contradicted_once_and_then_left_
             time.sleep(1)
             stranger.announce(address)
             all_show(lab, "address_conflict")
+            lab.wait_until(lambda: not lab.holders(address), "the leader has let go", timeout=5)
             told = announcements.count
             print(f"\n  announcements until then: {told}")
             lab.stays_true(lambda: not lab.holders(address), "no node has the stranger's address", 6)

@@ -92,7 +92,10 @@ def test_undervoltage_shows_everywhere_and_a_missing_sensor_is_unknown():
         other.start(through=Hardware(other, has_sensors=False).through)
         lab.wait_settled()
         lab.wait_until(lambda: "card_errors" in by_name(ask(other, "vitals"))["n1"], "it has read its sensors")
-        n1, n2 = command(other, "vitals")["nodes"]
+        # A node that answers late is listed without its readings.
+        n1, n2 = lab.wait_until(
+            lambda: "card_errors" in (nodes := command(other, "vitals")["nodes"])[0] and nodes, "n1 answers in time"
+        )
         assert (n1["temperature_celsius"], n1["undervoltage"], n1["throttling"]) == (48.3, "never", "never")
         assert n1["memory"] == {"total_bytes": 1_024_000_000, "free_bytes": 768_000_000}
         assert n1["card_errors"] == 0 and n1["problems"] == [] and n1["version"] == n2["version"]
@@ -104,7 +107,7 @@ def test_undervoltage_shows_everywhere_and_a_missing_sensor_is_unknown():
         wait_warning(other, "n1 gets too little power. It may crash or damage its card.")
         hardware.set(voltage_alarm=0)
         lab.wait_until(lambda: pi.status().signal == "attention", "its lights show it")
-        n1 = by_name(ask(other, "vitals"))["n1"]
+        n1 = lab.wait_until(lambda: "card_errors" in (n1 := by_name(ask(other, "vitals"))["n1"]) and n1, "n1 answers")
         assert n1["undervoltage"] == "now" and n1["lights"]["red"] == [1000, 0]
         metrics = lab.http("/.bramble/metrics", pi.address).body.decode().splitlines()
         assert {"bramble_undervoltage 1", 'bramble_hardware_problem{kind="undervoltage"} 1'} <= set(metrics)

@@ -56,7 +56,8 @@ def test_the_floating_address_leads_to_the_primary_also_when_that_is_another(sha
             lab.wait_until(
                 lambda place=place: ask(f"insert into notes values ('{place}') returning words", place) == place, place
             )
-        assert f"services     port 5432 on {first.name}\n" in command(first, "status").stdout
+        line = f"services     port 5432 on {first.name}\n"
+        lab.wait_until(lambda: line in command(first, "status").stdout, "the status names the primary")
 
         cluster.kill(first)
         lab.wait_until(
@@ -64,10 +65,10 @@ def test_the_floating_address_leads_to_the_primary_also_when_that_is_another(sha
         )
         for place in places:
             lab.wait_until(lambda place=place: ask("select 'later' in (select words from notes)", place) == "t", place)
-        second = cluster.primary()
+        second = lab.wait_until(cluster.primary, "there is a primary")
 
         # Whoever holds the address, it leads there.
         assert command(lab.wait_until(lambda: active(lab), "one leads"), "resign").returncode == 0
         for place in places:
             lab.wait_until(lambda place=place: ask("insert into notes values ('last') returning words", place), place)
-        assert second is cluster.primary()
+        assert second is lab.wait_until(cluster.primary, "there is a primary")

@@ -51,7 +51,7 @@ class EmptyBucket(ThreadingHTTPServer):
 
 @pytest.fixture
 def polled(single: Lab) -> Iterator[tuple[Node, EmptyBucket]]:
-    """A node whose source has been polled once, and isn't due again for a while."""
+    """A node whose source has been polled once."""
     with within(single.client, lambda: EmptyBucket((CLIENT, 9000), EmptyBucket.Handler)) as bucket:
         threading.Thread(target=bucket.serve_forever, daemon=True).start()
         try:
@@ -85,6 +85,9 @@ def test_each_host_passes_with_the_secret_and_with_no_other(polled):
     node, bucket = polled
     assert send(node, github("")) == 404, "a source has no webhook at first"
     secret = webhook(node)["secret"]
+    # An empty bucket is retried after 10 s, and then less often. The next retry must not look like a webhook's poll.
+    seen = bucket.polls
+    node.lab.wait_until(lambda: bucket.polls > seen, "the source is retried", 120)
     before = bucket.polls
     # The tenth refusal would make this sender wait.
     wrong = [sample for name, sample in all_samples("another secret").items() if "ping" not in name]

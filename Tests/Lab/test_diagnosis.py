@@ -118,10 +118,11 @@ def test_another_key_is_told_of_with_its_source():
         lab.start()
         lab.wait_formed(*lab.nodes[:2])
         lab.wait_until(told(odd, "other_key", "other_key"), "the one with the odd key knows of others")
-        text = odd.status().report["troubles"][0]["text"]
-        assert "10.77.0.11" in text and "10.77.0.12" in text and "bramble key fingerprint" in text
+        words = ("10.77.0.11", "10.77.0.12", "bramble key fingerprint")
+        lab.wait_until(lambda: all(word in str(odd.status().report["troubles"][:1]) for word in words), "it names both")
         lab.wait_until(lambda: "other_key" in kinds(lab.nodes[0]), "the others know of it too")
-        assert {node.status().signal for node in lab.nodes[:2]} == {"leader", "member"}, "for them all is well"
+        well = {"leader", "member"}
+        lab.wait_until(lambda: {node.status().signal for node in lab.nodes[:2]} == well, "for them all is well")
 
 
 def test_the_status_shows_what_is_wrong(formed):

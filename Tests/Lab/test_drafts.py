@@ -32,6 +32,7 @@ def test_a_draft_is_seen_by_its_address_and_published_as_it_is(formed):
     assert outcome["nodes"] == 3 and outcome["draft"].startswith("http://10.77.0.250/.bramble/draft/"), outcome
     all_serve(lab, "live")
     key = outcome["draft"].rsplit("/", 1)[1]
+    lab.wait_until(lambda: lab.http(f"/.bramble/draft/{key}", address=other.address).status == 303, "the draft opens")
     text, fields = browse(lab, jar, other, f"/.bramble/draft/{key}")
     assert text == "draft" and fields["cache-control"] == "no-store" and fields["x-release"] == outcome["release"][:8]
     assert browse(lab, jar, other, "/plans")[0] == "plans"
@@ -41,7 +42,7 @@ def test_a_draft_is_seen_by_its_address_and_published_as_it_is(formed):
     browse(lab, jar, other, f"/.bramble/draft/{key}")
     assert run(other, "releases", "publish", outcome["release"][:8]) == 0
     all_serve(lab, "draft")
-    assert browse(lab, jar, other, "/")[1]["cache-control"] == "no-cache", "it is no draft any more"
+    lab.wait_until(lambda: browse(lab, jar, other, "/")[1]["cache-control"] == "no-cache", "it is no draft any more")
     assert not any(release.get("draft") for release in releases(leader))
 
 
@@ -56,7 +57,7 @@ def test_a_draft_that_looks_incomplete_is_refused_and_one_that_is_removed_is_gon
     name = next(release["release"][:8] for release in releases(leader) if release.get("draft"))
     address = next(word for word in done.stdout.split() if word.startswith("http://"))
     path = address.removeprefix("http://10.77.0.250")
-    assert lab.http(path).status == 303
+    lab.wait_until(lambda: lab.http(path).status == 303, "the draft opens")
     assert run(leader, "rollback") == 1, "a draft is no earlier release"
     assert run(leader, "releases", "remove", name) == 0
     lab.wait_until(lambda: all(lab.http(path, address=node.address).status == 404 for node in lab.nodes), "it is gone")

@@ -4,8 +4,8 @@ import os
 
 import pytest
 
+from internet_lines import ip_batch
 from lab import FLOATING
-from namespace import ip
 from node import NoAnswer
 from spinning import can_spin, running_time, spin, thread_called
 
@@ -115,9 +115,12 @@ def test_nodes_that_are_given_other_addresses_stay_one_cluster(formed, who):
     lab, leader = formed
     moving = lab.nodes if who == "all" else [leader]
     for node in moving:
-        ip("address", "del", f"{node.address}/24", "dev", "eth0", inside=node.namespace)
-        ip("address", "del", f"{node.address6}/64", "dev", "eth0", inside=node.namespace)
-        ip("address", "add", f"10.77.0.{100 + node.index}/24", "broadcast", "+", "dev", "eth0", inside=node.namespace)
+        ip_batch(
+            node.namespace,
+            f"address del {node.address}/24 dev eth0",
+            f"address del {node.address6}/64 dev eth0",
+            f"address add 10.77.0.{100 + node.index}/24 broadcast + dev eth0",
+        )
     now = {node.name: f"10.77.0.{100 + node.index}:7373" if node in moving else f"{node.address}:7373"
            for node in lab.nodes}
 

@@ -362,7 +362,7 @@ def test_a_site_is_built_and_only_what_was_built_is_published(one, builder):
     clone.commit({"page.txt": "second"})
     for command, reason in (("echo broken; exit 3", "exit status 3"), ("no-such-program", "isn't installed"),
                             ("true", 'no folder "out"'), ("sleep 30", "longer than 1 seconds")):
-        configure(node, build=command, folder="out", time_limit="1s")
+        configure(node, build=command, folder="out", time_limit="1s" if command == "sleep 30" else "60s")
         said = clone.fail("main")
         assert reason in said and "Nothing was published" in said, said
     assert pages(lab) == {b"built"}

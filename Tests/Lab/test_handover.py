@@ -6,6 +6,7 @@ import socket
 import subprocess
 import sys
 import threading
+import time
 
 import pytest
 
@@ -18,7 +19,7 @@ from test_maintenance import command, large_file
 
 FLOATING6 = "fd77::250"
 RATE = 150  # new connections a second. A debug build manages about 650 on a core, and tests share the cores
-COUNT = 5 * RATE
+LOAD_SECONDS = 5
 
 
 class Download:
@@ -81,7 +82,7 @@ def resign(lab, node, address: str = FLOATING):
 def patient(lab, timeout: str) -> None:
     """Has all nodes wait so long for what is under way."""
     for node in lab.nodes:
-        node.configuration["http"] = {"drain_timeout": timeout}
+        node.configuration["http"] = {"drain_timeout": timeout, "answer_timeout": "300s"}
         node.configuration["log"] = {"level": "debug"}
 
 
@@ -90,23 +91,25 @@ def test_no_request_fails_while_the_address_moves(lab, how):
     content = large_file(lab.nodes)
     patient(lab, "60s")
     lab.start()
-    leader = lab.wait_formed()
+    leader = lab.wait_settled()
     download = Download(lab)
-    with Asker(lab.client, FLOATING, 80, 1000 / RATE, 10, COUNT) as asker:
+    with Asker(lab.client, FLOATING, 80, 1000 / RATE, 10, 0) as asker:
         lab.wait_until(lambda: asker.last()[1] == leader.name, "the load is there")
+        end = time.monotonic() + LOAD_SECONDS
         if how == "stop":
             stopping = threading.Thread(target=leader.stop)
             stopping.start()
-            lab.wait_until(lambda: asker.last()[1] not in ("", leader.name), "another node answers")
         else:
             done = command(leader, how, *(["--no-wait"] if how == "drain" else []))
             assert done.returncode == 0, done.stderr
             moved(lab, leader)
+        lab.wait_until(lambda: asker.last()[1] not in ("", leader.name), "another node answers")
         assert leader.running and FLOATING in lab.addresses_on(leader), "it let a download go that is under way"
         assert download.finish() == content and download.served_by == leader.name
-        answers = asker.finish()
+        time.sleep(max(0, end - time.monotonic()))
+        answers = asker.drain()
     assert answers.failures == {}, lab.describe()
-    assert len(answers.good) == COUNT
+    assert len(answers.good) == len(answers.planned)
     assert leader.name in answers.names and set(answers.names) - {leader.name}
     if how == "stop":
         stopping.join(timeout=60)
@@ -123,6 +126,7 @@ def test_who_asks_for_a_lingering_address_is_answered_by_the_new_holder_alone(la
     lab.start()
     names = [node.name for node in lab.nodes]
     lab.wait_until(lambda: all(node.status().alive == names for node in lab.nodes), "they are one cluster")
+    lab.wait_until(lambda: all(node.status().signal in ("leader", "member") for node in lab.nodes), "all have settled")
     leader = lab.wait_until(lambda: active(lab, address), "one is Active")
     download = lab.wait_until(lambda: Download(lab, address), "it serves")
     assert download.served_by == leader.name
@@ -140,7 +144,7 @@ def test_there_and_back_again_and_on_to_a_third(lab):
     content = large_file(lab.nodes)
     patient(lab, "60s")
     lab.start()
-    first = lab.wait_formed()
+    first = lab.wait_settled()
     downloads = [Download(lab)]
     second = resign(lab, first)
     downloads.append(Download(lab))
@@ -159,7 +163,7 @@ def test_a_client_that_does_not_read_is_waited_for_no_longer_than_configured(lab
     large_file(lab.nodes)
     patient(lab, "1s")
     lab.start()
-    first = lab.wait_formed()
+    first = lab.wait_settled()
     stuck = Download(lab)
     second = resign(lab, first)
     lab.wait_until(lambda: lab.holders() == [second], "the former holder lets go")
@@ -175,7 +179,7 @@ def test_where_connections_cannot_be_counted_none_is_taken_for_finished(lab):
     patient(lab, "15s")
     for node in lab.nodes:
         node.start(through=(sys.executable, refusing.__file__, "connections"))
-    first = lab.wait_formed()
+    first = lab.wait_settled()
     download = Download(lab)
     second = resign(lab, first)
     lab.stays_true(lambda: FLOATING in lab.addresses_on(first), "the former holder keeps what a download may need", seconds=2)
@@ -188,7 +192,7 @@ def test_rules_go_with_the_process(lab):
     large_file(lab.nodes)
     patient(lab, "600s")
     lab.start()
-    first = lab.wait_formed()
+    first = lab.wait_settled()
     stuck = Download(lab)
     second = resign(lab, first)
     assert f"ip daddr {FLOATING}" in rules(second) and f"arp daddr ip {FLOATING} drop" in rules(first)
@@ -205,7 +209,7 @@ def test_without_the_library_the_address_is_handed_over_plainly(lab):
     for node in lab.nodes:
         inherited = os.environ.get("LD_LIBRARY_PATH")
         node.start(environment={"LD_LIBRARY_PATH": ":".join(filter(None, [f"{lab.directory}/none", inherited]))})
-    leader = lab.wait_formed()
+    leader = lab.wait_settled()
     assert "will be cut off" in "".join(leader.status().report["warnings"])
     new = resign(lab, leader)
     lab.wait_until(lambda: lab.holders() == [new], "the former holder lets go")

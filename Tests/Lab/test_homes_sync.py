@@ -158,7 +158,9 @@ def test_settings_that_had_not_crossed_before_a_new_cluster_key_still_do(interne
     here, there = home.nodes[0], parents.nodes[0]
     config(here, "set", ANN, PEAR)
     config(here, "set", 'protect."/private".users.bob', PLUM)
-    internet.wait_until(lambda: status_at(there, login="bob:plum") == 200, "the users have crossed")
+    # Ten failed logins would lock the client out, so none is tried before the user is there.
+    internet.wait_until(lambda: "bob" in config(there, "show") and status_at(there) == 401, "the users have crossed")
+    internet.wait_until(lambda: status_at(there, login="bob:plum") == 200, "the password works")
     there.stop()
     config(here, "set", ANN, PLUM)
     config(here, "unset", 'protect."/private".users.bob')

@@ -68,6 +68,8 @@ def test_a_hook_that_hangs_holds_up_nothing_and_is_told_of(single):
     node = single.nodes[0]
     path = write_hook(node, body="#!/bin/sh\nexec sleep 600\n")
     node.configuration["hooks"] = {"on_leader": [path], "on_backup": ["/nowhere/hook"], "deadline": "1s"}
+    # It is a backup for three intervals. A hook that hasn't started by then is replaced by the next one.
+    node.configuration["floating"]["interval"] = "1s"
     node.start()
     single.wait_formed()
 

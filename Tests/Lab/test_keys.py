@@ -56,7 +56,8 @@ def test_a_key_is_rotated_and_dropped_while_the_page_is_asked_for(formed):
             assert node.status().report["cluster"]["keys"]["older"] == []
         lab.stays_true(lambda: lab.holders() == [leader], "the leader leads", seconds=2)
         assert set(leader.status().members.values()) == {"alive"}
-    assert prober.failures == 0 and len(prober.fetched) > 50
+        lab.wait_until(lambda: len(prober.fetched) > 50, "the page was asked for often enough")
+    assert prober.failures == 0
     assert {page.served_by for page in prober.fetched} == {leader.name}
     for node in lab.nodes:
         assert "→ dead" not in node.log(), node.log()
@@ -110,7 +111,8 @@ def test_a_node_that_was_away_is_given_the_key_or_told_what_to_do(formed):
                    "its status says what to do")
     lab.wait_until(lambda: any(away.address in text and "dropped" in text
                                for text in leader.status().report["warnings"]), "the others say where it is")
-    assert "bramble key show` there" in away.log() and "bramble key show` here" in leader.log()
+    lab.wait_until(lambda: "bramble key show` there" in away.log(), "its log says what to do")
+    lab.wait_until(lambda: "bramble key show` here" in leader.log(), "so does the leader's")
     shown = asked.run_command("key", "show", "--raw", "--config", asked.config_path)
     away.configuration["cluster"]["key"] = shown.stdout.strip()
     away.stop()

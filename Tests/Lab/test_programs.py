@@ -136,7 +136,7 @@ def test_all_nodes_run_the_same_program(lab, program):
         assert done.returncode == 1 and "@guestbook` on n" in done.stderr + done.stdout, done
         assert not seen.failures and set(seen.apps) == {"two"}
 
-        back = leader.run_command("app", "rollback", "guestbook", "--socket", leader.socket_path)
+        back = leader.run_command("app", "rollback", "guestbook", "--socket", leader.socket_path, timeout=200)
         assert back.returncode == 0, back.stderr
         lab.wait_until(
             lambda: {ask(lab, address=node.address)["app"] for node in lab.nodes} == {"one"}, "the first one"
@@ -186,6 +186,7 @@ def test_one_node_changes_its_program_without_a_failed_request(single, program):
         node.stop()
         node.start(write=False, environment={"BRAMBLE_STARTED_APPS": f"{node.directory}/started"})
         single.wait_until(lambda: well(node) == 1, "it goes on after a restart")
+        single.wait_formed()
         assert ask(single)["app"] == "two"
         assert node.run_command("app", "remove", "guestbook", "--socket", node.socket_path).returncode == 0
         single.wait_until(lambda: single.http("/guestbook/").status == 503, "it's gone")

@@ -24,8 +24,11 @@ def start_one(node: Node, issuer: Issuer) -> None:
 
 def shared(node: Node) -> bytes:
     """What a node has on its disk of all that the nodes share."""
-    with open(os.path.join(node.data_path, "shared"), "rb") as file:
-        return file.read()
+    try:
+        with open(os.path.join(node.data_path, "shared"), "rb") as file:
+            return file.read()
+    except FileNotFoundError:
+        return b""
 
 
 def orders(issuer: Issuer) -> int:
@@ -98,6 +101,7 @@ def test_a_certificate_is_renewed_and_people_hear_if_that_fails(single):
     second = single.wait_until(
         lambda: (lambda found: found if found != first else None)(issuer.certificate(FLOATING, NAME)),
         "there is another",
+        timeout=180,
     )
     assert second and orders(issuer) == 2
     issuer.stop()

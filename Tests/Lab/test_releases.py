@@ -339,6 +339,9 @@ def contents(node: Node) -> set[str]:
     found = set()
     for folder, _, names in os.walk(f"{node.data_path}/store/objects"):
         for name in names:
-            with open(os.path.join(folder, name), encoding="utf-8", errors="replace") as file:
-                found.add(file.read())
+            try:
+                with open(os.path.join(folder, name), encoding="utf-8", errors="replace") as file:
+                    found.add(file.read())
+            except FileNotFoundError:  # collected meanwhile
+                continue
     return found

@@ -82,13 +82,19 @@ def test_a_reload_without_the_key_keeps_the_key(formed):
 def test_the_cluster_goes_on_while_its_key_is_changed(formed):
     lab, leader = formed
     new = new_key()
+
+    def fingerprints(node) -> list[str]:
+        keys = node.status().report["cluster"]["keys"]
+        return [key["fingerprint"] for key in (keys["newest"], *keys["older"])]
+
     for keys in ([lab.key, new], [new, lab.key], [new]):
         for node in lab.nodes:
+            before = fingerprints(node)
             del node.configuration["cluster"]["key" if "key" in node.configuration["cluster"] else "keys"]
             node.configuration["cluster"]["keys"] = keys
             node.write_configuration()
             node.reload()
-            lab.wait_until(lambda: node.status().report["cluster"]["members"], "it answers")
+            lab.wait_until(lambda node=node, before=before: fingerprints(node) != before, "it has the new keys")
         assert lab.wait_formed() is leader
 
 

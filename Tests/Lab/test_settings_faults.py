@@ -169,7 +169,9 @@ def kill_and_change(lab: Lab, rounds: int, seed: int) -> None:
     took, last = 0.5, 0
     for number in range(1, rounds + 1):
         author = chance.choice(lab.nodes)
-        victims = lab.nodes if number % 5 == 0 else [chance.choice(lab.nodes)]
+        # The first author survives, so that at least one change is acknowledged.
+        candidates = lab.backups(author) if number == 1 else lab.nodes
+        victims = lab.nodes if number % 5 == 0 else [chance.choice(candidates)]
         wanted = f"{lab.directory}/wanted.toml"
         current = request(author, "show", local=False)["settings"]["toml"]
         with open(wanted, "w", encoding="utf-8") as file:

@@ -15,7 +15,10 @@ from test_handover import FLOATING6, RATE, Download, active, moved, rules
 from test_maintenance import command, large_file
 
 # The lab has one client, whose connections would all get to one node.
-SHARED = {"floating": {"share": None, "share_by": "connection"}, "http": {"drain_timeout": "60s"}}
+SHARED = {
+    "floating": {"share": None, "share_by": "connection"},
+    "http": {"drain_timeout": "60s", "answer_timeout": "300s"},
+}
 
 
 def answering(lab, address: str = FLOATING, count: int = 60) -> collections.Counter:
@@ -184,6 +187,11 @@ def test_one_after_the_other_is_restarted_under_load_and_no_request_fails(shared
             assert node.stop() == 0
             node.start()
             wait_shared(lab)
+            for other in lab.backups(node):
+                lab.wait_until(
+                    lambda node=node, other=other: node.address in rules(other, "ip bramble-share-7373"),
+                    "the others have it in their rules",
+                )
         answers = asker.finish()
     assert answers.failures == {}, f"{answers.failures}\n{lab.describe()}"
 
@@ -241,6 +249,7 @@ def within(node) -> list[str]:
     return ["nsenter", f"--net=/run/netns/{node.namespace}", "--"]
 
 
+@pytest.mark.alone
 def test_nothing_is_left_of_it(shared):
     lab, leader, _ = shared
 

@@ -70,10 +70,10 @@ def test_a_node_that_cannot_get_the_site_is_left_behind_and_named(formed):
     lab.wait_until(lambda: lab.http("/new.html").status == 200, "the others don't wait for it for ever")
     done = leader.run_command("status", "--socket", leader.socket_path)
     assert f"{other.name} isn't serving the site" in " ".join(done.stdout.split()) and done.returncode == 3
-    assert lab.http("/", address=other.address).status == 503
     lab.wait_until(lambda: other.status().signal == "cannot_serve", "its own lights say so")
-    others = {node.status().signal for node in lab.nodes if node is not other}
-    assert others in ({"leader_of_fewer"}, {"leader_of_fewer", "member_of_fewer"}), "and those of the others"
+    assert lab.http("/", address=other.address).status == 503
+    fewer = ({"leader_of_fewer"}, {"leader_of_fewer", "member_of_fewer"})
+    lab.wait_until(lambda: {node.status().signal for node in lab.backups(other)} in fewer, "and those of the others")
     firewall(other)
     lab.wait_until(lambda: lab.http("/new.html", address=other.address).status == 200, "it has caught up")
     lab.wait_until(lambda: leader.run_command("status", "--socket", leader.socket_path).returncode == 0, "all is well")
@@ -123,10 +123,10 @@ def test_a_first_site_is_shown_when_all_of_it_is_copied(single):
     os.makedirs(node.site_path)
     node.start()
     single.wait_until(lambda: single.http("/", address=node.address).status == 503, "there is nothing to serve")
-    for name in ("index", "one", "two", "three", "four"):
+    for name in ("index", *map(str, range(18)), "four"):
         write(f"{node.site_path}/{name}.html", name)
         assert single.http("/", address=node.address).status == 503
-        time.sleep(2)
+        time.sleep(0.5)
     single.wait_until(lambda: single.http("/", address=node.address).status == 200, "it is found")
     assert single.http("/four.html", address=node.address).status == 200
 

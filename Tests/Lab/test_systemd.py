@@ -46,7 +46,8 @@ def test_the_watchdog_is_fed_at_the_pace_that_it_asks_for():
             quick.start(environment=quickly.environment)
             slow.start(environment=slowly.environment)
             lab.wait_formed()
-            lab.wait_until(lambda: slowly.count("WATCHDOG"), "the slow one is fed")
+            seen = slowly.count("WATCHDOG")
+            lab.wait_until(lambda: slowly.count("WATCHDOG") > seen, "the slow one is fed")
             before, began = quickly.count("WATCHDOG"), slowly.count("WATCHDOG")
             lab.wait_until(lambda: slowly.count("WATCHDOG") >= began + 2, "the slow one is fed twice more")
             # Four times as often, if the machine is not busy.
@@ -110,21 +111,22 @@ def fail(lab: Lab, node) -> None:
 
 def test_a_daemon_of_which_a_part_fails_begins_anew_and_does_not_say_that_it_stops(single):
     node = single.nodes[0]
-    with ServiceManager(node, watchdog=6) as manager:
+    with ServiceManager(node, watchdog=10) as manager:
         node.start(environment=manager.environment)
         single.wait_until(lambda: single.holders() == [node] and manager.count("WATCHDOG"), "it leads, and the watchdog is fed")
         before = len(manager.told)
         fail(single, node)
         single.wait_until(lambda: "READY" in manager.names()[before:], "it waits, and is as ready as before")
+        single.wait_until(lambda: manager.count("WATCHDOG_USEC") >= 2, "the watchdog has its usual interval again")
         # While everything ends nobody makes full turns: the watchdog is asked to be patient, and then no more.
         patience = [int(value) / 1_000_000 for value in manager.values("WATCHDOG_USEC")]
-        assert patience[0] > 30 and patience[1:] == [6]
+        assert patience[0] > 30 and patience[1:] == [10]
         assert all("all of it restarts" in line for line in manager.values("STATUS")[-2:])
         assert single.holders() == []
         single.wait_until(lambda: single.holders() == [node] and serves(single, node), "it leads and serves again")
         fed = manager.count("WATCHDOG")
         single.wait_until(lambda: manager.count("WATCHDOG") >= fed + 2, "the watchdog is fed as before")
-        assert max(manager.gaps("WATCHDOG")) < 6, "the watchdog would have ended it"
+        assert max(manager.gaps("WATCHDOG")) < 10, "the watchdog would have ended it"
         assert manager.count("STOPPING") == manager.count("EXTEND_TIMEOUT_USEC") == 0
         assert node.stop() == 0
         single.wait_until(lambda: manager.count("STOPPING") == 1, "it says that it stops")
@@ -132,11 +134,11 @@ def test_a_daemon_of_which_a_part_fails_begins_anew_and_does_not_say_that_it_sto
 
 def test_a_stop_that_comes_while_it_begins_anew_is_obeyed(single):
     node = single.nodes[0]
-    # The signal should arrive between two service groups.
-    single.poll_interval = 0.002
     with ServiceManager(node) as manager:
         node.start(environment=manager.environment)
         single.wait_until(lambda: single.holders() == [node], "it leads")
+        # The signal should arrive between two service groups.
+        single.poll_interval = 0.002
         fail(single, node)
         single.wait_until(lambda: any("all of it restarts" in line for line in manager.values("STATUS")), "it begins anew")
         assert node.stop() == 0

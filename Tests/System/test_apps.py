@@ -66,11 +66,13 @@ def test_a_program_runs_as_nobody_else(installed: Machine) -> None:
 
     # The node's end is not the app's.
     installed.systemctl("restart", "bramble.service")
+    installed.lab.wait_until(lambda: installed.lab.http("/guestbook/", installed.address).status == 200, "it is routed")
     installed.lab.wait_until(lambda: asked(installed)["version"] == "two", "it goes on")
     starts = asked(installed)["starts"]
     installed.systemctl("stop", "bramble.service")
     assert installed.systemctl("is-active", "bramble-app@guestbook") == "active"
     installed.systemctl("start", "bramble.service")
+    installed.lab.wait_until(lambda: installed.lab.http("/guestbook/", installed.address).status == 200, "it is routed")
     installed.lab.wait_until(lambda: asked(installed)["starts"] == starts, "it's the same one")
 
     assert installed.run("bramble", "app", "remove", "guestbook").returncode == 0
