@@ -87,18 +87,19 @@ def test_a_new_holder_stops_using_the_former_one_when_its_rules_are_complete():
     with Lab(1, SHARED) as lab:
         (successor,) = lab.nodes
         holder = lab.add_node({"floating": SHARED["floating"] | {"priority": 200, "preempt": True}})
-        late = lab.add_node({"floating": SHARED["floating"] | {"priority": 50}})
+        other, late = (lab.add_node({"floating": SHARED["floating"] | {"priority": 50}}) for _ in range(2))
         content = large_file(lab.nodes)
-        lab.start(successor, holder)
-        wait_shared(lab, successor, holder)
-        lab.wait_until(lambda: active(lab) is holder and holder.address in rules(successor, TABLE), "the two share")
+        lab.start(successor, holder, other)
+        wait_shared(lab, successor, holder, other)
+        lab.wait_until(lambda: active(lab) is holder, "the highest priority has the address")
+        lab.wait_until(lambda: all(node.address in rules(successor, TABLE) for node in (holder, other)), "it has both")
         with rules_frozen(successor):
             late.start()
             wait_shared(lab)
             downloads = downloads_from_all(lab)
             assert downloads[holder.name].finish() == content
             assert holder.stop() == 0
-        assert downloads[late.name].finish() == content, lab.describe()
+        assert downloads[other.name].finish() == content, lab.describe()
 
 
 def test_a_node_that_stops_passes_on_new_connections_that_the_holder_still_sends():
