@@ -105,15 +105,15 @@ class Show:
         lines = ["", f"  {BOLD}Bramble{RESET}   http://127.0.0.1:{self.forwarder.port}/   →   {FLOATING} "
                  + (f"held by {GREEN}{holder}{RESET}" if holder else f"{RED}held by no one{RESET}"),
                  f"  {BOLD}Dashboard{RESET} {self.dashboard}   password {self.password or 'not set yet'}", "",
-                 f"  {DIM}node address    state        lights                  served sees{RESET}"]
+                 f"  {DIM}   address    state        lights                served sees{RESET}"]
         for node in self.lab.nodes:
             shown = self.signal_of(node)
             lamps = " ".join(f"{colour}●{RESET}" if lit else f"{DIM}○{RESET}" for colour, lit in
                              zip(LAMPS, self.lights[node.name].lit(shown, time.monotonic())))
             words = shown.replace("_", " ")
             mark = f"{GREEN}▶{RESET}" if node.name in self.holders else " "
-            lines.append(f" {mark}{node.name:4} {node.address:10} {self.life(node):12} {lamps} {words:17} "
-                         f"{self.forwarder.served[node.name]:6} {self.members_of(node)}")
+            lines.append(f" {mark}{node.name:2} {node.address:10} {self.life(node):12} {lamps} {words:17} "
+                         f"{self.forwarder.served[node.name]:4} {self.members_of(node)}")
         lines += ["", f"  {DIM}requests{RESET}"]
         for request in self.forwarder.recent:
             clock = time.strftime("%H:%M:%S", time.localtime(request.at))
