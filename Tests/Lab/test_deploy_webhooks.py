@@ -97,7 +97,8 @@ def test_each_host_passes_with_the_secret_and_with_no_other(polled):
     assert bucket.polls == before
     statuses = {name: send(node, sample) for name, sample in all_samples(secret).items()}
     assert set(statuses.values()) == {200}, statuses
-    node.lab.wait_until(lambda: bucket.polls > before, "the source is polled", 30)
+    # The next retry is at least 20 s away.
+    node.lab.wait_until(lambda: bucket.polls > before, "the source is polled", 12)
     assert source(node)["webhook"] == HOOK
     assert b'bramble_webhooks_total{result="accepted"} 8' in node.lab.http("/.bramble/metrics").body
     assert secret not in node.log() + str(node.status().report) + config(node, "history") + config(node, "show")
