@@ -193,7 +193,7 @@ def listing(lab: Lab) -> list[bool]:
 
 
 def wait_private(node: Node, path: str = PRIVATE) -> None:
-    """Waits until a node asks for a password, and fails if it looks for the page without one before."""
+    """Waits until a node asks for a password, and fails if it answers 200 or 404 first."""
 
     def asks() -> bool:
         status = status_at(node, path)

@@ -19,7 +19,7 @@ port = 8000
 check = "/up"
 """
 # For tests with one copy left, in which a slow connection to it would be an error.
-PATIENT = SETTINGS + 'connect_timeout = "10s"\n'
+LONG_CONNECT_TIMEOUT = SETTINGS + 'connect_timeout = "10s"\n'
 
 
 class Program:

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from lab import Lab
-from programs import PATIENT, Program, running, well
+from programs import LONG_CONNECT_TIMEOUT, Program, running, well
 from test_app_load import TURNS, crowd
 from test_maintenance import command
 from test_sharing import SHARED, wait_shared
@@ -28,7 +28,7 @@ def test_everything_is_restarted_one_by_one_and_no_form_is_lost():
 @pytest.mark.parametrize("how", ["drain", "drain from elsewhere", "stop", "cut off"])
 def test_a_form_that_another_node_answers(how):
     """The node waits for it before it goes. If it can't, the visitor hears of that long before answer_timeout."""
-    with Lab(2, SHARED) as lab, running(lab, PATIENT) as (leader, programs), ThreadPoolExecutor() as pool:
+    with Lab(2, SHARED) as lab, running(lab, LONG_CONNECT_TIMEOUT) as (leader, programs), ThreadPoolExecutor() as pool:
         (other,) = lab.backups(leader)
         programs[leader.name].kill()
         lab.wait_until(lambda: well(leader) == 1, "one copy is left")

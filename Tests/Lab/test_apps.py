@@ -11,7 +11,7 @@ import time
 import pytest
 from lab import FLOATING, Lab
 from namespace import firewall, socket_in
-from programs import PATIENT, SETTINGS, Program, ask, running, well
+from programs import LONG_CONNECT_TIMEOUT, SETTINGS, Program, ask, running, well
 from raw_http import exchange, replies, until
 from test_app_load import crowd
 from test_private_pages import hash_of
@@ -42,7 +42,7 @@ def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):
 
 
 def test_one_request_does_not_bring_all_copies_down(lab):
-    with running(lab, PATIENT) as (leader, _):
+    with running(lab, LONG_CONNECT_TIMEOUT) as (leader, _):
         assert lab.http("/guestbook/crash").status == 502
         assert ask(lab)["app"]
         assert well(leader) >= 1
@@ -50,7 +50,7 @@ def test_one_request_does_not_bring_all_copies_down(lab):
 
 
 def test_a_slow_copy_gets_another_try_when_the_others_fail(lab):
-    with running(lab, PATIENT) as (leader, programs):
+    with running(lab, LONG_CONNECT_TIMEOUT) as (leader, programs):
         programs[leader.name].kill()
         lab.wait_until(lambda: well(leader) == 2, "two copies are left")
         # The first connection gets no answer, and the second is refused.
