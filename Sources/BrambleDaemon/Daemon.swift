@@ -21,12 +21,11 @@ public enum Daemon {
         // SIGHUP must not kill the daemon before the reload service runs, or in fallback mode.
         signal(SIGHUP, SIG_IGN)
         logger.notice("bramble \(Version.current) starts")
-        var stopSignals = StopSignalRepeater()
-        defer { stopSignals.stop() }
-        while true {
+        let stopSignals = StopSignalHandler()
+        while await !stopSignals.isStopRequested {
             do {
                 let bootstrap = try Bootstrap(file, threshold: threshold, logger: logger)
-                guard try await bootstrap.run(logHistory: writer.history, stopSignals: &stopSignals) else {
+                guard try await bootstrap.run(logHistory: writer.history, stopSignals: stopSignals) else {
                     return logger.notice("bramble has stopped")
                 }
                 // The shutdown has extended the watchdog interval.
@@ -35,15 +34,11 @@ public enum Daemon {
                 for problem in startupError.problems { logger.error("\(problem)") }
                 logger.notice(
                     "this node can't join its cluster until this is fixed; its page and `bramble status` show why")
-                let fallback = FallbackMode(startupError, file: file, logger: logger)
-                await stopSignals.start()
-                guard try await fallback.run() else {
-                    Systemd.notify(.stopping)
-                    return
-                }
-                logger.notice("trying again")
+                try await FallbackMode(startupError, file: file, logger: logger).run(stopSignals: stopSignals)
+                if await !stopSignals.isStopRequested { logger.notice("trying again") }
             }
         }
+        Systemd.notify(.stopping)
     }
 }
 

@@ -9,7 +9,6 @@ internal import Releases
 internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
-internal import UnixSignals
 internal import WebServer
 internal import Wire
 
@@ -28,7 +27,7 @@ struct Bootstrap {
     /// Runs all services until the daemon is told to stop. They stop in reverse order, so the node thread resigns
     /// before the web server finishes its requests.
     /// - Returns: Whether the daemon has to start again, for a setting that needs a restart.
-    func run(logHistory: LogHistory, stopSignals: inout StopSignalRepeater) async throws -> Bool {
+    func run(logHistory: LogHistory, stopSignals: StopSignalHandler) async throws -> Bool {
         let (configuration, readResult, settings) = (startup.configuration, startup.readResult, startup.settings)
         let (session, keys, files, store) = (startup.session, startup.keys, startup.files, startup.store)
         let daemonState = DaemonState()
@@ -207,7 +206,6 @@ struct Bootstrap {
                 shutdown: shutdown,
                 logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
-            .named(KeptAliveService(StopSignalMonitor(shutdown: shutdown))),
             // Stops after the web server, so that it logs the last requests.
             .named(accessLog),
             // Hooks keep running while the web server drains.
@@ -253,12 +251,9 @@ struct Bootstrap {
             .named(restart, onSuccess: .gracefullyShutdownGroup),
         ]
         let group = ServiceGroup(
-            configuration: ServiceGroupConfiguration(
-                services: serviceConfigurations, gracefulShutdownSignals: [.sigterm, .sigint],
-                logger: lifecycleLogger))
-        await stopSignals.start()
+            configuration: ServiceGroupConfiguration(services: serviceConfigurations, logger: lifecycleLogger))
         do {
-            try await group.run()
+            try await stopSignals.run(group) { shutdown.startFinalStop() }
         } catch let error where shutdown.isFinal {
             // A stop was requested, so exit despite the error.
             logger.warning("some parts of bramble didn't stop properly: \(error)")

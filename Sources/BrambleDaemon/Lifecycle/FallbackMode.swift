@@ -3,8 +3,6 @@ internal import Logging
 internal import NodeCore
 internal import ServiceLifecycle
 internal import Settings
-internal import Synchronization
-internal import UnixSignals
 internal import WebServer
 internal import Wire
 
@@ -21,8 +19,7 @@ struct FallbackMode {
     }
 
     /// Runs until the retry condition is met or the daemon is told to stop.
-    /// - Returns: true to try starting again, false to exit.
-    func run() async throws -> Bool {
+    func run(stopSignals: StopSignalHandler) async throws {
         let problems = startupError.problems
         let configuration = startupError.configuration
         let text = startupError.problems.joined(separator: "\n")
@@ -57,18 +54,16 @@ struct FallbackMode {
                             configuration: configuration, daemonState: daemonState, logger: logger)),
                     .named(retryMonitor, onSuccess: .gracefullyShutdownGroup),
                 ],
-                gracefulShutdownSignals: [.sigterm, .sigint], logger: lifecycleLogger))
-        try await group.run()
-        return retryMonitor.shouldRetry
+                logger: lifecycleLogger))
+        try await stopSignals.run(group)
     }
 }
 
 /// Waits until the configuration file changes or the retry delay of a `StartupError` has passed.
-final class StartupRetryMonitor: Service {
+struct StartupRetryMonitor: Service {
     private let retry: StartupError.RetryCondition
     private let initialReadResult: Configuration.LoadResult
     private let file: ConfigurationFile
-    private let retryFlag = Mutex(false)
 
     /// How often the configuration file is read.
     private static let pollInterval = Duration.seconds(2)
@@ -80,9 +75,6 @@ final class StartupRetryMonitor: Service {
         self.file = file
     }
 
-    /// Whether the retry condition has been met.
-    var shouldRetry: Bool { retryFlag.withLock { $0 } }
-
     func run() async throws {
         let deadline = MonotonicClock.now().advanced(by: retryDelay)
         do {
@@ -92,7 +84,6 @@ final class StartupRetryMonitor: Service {
                     Systemd.notify(.watchdog)
                 }
             }
-            retryFlag.withLock { $0 = true }
         } catch is CancellationError {
             return
         }

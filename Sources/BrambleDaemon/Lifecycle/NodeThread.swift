@@ -14,11 +14,7 @@ struct NodeThread: ThreadService {
     func run() async throws {
         let shutdown = setup.shutdown
         let exitReason = try await withTaskCancellationHandler {
-            try await withGracefulShutdownHandler {
-                try await runThread()
-            } onGracefulShutdown: {
-                if !shutdown.isPlannedRestart { shutdown.startFinalStop() }
-            }
+            try await runThread()
         } onCancel: {
             shutdown.startRestart()
         }

@@ -1,6 +1,5 @@
 internal import LinuxPlatform
 internal import ServiceLifecycle
-internal import UnixSignals
 internal import Wire
 
 /// Ends when a restart is requested. Its group then shuts down gracefully, and the daemon starts again in-process.
@@ -29,15 +28,5 @@ struct RestartTrigger: Service {
             }
             return shutdown.startPlannedRestart()
         }
-    }
-}
-
-/// Turns a planned restart into a stop if SIGTERM or SIGINT arrives. A group that is shutting down ignores them.
-struct StopSignalMonitor: Service {
-    let shutdown: Shutdown
-
-    func run() async {
-        let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint)
-        for await _ in signals.cancelOnGracefulShutdown() { shutdown.startFinalStop() }
     }
 }
