@@ -13,7 +13,8 @@ public final class Exchange: Sendable {
     struct Settings: Sendable {
         /// The address to listen on; nil for all addresses.
         var address: IPAddress?
-        var readTimeout = ExchangeConnectionPool.defaultReadTimeout
+        /// How long to wait for bytes from a peer, whose disk may be slow.
+        var readTimeout = TimeAmount.seconds(5)
         var connectionLimits = PeerAuthenticator.Limits()
         var fetching = FetchSettings()
     }

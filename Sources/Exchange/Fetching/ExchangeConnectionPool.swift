@@ -14,8 +14,6 @@ struct ExchangeConnection: Sendable {
 /// soon.
 final class ExchangeConnectionPool: Sendable {
     private static let connectTimeout = TimeAmount.seconds(2)
-    /// How long to wait for bytes from a peer, whose disk may be slow.
-    static let defaultReadTimeout = TimeAmount.seconds(5)
     private static let idleTimeout = TimeAmount.seconds(30)
 
     private struct IdleConnection {
