@@ -1,5 +1,6 @@
 """Web servers outside the cluster: they answer where no node can, or where a rule of the site says so."""
 
+import contextlib
 import json
 import shutil
 import subprocess
@@ -7,23 +8,29 @@ import subprocess
 import pytest
 from certificates import make_certificate
 from lab import FLOATING, TEST_SITE, Lab
-from namespace import ip
+from namespace import firewall, ip
 from node import toml
-from programs import SETTINGS, Program, ask, running
+from programs import LONG_CONNECT_TIMEOUT, SETTINGS, Program, ask, running, well
 from test_upload import shell
 
 CLOUD = "10.77.0.200:8000"
 
 
-@pytest.fixture
-def cloud(single):
+@contextlib.contextmanager
+def cloud_in(lab):
     """A server that is no node."""
-    program = Program.outside(single.client, "cloud")
+    program = Program.outside(lab.client, "cloud")
     try:
-        single.wait_until(lambda: ip("netns", "exec", single.client, "ss", "-Hltn", "sport", "8000"), "it listens")
+        lab.wait_until(lambda: ip("netns", "exec", lab.client, "ss", "-Hltn", "sport", "8000"), "it listens")
         yield program
     finally:
         program.kill()
+
+
+@pytest.fixture
+def cloud(single):
+    with cloud_in(single) as program:
+        yield program
 
 
 @pytest.mark.usefixtures("cloud")
@@ -144,3 +151,14 @@ def test_a_password_for_the_site_stays_here(ruled):
     asked = ask(ruled, "/api/open", headers={"Authorization": "Bearer abc", "Cookie": "a=b; bramble-draft=123; c=d"})
     headers = dict(asked["headers"])
     assert headers["authorization"] == "Bearer abc" and headers["cookie"] == "a=b; c=d"
+
+
+@pytest.mark.parametrize("backup", ["", f'backup = ["http://{CLOUD}"]\n'], ids=["without a backup", "before a backup"])
+def test_a_slow_copy_gets_another_try_when_the_others_fail(lab, backup):
+    with cloud_in(lab), running(lab, LONG_CONNECT_TIMEOUT + backup) as (leader, programs):
+        programs[leader.name].kill()
+        lab.wait_until(lambda: well(leader) == 2, "two copies are left")
+        # The first connection gets no answer, and the second is refused.
+        first_syn = f"ip saddr {leader.address} tcp dport 7374 tcp flags syn numgen inc mod 1000 0"
+        firewall(leader, f"{first_syn} drop", f"{first_syn} reject with tcp reset")
+        assert ask(lab, address=leader.address, timeout=30)["app"] in programs

@@ -10,7 +10,7 @@ import time
 
 import pytest
 from lab import FLOATING, Lab
-from namespace import firewall, socket_in
+from namespace import socket_in
 from programs import LONG_CONNECT_TIMEOUT, SETTINGS, Program, ask, running, well
 from raw_http import exchange, replies, until
 from test_app_load import crowd
@@ -47,16 +47,6 @@ def test_one_request_does_not_bring_all_copies_down(lab):
         assert ask(lab)["app"]
         assert well(leader) >= 1
         lab.wait_until(lambda: "wasn't answered" in leader.log(), "the log says why")
-
-
-def test_a_slow_copy_gets_another_try_when_the_others_fail(lab):
-    with running(lab, LONG_CONNECT_TIMEOUT) as (leader, programs):
-        programs[leader.name].kill()
-        lab.wait_until(lambda: well(leader) == 2, "two copies are left")
-        # The first connection gets no answer, and the second is refused.
-        first_syn = f"ip saddr {leader.address} tcp dport 7374 tcp flags syn numgen inc mod 1000 0"
-        firewall(leader, f"{first_syn} drop", f"{first_syn} reject with tcp reset")
-        assert lab.http("/guestbook/", address=leader.address, timeout=30).status == 200
 
 
 def test_what_waits_for_a_hung_copy_goes_elsewhere(lab):

@@ -22,8 +22,10 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     private var failedUpstream: Upstream?
     /// The upstreams that have already failed this request.
     private(set) var triedUpstreams: [ObjectIdentifier] = []
-    /// The tried upstreams that only missed the short connect timeout; nil once they have been given another attempt.
-    private var slowUpstreams: [ObjectIdentifier]? = []
+    /// The tried upstreams that only missed the short connect timeout.
+    private var slowUpstreams: [ObjectIdentifier] = []
+    /// Whether those have been given another attempt. From then on, only the full connect timeout is used.
+    private var hasRetriedSlowUpstreams = false
     /// How many attempts failed after the request was sent and before a response started.
     var failedAttempts = 0
     /// Whether the upstream may have received part of the request body.
@@ -59,18 +61,20 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         // Don't overtake requests that are already queued.
         if ticket == nil, app.balancer.maxInFlight < .max, !app.state.queue.isEmpty { return enqueue() }
         switch app.selectUpstream(for: request.affinityKey, excluding: triedUpstreams) {
+        // A backup is only for when no node can answer.
+        case .upstream(let upstream) where upstream.node == nil && !slowUpstreams.isEmpty: retrySlowUpstreams()
         case .upstream(let upstream): send(to: upstream)
         case .allBusy: enqueueForAnyUpstream()
+        case .unavailable where !slowUpstreams.isEmpty: retrySlowUpstreams()
         case .unavailable where app.isUpdating && failedAttempts == 0: enqueueForAnyUpstream()
-        case .unavailable where slowUpstreams?.isEmpty == false: retrySlowUpstreams()
         case .unavailable: fail(failedAttempts > 0 ? .connectionBroken : .noHealthyUpstream)
         }
     }
 
     /// Tries the slow upstreams again with the full connect timeout, because all others have failed.
     private func retrySlowUpstreams() {
-        let slow = slowUpstreams.take() ?? []
-        triedUpstreams.removeAll(where: slow.contains)
+        triedUpstreams.removeAll(where: slowUpstreams.contains)
+        (slowUpstreams, hasRetriedSlowUpstreams) = ([], true)
         start()
     }
 
@@ -100,7 +104,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         let timeout = TimeAmount(app.route.connectTimeout)
         // A dead host sends no reset, so use a short timeout if there is another upstream to try.
         let usesShortTimeout =
-            slowUpstreams != nil && upstream.address.isRemote
+            !hasRetriedSlowUpstreams && upstream.address.isRemote
             && app.hasAlternative(to: upstream, excluding: triedUpstreams)
         pool.openConnection(to: upstream, within: usesShortTimeout ? min(timeout, Self.failoverTimeout) : timeout) {
             result in
@@ -113,7 +117,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
             case .failure(.resourcesExhausted): self.fail(.nodeOverloaded)
             // The host may just be slow, so it isn't marked down and can get the next request.
             case .failure(.upstream(.timedOut)) where usesShortTimeout:
-                self.slowUpstreams?.append(ObjectIdentifier(upstream))
+                self.slowUpstreams.append(ObjectIdentifier(upstream))
                 self.retryNextUpstream(nil)
             case .failure(.upstream(let problem)):
                 // The earlier connection was not merely stale: the upstream died while handling this request.
