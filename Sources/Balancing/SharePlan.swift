@@ -99,13 +99,6 @@ public struct SharePlan: Hashable, Sendable {
     /// The forwarding ring for web connections: the indices of the members whose daemon is running.
     public var ring: [Int] { members.indices.filter { !members[$0].isDaemonDown } }
 
-    /// Whether the next member in the ring takes new connections. One without weight may be unable to serve the site.
-    public var canPassOnNewConnections: Bool {
-        let ring = ring
-        guard ring.count > 1, let position = localIndex.flatMap(ring.firstIndex) else { return false }
-        return members[ring[(position + 1) % ring.count]].weight > 0
-    }
-
     /// Each member's fraction of new connections, in member order. The fractions sum to 1.
     public func shares() -> [Double] {
         let total = members.reduce(0) { $0 + Int($1.weight) }
@@ -148,7 +141,7 @@ extension SharePlan {
     }
 
     /// The member to forward a packet to; nil if it is delivered locally. The kernel rules built from this plan do the
-    /// same, except that a stopping node also forwards new connections.
+    /// same, except that a stopping node may forward new connections.
     public func nextHop(_ packet: inout Packet, owners: [Int], socketState: SocketState) -> Member? {
         guard let localIndex, socketState != .established else { return nil }
         if packet.ttl > Self.ownerTTL {

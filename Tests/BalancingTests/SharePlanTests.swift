@@ -41,13 +41,6 @@ struct SharePlanTests {
         for (old, new) in zip(before.slotOwners(), after.slotOwners()) where old != 2 { #expect(old == new) }
     }
 
-    @Test("new connections are passed on only to a neighbour that takes them")
-    func passingOn() {
-        #expect((1...3).map { plan([0, 1, 0], of: $0).canPassOnNewConnections } == [true, false, false])
-        #expect(plan([1, 0, 0], of: 3).canPassOnNewConnections)
-        #expect(!plan([1]).canPassOnNewConnections)
-    }
-
     /// Passes a packet on until it stays somewhere.
     func way(
         _ plans: [SharePlan], from holder: Int, _ packet: SharePlan.Packet, known: Int? = nil, absent: Set<Int> = []

@@ -11,7 +11,7 @@ from sabotage import StandingStill
 from spinning import thread_called
 from test_handover import Download, active, rules
 from test_maintenance import command, large_file
-from test_sharing import SHARED, answering, downloads_from_all, takers, wait_shared
+from test_sharing import SHARED, downloads_from_all, takers, wait_answering, wait_shared
 
 RULES = "bramble-share"
 TABLE = "ip bramble-share-7373"
@@ -103,14 +103,22 @@ def test_a_new_holder_stops_using_the_former_one_when_its_rules_are_complete():
 
 
 def test_a_node_that_stops_passes_on_new_connections_that_the_holder_still_sends():
-    """It ends when it has none. One that it accepted after its last count would be reset."""
+    """It ends when it has none. One that it accepted after its last count would be reset.
+
+    The next node in the ring is out of service, so it must not get them either.
+    """
     with Lab(3, SHARED) as lab:
         content = large_file(lab.nodes)
         lab.start()
         leader = wait_shared(lab)
-        stopping = lab.backups(leader)[0]
-        downloads = downloads_from_all(lab)
+        ring = sorted(lab.nodes, key=lambda node: node.status().node_id)
+        stopping, drained = (ring[(ring.index(leader) + hops) % 3] for hops in (1, 2))
+        assert command(drained, "drain").returncode == 0
+        wait_shared(lab, leader, stopping)
+        wait_answering(lab, [leader, stopping])
+        downloads = [Download(lab) for _ in range(24)]
+        assert stopping.name in {download.served_by for download in downloads}
         with rules_frozen(leader):
             stopping.signal(signal.SIGTERM)
-            lab.wait_until(lambda: stopping.name not in answering(lab), "it gets no new connections")
-        assert all(download.finish() == content for download in downloads.values()), lab.describe()
+            wait_answering(lab, [leader])
+        assert all(download.finish() == content for download in downloads), lab.describe()

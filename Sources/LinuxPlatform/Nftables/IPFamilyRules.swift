@@ -11,6 +11,7 @@ struct IPFamilyRules {
     let ttl: String
     /// Packets with at most this TTL were forwarded by the address's new holder during a handover (`HandoverRules`).
     private static let maxHandoverTTL: UInt8 = 2
+    private static let synMatch = "tcp flags & (syn | ack | rst | fin) == syn"
     /// The floating addresses as an nft set literal.
     let floatingSet: String
     /// The indices of the other nodes that have an address of this IP version.
@@ -111,13 +112,15 @@ struct IPFamilyRules {
     /// after its start, before the other nodes had it in their ring.
     private func routingChains(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [Chain] {
         let next = nextNode(in: group)
-        // A SYN stays if it matches the listener or an existing connection.
-        let synRules: [String] =
-            rules.acceptsConnections
-            ? ["tcp flags & (syn | ack | rst | fin) == syn socket transparent 1 goto keep"] : []
+        let lastHopTTL = rules.ownerTTL - UInt8(clamping: group.ring.count)
+        let redirect = rules.newConnectionTargets.filter(peerIndices.contains).prefix(1).map {
+            "\(Self.synMatch) \(ttl) > \(lastHopTTL) socket wildcard 1 goto to-\($0)"
+        }
         let connectionLookup: [String] =
             group.servicePort == nil
-            ? synRules + [
+            ? redirect + [
+                // A SYN stays if it matches the listener or an existing connection.
+                "\(Self.synMatch) socket transparent 1 goto keep",
                 // Only the listener matches, so the connection is not on this node.
                 "socket wildcard 1 goto elsewhere-\(groupIndex)",
                 "socket transparent 1 goto keep",
@@ -125,11 +128,11 @@ struct IPFamilyRules {
             ]
             : [
                 // Service packets are NATed here, so conntrack knows their connections.
-                "tcp flags & (syn | ack | rst | fin) == syn accept",
+                "\(Self.synMatch) accept",
                 "ct state established accept",
                 "goto elsewhere-\(groupIndex)",
             ]
-        let lastHopMatch = "\(ttl) <= \(rules.ownerTTL - UInt8(clamping: group.ring.count))"
+        let lastHopMatch = "\(ttl) <= \(lastHopTTL)"
         // On the last hop, let the listener decide: with SYN cookies, no socket exists yet for a half-open connection.
         let listenerFallback = group.servicePort == nil ? ["\(lastHopMatch) socket wildcard 1 goto keep"] : []
         // The holder may learn of a local service before these rules do. A connection accepted now would never get its
@@ -181,7 +184,7 @@ struct IPFamilyRules {
     }
 
     /// Resets new connections at once. Packets of established ones are dropped, so they can resume when a node is back.
-    static let rejectRules = ["tcp flags & (syn | ack | rst | fin) == syn reject with tcp reset", "drop"]
+    static let rejectRules = ["\(synMatch) reject with tcp reset", "drop"]
 
     /// The index of the next reachable node in the ring; nil if there is none, or if this node is not in the ring.
     private func nextNode(in group: ShareRules.PortGroup) -> Int? {

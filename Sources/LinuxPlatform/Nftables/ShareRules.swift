@@ -58,8 +58,9 @@ public struct ShareRules: Hashable, Sendable {
     public var groups: [PortGroup]
     /// Whether the hash includes the client's port, which spreads one client's connections across nodes.
     public var hashesClientPort = false
-    /// Whether this node takes new web connections. If not, it passes them along the ring.
-    public var acceptsConnections = true
+    /// The nodes that get new web connections instead of this one, as indices in `nextHops`. The first one that has an
+    /// address of the packet's IP version is used. If there is none, this node accepts the connection.
+    public var newConnectionTargets: [Int] = []
     /// The TTL (or hop limit) of a packet that has reached its slot's owner.
     public var ownerTTL: UInt8
 

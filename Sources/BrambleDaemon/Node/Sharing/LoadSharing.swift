@@ -166,7 +166,7 @@ final class LoadSharing {
                 plan: plan, addresses: sharedAddresses, interfaceName: link,
                 services: configuration.sharingRestriction == nil ? services : [], webPorts: webPorts,
                 sharesByConnection: configuration.floating.shareBy == .connection,
-                acceptsConnections: driver.node.stopDeadline == nil || !plan.canPassOnNewConnections))
+                isStopping: driver.node.stopDeadline != nil))
     }
 
     /// Returns the ports of an address whose connections are routed by the share plan, including those that started at

@@ -19,9 +19,9 @@ final class ShareRuleManager: Sendable {
         /// The web server's ports.
         var webPorts: [UInt16]
         var sharesByConnection: Bool
-        /// False while the node stops. The holder's rules may lag, and a connection accepted after the last count
-        /// would be reset.
-        var acceptsConnections: Bool
+        /// A stopping node forwards new connections to a member with a weight. The holder's rules may lag, and a
+        /// connection accepted after the last count would be reset.
+        var isStopping: Bool
     }
 
     fileprivate struct PendingRequests: Sendable {
@@ -213,7 +213,7 @@ private final class ShareRuleWorker {
             nextHops: plan.members.map { .init(ipv4: $0.address.ipv4, ipv6: $0.address.ipv6) }, ownIndex: ownIndex,
             groups: [web] + groups, ownerTTL: SharePlan.ownerTTL)
         (rules.hashesClientPort, rules.knownNodes) = (desired.sharesByConnection, knownNodes)
-        rules.acceptsConnections = desired.acceptsConnections
+        if desired.isStopping { rules.newConnectionTargets = plan.ring.filter { plan.members[$0].weight > 0 } }
         return rules
     }
 
