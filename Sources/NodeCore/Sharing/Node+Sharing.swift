@@ -28,10 +28,12 @@ extension Node {
     /// Whether this node can serve connections to a floating address while another node holds it.
     public var isSharing: Bool { sharing.appliedPlan != nil && sharing.plan != nil }
 
-    /// Whether the packet filter has every member of the plan. It lags behind the last `Action.applySharePlan`.
+    /// Whether the installed rules include every member of the current plan, and every running one in their ring.
     public var doShareRulesReachAllMembers: Bool {
-        guard let plan = sharing.plan, let installed = sharing.appliedPlan?.members.map(\.node) else { return false }
-        return plan.members.allSatisfy { installed.contains($0.node) }
+        guard let plan = sharing.plan, let installed = sharing.appliedPlan?.members else { return false }
+        return plan.members.allSatisfy { member in
+            installed.contains { $0.node == member.node && (member.isDaemonDown || !$0.isDaemonDown) }
+        }
     }
 
     /// The gossip address of a present peer.

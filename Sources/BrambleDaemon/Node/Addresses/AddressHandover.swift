@@ -97,8 +97,8 @@ final class AddressHandover {
                 duration: lingerDuration + .seconds(1)))
     }
 
-    /// Leaves the pending ports to the share rules once they are ready. The former holder can't route them for long:
-    /// it may exit, and it drops the packets of services that it doesn't run.
+    /// Stops forwarding the shared ports to the former holder once the share rules are complete. The former holder may
+    /// exit, and it drops the packets of services that it doesn't run.
     func handleSharePlanApplied() {
         guard driver.node.doShareRulesReachAllMembers else { return }
         for (ip, ports) in pendingSharedPorts { manager?.post(.setSharedPorts(ports, of: ip)) }
