@@ -130,6 +130,14 @@ def belongings(guest: Guest) -> list[str]:
     return [*found, node_id, page(guest, "/.bramble/authority").partition("\n\n")[2]]
 
 
+def set_long_timeouts(guest: Guest, more_settings: str) -> None:
+    """For a card that runs while another one starts or installs, which takes the processors from it."""
+    guest.watchdog_seconds = 180
+    guest.kernel_arguments = NO_SCREEN
+    settings = guest.read_boot("bramble.toml").replace(INTERVAL, 'interval = "2s"')
+    guest.write_boot("bramble.toml", settings + more_settings)
+
+
 @contextlib.contextmanager
 def running(count: int, workshop: Workshop) -> Iterator[Cluster]:
     """So many new cards, whose writes are recorded in the workshop's folder."""
@@ -138,9 +146,5 @@ def running(count: int, workshop: Workshop) -> Iterator[Cluster]:
         for guest in bench.guests:
             workshop.prepare(guest)
             guest.recording = Recording(workshop.folder / f"{bench.prefix}-{guest.port}")
-            # A card that starts or installs takes the processors from the others.
-            guest.watchdog_seconds = 180
-            guest.kernel_arguments = NO_SCREEN
-            settings = guest.read_boot("bramble.toml").replace(INTERVAL, 'interval = "2s"')
-            guest.write_boot("bramble.toml", settings + SETTINGS.replace("15s", "120s"))
+            set_long_timeouts(guest, SETTINGS.replace("15s", "120s"))
         yield Cluster(switch_on(bench), downloads)

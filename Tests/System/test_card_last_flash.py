@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from card_cluster import succeed
+from card_cluster import set_long_timeouts, succeed
 from card_updates import slots
 from cards import BOOT, floating_address, image, page, switch_on
 from cluster_settings import protection
@@ -25,6 +25,7 @@ pytestmark = pytest.mark.card
 ANN = {"Authorization": "Basic " + base64.b64encode(b"ann:plum").decode()}
 
 
+@pytest.mark.longest(7200)
 def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
     if not os.environ.get("OLD_IMAGE"):
         pytest.skip("OLD_IMAGE names no image of an earlier version: run `make card-test-old`")
@@ -40,8 +41,7 @@ def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
         first, _ = bench.guests
         for guest in bench.guests:
             guest.write_boot("authorized_keys", (tmp_path / "key.pub").read_text())
-            settings = protection() + SETTINGS.replace("15s", "120s")
-            guest.write_boot("bramble.toml", guest.read_boot("bramble.toml") + settings)
+            set_long_timeouts(guest, protection() + SETTINGS.replace("15s", "120s"))
         floating = floating_address(switch_on(bench))
 
         def reach(guest: Guest) -> None:

@@ -4,7 +4,7 @@ import base64
 from pathlib import Path
 
 import pytest
-from card_cluster import succeed
+from card_cluster import set_long_timeouts, succeed
 from cards import BOOT, customized, floating_address, switch_on
 from cluster_settings import PLUM, protection
 from dhcp import Dnsmasq
@@ -20,7 +20,7 @@ def test_private_pages_stay_private_when_each_card_is_flashed_in_turn(tmp_path: 
     card = customized(str(tmp_path / "card.img"), "--key", "new")
     with Bench(2, card) as bench, Dnsmasq(bench):
         for guest in bench.guests:
-            guest.write_boot("bramble.toml", guest.read_boot("bramble.toml") + protection())
+            set_long_timeouts(guest, protection())
         switch_on(bench)
         floating = floating_address(bench)
         succeed(
@@ -45,6 +45,7 @@ def test_private_pages_stay_private_when_each_card_is_flashed_in_turn(tmp_path: 
         for guest in bench.guests:
             guest.kill()
             guest.insert(card)
+            set_long_timeouts(guest, "")
             guest.start("-device", "i6300esb", "-action", "watchdog=reset")
             guest.boot(BOOT)
             bench.wait_until(all_are_private, "the new card has the private page", BOOT)
