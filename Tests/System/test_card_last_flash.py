@@ -25,6 +25,10 @@ pytestmark = pytest.mark.card
 ANN = {"Authorization": "Basic " + base64.b64encode(b"ann:plum").decode()}
 
 
+def entry(guest: Guest) -> str:
+    return guest.run("cat /data/apps/guestbook/entry")
+
+
 @pytest.mark.longest(7200)
 def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
     if not os.environ.get("OLD_IMAGE"):
@@ -54,11 +58,13 @@ def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
 
         def serves(guest: Guest) -> bool:
             assert "for ann" not in page(guest, "/private/")
-            return "public" in page(guest) and '"starts"' in page(guest, "/guestbook/")
+            # Another card's copy of the app could answer.
+            has_program = guest.run("test -x /var/lib/bramble/apps/guestbook/current/run; echo $?") == "0"
+            return "Our own page" in page(guest) and has_program and '"starts"' in page(guest, "/guestbook/")
 
         succeed(
             first,
-            "mkdir -p /tmp/site/private /tmp/book && echo public >/tmp/site/index.html"
+            "mkdir -p /tmp/site/private /tmp/book && echo Our own page >/tmp/site/index.html"
             " && echo for ann >/tmp/site/private/index.html && bramble publish /tmp/site"
             f" && echo {base64.b64encode(PROGRAM.encode()).decode()} | base64 -d >/tmp/book/run"
             " && chmod +x /tmp/book/run && bramble app publish guestbook /tmp/book",
@@ -85,6 +91,9 @@ def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
             reach(guest)
             restore = block("pis.md", "--assign").replace("bramble-4f1c2d", guest.run("hostname"))
             owner.paste(f"cp {guest.port}.tar old-pi.tar\n{restore}")
+            bench.wait_until(lambda guest=guest: entry(guest) == guest.port, "its app's state is back", BOOT)
         for guest in bench.guests:
-            assert guest.run("cat /data/apps/guestbook/entry") == guest.port and slots(guest)["slot"] == "a"
-        assert bench.http("/private/", floating, headers=ANN, timeout=60).body == b"for ann\n"
+            assert entry(guest) == guest.port and slots(guest)["slot"] == "a"
+        bench.wait_until(
+            lambda: bench.http("/private/", floating, headers=ANN, timeout=60).body == b"for ann\n", "ann gets in", BOOT
+        )
