@@ -252,9 +252,9 @@ bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies besid
 bench-dashboard: setup-bench $(MEASURED) ## the dashboard: change to screen, CPU and memory, four minutes (NODES=50 RUNS=10; OLD=file: idle beside it)
 	@exec $(BENCH) Tests/Lab/bench_dashboard.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
 
-bench-boot: setup-qemu ## the image's start, memory and writes beside a stock Debian 13 with nginx, an hour (RUNS=3 MINUTES=20)
+bench-boot: setup-qemu $(if $(BRAMBLE),,program) ## the image's start, memory and writes beside a stock Debian 13 with nginx, an hour (RUNS=3 MINUTES=20)
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image
-	@exec $(AS_ROOT) env PATH="$$PATH" PYTHONDONTWRITEBYTECODE=1 $(PYTHON) Tests/System/bench_boot.py \
+	@exec $(LAB) PATH="$$PATH" IMAGE="$(IMAGE)" $(PYTHON) Tests/System/bench_boot.py \
 	    $(if $(RUNS),--runs $(RUNS)) $(if $(MINUTES),--minutes $(MINUTES))
 
 # The curves of the cluster's size, in virtual time.
