@@ -5,7 +5,8 @@ import json
 import time
 
 import pytest
-from cluster_settings import SHARED, add_pages, run, statuses, warnings
+from alert_services import inline_table, stand_ins
+from cluster_settings import SHARED, add_pages, config, run, statuses, warnings
 from dashboard_access import PLACEHOLDER
 from lab import FLOATING, Lab
 from programs import SETTINGS, Program, well
@@ -138,9 +139,11 @@ def test_a_rollback_starts_the_other_slots_and_blocks_the_version():
 
 
 def test_the_last_node_in_service_waits_for_the_owner():
-    with Lab(2, SHARED) as lab, cards(lab, lab.nodes[0]) as (card,):
+    with Lab(2, SHARED) as lab, cards(lab, lab.nodes[0]) as (card,), stand_ins(lab.client) as services:
         start(lab, [card])
         without_slots = lab.nodes[1]
+        config(card.node, "set", "alerts.delay", "1s")
+        config(card.node, "set", "alert.json", inline_table(services.fields("json")))
         assert run(without_slots, "drain").returncode == 0
         lab.wait_until(lambda: any(m["draining"] for m in card.node.status().report["cluster"]["members"]), "drained")
         with visitor(lab):
@@ -148,6 +151,7 @@ def test_the_last_node_in_service_waits_for_the_owner():
             assert "down while n1 restarts" in wait_state(lab, "asking")["message"]
             assert "bramble update continue" in warnings(card.node)
             lab.stays_true(lambda: not card.sent("install"), "nothing is installed", 10)
+            lab.wait_until(lambda: ("update_available", "2.0", "raised") in services.events(), "an alert says so", 120)
 
             # Another node in service answers the question, too.
             assert run(without_slots, "resume").returncode == 0

@@ -43,7 +43,7 @@ public struct AlertSubject: Hashable, Comparable, Sendable {
 
     /// The way in which it fails.
     public let kind: Kind
-    /// The ID of the node or home, the name of the app, source or mirror, or the available version; otherwise empty.
+    /// The ID of the node or home, the name of the app, source or mirror, or which update waits; otherwise empty.
     public let id: String
 
     /// Creates a subject.

@@ -191,7 +191,7 @@ final class UpdateJob: Job {
 
     func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
         guard snapshot.node?.records[UpdatePlan.key] != nil else { return [] }
-        return report(snapshot)?.alertCondition.map { [$0] } ?? []
+        return report(snapshot)?.alertConditions ?? []
     }
 
     private func report(_ snapshot: DaemonState.Snapshot) -> UpdateReport? {

@@ -4,9 +4,9 @@ internal import Settings
 internal import Updates
 internal import Wire
 
-/// Presents a rollout: as status, warnings, metrics and the condition of the alert.
+/// Presents a rollout: as status, warnings, metrics and the conditions of alerts.
 struct UpdateReport {
-    /// The delay factor for a step that fails and is repeated.
+    /// The delay factor for a step that fails and is repeated, and for a question that the owner may be answering.
     private static let retryFactor = 20
 
     let summary: RolloutSummary
@@ -39,16 +39,29 @@ struct UpdateReport {
         case .failed where !isDismissed:
             return [TerminalText.escape("The \(name) has failed. \(reason) \(Self.failureAdvice)")]
         case .needsConsent:
-            return [
-                TerminalText.escape("The \(name) waits for you. \(reason) To go on, run `bramble update continue`.")
-            ]
+            return [TerminalText.escape("The \(name) waits for you. \(reason) \(Self.consentAdvice)")]
         default: return []
         }
     }
 
-    /// Nil before the first update.
-    var alertCondition: AlertCondition? {
-        guard let plan = summary.plan else { return nil }
+    /// Empty before the first update.
+    var alertConditions: [AlertCondition] {
+        guard let plan = summary.plan else { return [] }
+        return [failureCondition(of: plan)] + [waitingCondition(of: plan)].compactMap { $0 }
+    }
+
+    /// An update that started without the owner, as in a linked home, must not wait unnoticed.
+    private func waitingCondition(of plan: UpdatePlan) -> AlertCondition? {
+        guard !plan.isRollback, summary.state == .needsConsent || summary.state == .waiting else { return nil }
+        let needsConsent = summary.state == .needsConsent
+        // Each plan and each cause gets its own alert.
+        return AlertCondition(
+            AlertSubject(.updateAvailable, "\(summary.state.rawValue)-\(plan.id)"), name: plan.version.text,
+            .failing(delayFactor: needsConsent ? Self.retryFactor : UpdateFeedReport.overdueFactor),
+            detail: "Its update waits. \(summary.reason ?? "")" + (needsConsent ? " \(Self.consentAdvice)" : ""))
+    }
+
+    private func failureCondition(of plan: UpdatePlan) -> AlertCondition {
         var condition = AlertCondition(AlertSubject(.update, ""), name: target ?? plan.version.text, .ok)
         if summary.state == .failed, !isDismissed {
             (condition.state, condition.detail) = (
@@ -74,6 +87,7 @@ struct UpdateReport {
         page.addGauge("bramble_system_trial", "Whether that system is unconfirmed.", system.isTrial ? 1 : 0)
     }
 
+    private static let consentAdvice = "To go on, run `bramble update continue`."
     private static let failureAdvice = "No other node will try it. `bramble update cancel` clears this message."
 
     /// The version that the plan leads to.

@@ -11,7 +11,7 @@ struct UpdateFeedReport {
     /// After so many failures in a row, the backoffs add up to about a day.
     private static let failuresForAlert = 14
     /// A version that installs itself is only announced if it still waits after 25 hours, at the default delay.
-    private static let overdueFactor = 3000
+    static let overdueFactor = 3000
 
     /// A later version that a card needs, and that is neither blocked nor refused.
     let available: UpdateFeedState.Offer?
