@@ -123,4 +123,22 @@ struct HomeTests {
         cluster.settle()
         #expect(cluster.versions == ["1", "1"])
     }
+
+    @Test("the last node in service follows without consent only if it is alone, and in its window", arguments: [1, 2])
+    func followsUnattended(count: Int) throws {
+        let cluster = try TestCluster(count)
+        for card in cluster.cards.dropFirst() { card.member.presence = .gone }
+        var report = HomeReport()
+        report.finished = try bundle("2")
+        cluster.otherHomes = [.init(id: 9, name: "Attic", report: report, isReachable: true)]
+        cluster.settle()
+        #expect(cluster.summary.state == .needsConsent)
+        cluster.mayInstallUnattended = true
+        cluster.settle()
+        #expect(cluster.summary.state == (count == 1 ? .finished : .needsConsent))
+        // The owner's own command still asks.
+        try cluster.update(to: "3")
+        cluster.settle()
+        #expect(cluster.summary.state == .needsConsent)
+    }
 }

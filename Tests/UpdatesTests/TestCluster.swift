@@ -41,6 +41,7 @@ final class TestCluster {
     let cards: [Card]
     var replica = RecordReplica(node: NodeID(high: 0, low: 0), keyFingerprint: 1)
     var otherHomes: [HomeReports.Other] = []
+    var mayInstallUnattended = false
     private(set) var homeReport: HomeReport?
     private(set) var now = Instant.zero
     private var planCount: UInt64 = 0
@@ -61,6 +62,7 @@ final class TestCluster {
             worker: cards.first { $0.member.presence == .alive }?.member.id, system: card.system)
         (view.isDrainFinished, view.trialEndsAt) = (card.member.isDraining, card.trialEndsAt)
         view.homes = otherHomes.isEmpty ? nil : HomeReports(id: 5, own: homeReport, others: otherHomes)
+        view.mayInstallUnattended = mayInstallUnattended
         return view
     }
 

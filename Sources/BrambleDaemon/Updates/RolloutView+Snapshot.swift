@@ -1,7 +1,9 @@
 internal import Balancing
+internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import ReverseProxy
+internal import Settings
 internal import Updates
 internal import Wire
 
@@ -28,6 +30,10 @@ extension RolloutView {
             node: ownID, members: members + unseen, records: node.records,
             isSynced: node.siteAccess != .awaitingPeers && !node.hasUnsyncedPeers, worker: worker, system: system)
         healthyApps = Set(snapshot.apps.health(on: ownID).filter(\.value).keys)
+        let settings = snapshot.configuration.update
+        mayInstallUnattended =
+            settings.installs && !settings.feedURL.isEmpty
+            && (settings.window.map { WallClock.minuteOfDay().map($0.contains) ?? false } ?? true)
     }
 }
 

@@ -29,6 +29,7 @@ struct Coordinator: Sendable {
             return actions.changes.append(changes)
         }
         guard let plan = cluster.records.plan else { return }
+        if let consent = Self.unattendedConsent(to: plan, cluster) { actions.changes.append(consent) }
         for node in awaited where hasTimedOut(goneSince[node]) {
             Self.giveUp(on: node, cluster, into: &actions.changes)
         }
@@ -89,11 +90,21 @@ struct Coordinator: Sendable {
         let blocked = others.flatMap(\.report.blocked).map(\.version)
         for bundle in others.filter(\.isReachable).compactMap(\.report.finished).sorted(by: { $0.version > $1.version })
         where !blocked.contains(bundle.version) && cluster.records.plan.map({ $0.version < bundle.version }) ?? true {
-            let id = Checksum64.of(bundle.digest.utf8)
+            let id = followedPlanID(for: bundle)
             let changes = try? UpdateCommands(cluster).update(to: bundle, id: id, allowsDowntime: false, retries: false)
             if let changes { return changes }
         }
         return nil
+    }
+
+    private static func followedPlanID(for bundle: UpdateBundle) -> UInt64 { Checksum64.of(bundle.digest.utf8) }
+
+    /// Allows the downtime of a single node that follows another home. `[update] install` is the owner's consent.
+    private static func unattendedConsent(to plan: UpdatePlan, _ cluster: ClusterView) -> RecordChanges? {
+        guard cluster.view.mayInstallUnattended, cluster.view.members.count == 1,
+            plan.id == plan.bundle.map(followedPlanID), cluster.records.planWithDowntime != plan.id
+        else { return nil }
+        return try? UpdateCommands(cluster).allowDowntime()
     }
 
     /// Returns a block if another home has blocked the plan's version, or was lost while it installed it.

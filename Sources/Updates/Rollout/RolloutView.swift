@@ -57,6 +57,8 @@ public struct RolloutView: Sendable {
     public var percent = 0
     /// The reports of the homes; nil if no other home is linked.
     public var homes: HomeReports?
+    /// Whether the owner has asked for unattended updates (`[update] install`), and their window is open.
+    public var mayInstallUnattended = false
 
     /// Creates a view. Set the other properties afterwards.
     public init(
