@@ -138,6 +138,15 @@ def test_a_rollback_starts_the_other_slots_and_blocks_the_version():
         lab.wait_until(lambda: any(card.system.version == "2.0" for card in all_cards), "it is tried again", ONE_NODE)
 
 
+def test_cards_with_different_versions_are_reported_until_an_update_starts():
+    with Lab(2, SHARED) as lab, cards(lab) as all_cards:
+        all_cards[0].slots["a"] = System("2.0")
+        start(lab, all_cards)
+        assert "different versions: 2.0 on n1; 1.0 on n2." in warnings(lab.nodes[1])
+        order(lab.nodes[1], "2.0")
+        lab.wait_until(lambda: "different versions" not in warnings(lab.nodes[1]), "the warning ends")
+
+
 def test_the_last_node_in_service_waits_for_the_owner():
     with Lab(2, SHARED) as lab, cards(lab, lab.nodes[0]) as (card,), stand_ins(lab.client) as services:
         start(lab, [card])

@@ -73,6 +73,23 @@ struct CommandTests {
         #expect(cluster.versions == ["2"] && cluster.summary.blocked.isEmpty)
     }
 
+    @Test("a card that has missed an update is reported once no plan brings it that version")
+    func mixedVersions() throws {
+        let cluster = try TestCluster(3)
+        cluster.cards[2].member.presence = .gone
+        try cluster.update()
+        try cluster.run(until: .done)
+        #expect(cluster.summary.mixedVersions.isEmpty)
+        cluster.settle()
+        #expect(cluster.versions == ["2", "2", "1"] && cluster.summary.mixedVersions.isEmpty)
+        try cluster.update(to: "3")
+        cluster.apply(try cluster.commands.cancel())
+        #expect(cluster.summary.mixedVersions.isEmpty)
+        cluster.cards[2].member.presence = .alive
+        cluster.settle()
+        #expect(cluster.summary.mixedVersions == [try version("2"): ["pi0", "pi1"], try version("1"): ["pi2"]])
+    }
+
     @Test("many failed updates leave a bounded number of records")
     func boundedRecords() throws {
         let cluster = try TestCluster(2)

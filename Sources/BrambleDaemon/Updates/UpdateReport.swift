@@ -40,8 +40,24 @@ struct UpdateReport {
             return [TerminalText.escape("The \(name) has failed. \(reason) \(Self.failureAdvice)")]
         case .needsConsent:
             return [TerminalText.escape("The \(name) waits for you. \(reason) \(Self.consentAdvice)")]
-        default: return []
+        default: return mixedVersionsWarning.map { [TerminalText.escape($0)] } ?? []
         }
+    }
+
+    private var mixedVersionsWarning: String? {
+        let versions = summary.mixedVersions.sorted { $0.key > $1.key }
+        guard let newest = versions.first?.key else { return nil }
+        let list = versions.map { "\($0.key) on \(HumanFormat.list($0.value))" }.joined(separator: "; ")
+        let canRollBack = summary.nodes.contains { $0.system?.version == newest && $0.system?.fallback != nil }
+        let advice =
+            if !summary.blocked.contains(where: { $0.version == newest }) {
+                "To make them the same, install the newest one with `bramble update`."
+            } else if canRollBack {
+                "The newest one is blocked. Install a later one, or run `bramble update rollback`."
+            } else {
+                "The newest one is blocked. Install a later one, or flash its cards again."
+            }
+        return "The cards run different versions: \(list). \(advice)"
     }
 
     /// Empty before the first update.

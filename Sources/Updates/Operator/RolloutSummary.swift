@@ -78,6 +78,8 @@ public struct RolloutSummary: Hashable, Sendable {
     public let nodes: [Node]
     /// The blocked versions, the newest first.
     public let blocked: [BlockedVersion]
+    /// The names of the running cards for each version, if the versions differ and no plan is going to change that.
+    public let mixedVersions: [SystemVersion: [String]]
 
     /// Describes a view. It reads `members`, `records` and `homes`, and `system` for a node without a record.
     public init(_ view: RolloutView) {
@@ -91,6 +93,16 @@ public struct RolloutSummary: Hashable, Sendable {
                 percent: step == .fetching || step == .installing ? Int(update?.percent ?? 0) : nil, detail: detail)
         }
         (state, reason) = Self.state(of: nodes, cluster)
+        let isActive = [.running, .waiting, .needsConsent].contains(state)
+        mixedVersions = isActive ? [:] : Self.mixedVersions(of: nodes, cluster)
+    }
+
+    private static func mixedVersions(of nodes: [Node], _ cluster: ClusterView) -> [SystemVersion: [String]] {
+        var names: [SystemVersion: [String]] = [:]
+        for node in nodes where cluster.isPresent(node.id) {
+            if let system = node.system, !system.isTrial { names[system.version, default: []].append(node.name) }
+        }
+        return names.count > 1 ? names : [:]
     }
 
     private static func state(of nodes: [Node], _ cluster: ClusterView) -> (State, String?) {

@@ -20,7 +20,8 @@ public enum UpdateRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .blocked(let block): "Version \(block.version) is blocked. \(block.reason)"
         case .busy(let node): "\(node) is in the middle of an update. Wait until it is back, or cancel the update."
         case .nothingToUpdate(let version): "No card needs version \(version). Nothing has changed."
-        case .nothingToRollBack: "No card has an earlier system to go back to. Nothing has changed."
+        case .nothingToRollBack:
+            "No card with the newest version has an earlier system to go back to. Nothing has changed."
         case .nothingRunning: "No update is running."
         }
     }

@@ -26,7 +26,7 @@ public struct SlotStatus: Hashable, Sendable {
     }
 
     /// The system that a rollback starts. A newer one in the other slot has failed or was never tried.
-    var fallback: SystemVersion? { other.flatMap { $0 < version ? $0 : nil } }
+    public var fallback: SystemVersion? { other.flatMap { $0 < version ? $0 : nil } }
 
     init(from reader: inout ByteReader) throws(DecodeError) {
         self.init(
