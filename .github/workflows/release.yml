@@ -18,9 +18,10 @@ jobs:
   release:
     runs-on: ubuntu-24.04
     timeout-minutes: 300
-    # The build needs Debian, and mounts file systems in its chroots.
+    # The build needs Debian, and mounts file systems in its chroots. This Swift selects the versions of the dependencies,
+    # so it must not be newer than the one in Debian sid, which compiles them.
     container:
-      image: swift:6.3-bookworm
+      image: swift:6.2-bookworm
       options: --privileged
     steps:
       - name: Install make
