@@ -25,7 +25,7 @@ def test_a_dropped_bundle_updates_all_nodes_and_a_rollback_can_be_cancelled(tmp_
             wait_for(dashboard, "No update is running.")
             expect(dashboard.button("Roll back")).to_have_count(0)
 
-            for name, words in {"bramble.img.xz": "for flashing a card", "foreign.raucb": "signature"}.items():
+            for name, words in {"bramble.img.xz": "for flashing a card", "foreign.raucb": "from a key"}.items():
                 (tmp_path / name).write_bytes(bundle("2.0", key=b"another key"))
                 drop(dashboard, tmp_path / name)
                 expect(dashboard.main.locator(".upload")).to_contain_text(words)
