@@ -30,10 +30,7 @@ extension RolloutView {
             node: ownID, members: members + unseen, records: node.records,
             isSynced: node.siteAccess != .awaitingPeers && !node.hasUnsyncedPeers, worker: worker, system: system)
         healthyApps = Set(snapshot.apps.health(on: ownID).filter(\.value).keys)
-        let settings = snapshot.configuration.update
-        mayInstallUnattended =
-            settings.installs && !settings.feedURL.isEmpty
-            && (settings.window.map { WallClock.minuteOfDay().map($0.contains) ?? false } ?? true)
+        mayInstallUnattended = snapshot.configuration.update.allowsInstall(atMinuteOfDay: WallClock.minuteOfDay())
     }
 }
 

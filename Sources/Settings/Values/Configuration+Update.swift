@@ -19,6 +19,13 @@ extension Configuration {
 
         /// The window as in the configuration file.
         public var windowText: String { Self.format(window) }
+
+        /// Whether an update may start without a command at a local time, which is nil while the clock isn't set.
+        public func allowsInstall(atMinuteOfDay minute: Int?) -> Bool {
+            guard installs, !feedURL.isEmpty else { return false }
+            guard let window else { return true }
+            return minute.map(window.contains) ?? false
+        }
     }
 }
 

@@ -24,7 +24,7 @@ struct UpdateFeedPolicyTests {
         policy = FeedPolicy(systems: [SlotStatus(version: old, compatible: "pi")], nodeCount: 3, servingCount: 3)
         var (state, settings) = (UpdateFeedState(nil, url: Self.url), Configuration.Update())
         state.offers = [.init(version: "1.10", compatible: "pi", digest: Self.digest)]
-        settings.installs = true
+        (settings.feedURL, settings.installs) = (Self.url, true)
         self.state = state
         self.settings = settings
     }
@@ -60,6 +60,13 @@ struct UpdateFeedPolicyTests {
         #expect(installs(policy, at: nil, always))
         let report = UpdateFeedReport(state, settings: settings, policy: policy, minuteOfDay: nil)
         #expect(report.problem?.contains("the clock isn't set") == true)
+    }
+
+    @Test("install has no effect without a feed")
+    func installWithoutFeed() {
+        var withoutFeed = settings
+        withoutFeed.feedURL = ""
+        #expect(settings.allowsInstall(atMinuteOfDay: 300) && !withoutFeed.allowsInstall(atMinuteOfDay: 300))
     }
 
     @Test("it never takes the last node of several, but restarts a single Pi")

@@ -67,9 +67,8 @@ struct FeedPolicy {
     func mayInstall(_ version: SystemVersion, for compatible: String, settings: Configuration.Update, minuteOfDay: Int?)
         -> Bool
     {
-        settings.installs
+        settings.allowsInstall(atMinuteOfDay: minuteOfDay)
             && obstacle(to: version, for: compatible, window: settings.window, minuteOfDay: minuteOfDay) == nil
-            && (settings.window.map { $0.contains(minuteOfDay ?? 0) } ?? true)
     }
 
     private func isPlanned(_ version: SystemVersion, for compatible: String) -> Bool {
