@@ -189,5 +189,5 @@ def test_a_cluster_without_cards_contacts_nobody(single):
         single.start()
         node = single.wait_formed()
         config(node, "set", "update.from", server.feed)
-        wait_warning(node, "[update] from does nothing")
+        wait_warning(node, "update.from does nothing")
         single.stays_true(lambda: not server.requests and not server.signed, "it doesn't look", QUIET)

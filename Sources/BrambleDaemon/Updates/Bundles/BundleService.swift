@@ -98,7 +98,7 @@ final class BundleService: Job {
         do {
             return try await UpdateFeed.read(url, client: .forDaemon(idleTimeout: Self.idleTimeout))
         } catch {
-            throw BundleError(.unavailable, "The URL in [update] from can't be read: \(error). Check that setting.")
+            throw BundleError(.unavailable, "The URL in update.from can't be read: \(error). Check that setting.")
         }
     }
 
@@ -129,7 +129,10 @@ final class BundleService: Job {
         let snapshot = context.daemonState.snapshot
         let url = snapshot.configuration.update.feedURL
         guard !url.isEmpty else {
-            throw BundleError(.failed, "[update] from isn't set. Set it, or name the file or the URL of a bundle.")
+            throw BundleError(
+                .failed,
+                "update.from isn't set. Name the file or the URL of a bundle, or run `bramble config set update.from URL`."
+            )
         }
         guard let policy = snapshot.node.map(FeedPolicy.init), !policy.systems.isEmpty else { throw .noCard }
         let (version, bundles) = try policy.offer(in: try await readFeed(url))

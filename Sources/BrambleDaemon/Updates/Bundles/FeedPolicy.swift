@@ -36,14 +36,14 @@ struct FeedPolicy {
     /// Returns the feed's version, and its bundles for the hardware of the cards.
     func offer(in feed: UpdateFeed) throws(BundleError) -> (version: SystemVersion, bundles: [UpdateFeed.Bundle]) {
         guard let version = SystemVersion(feed.version) else {
-            throw BundleError(.unavailable, "The \"version\" in the file that [update] from names is invalid.")
+            throw BundleError(.unavailable, "The \"version\" in the file at update.from is invalid.")
         }
         let hardware = Set(systems.map(\.compatible)).sorted()
         let bundles = hardware.compactMap { name in feed.bundles.first { $0.compatible == name } }
         guard !bundles.isEmpty else {
             throw BundleError(
                 .unavailable,
-                "The file that [update] from names has no bundle for \(HumanFormat.list(hardware, "or")). Check that setting."
+                "The file at update.from has no bundle for \(HumanFormat.list(hardware, "or")). Check that setting."
             )
         }
         return (version, bundles)
@@ -59,7 +59,7 @@ struct FeedPolicy {
             return "It waits for the update that is running."
         }
         if servingCount < min(2, max(1, nodeCount)) { return "It waits, because too few nodes serve the site." }
-        if window != nil, minuteOfDay == nil { return "It waits for [update] window, but the clock isn't set." }
+        if window != nil, minuteOfDay == nil { return "It waits for update.window, but the clock isn't set." }
         return nil
     }
 

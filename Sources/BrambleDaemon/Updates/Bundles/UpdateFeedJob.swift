@@ -33,7 +33,7 @@ final class UpdateFeedJob: Job {
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
         guard !isCard, UpdateFeedReport(snapshot)?.hasCards == false else { return }
         report.warnings.append(
-            "[update] from does nothing, because no node that is running is a card with two system slots. A node "
+            "update.from does nothing, because no node that is running is a card with two system slots. A node "
                 + "with the package gets its updates from apt.")
     }
 
