@@ -212,6 +212,15 @@ def test_a_program_that_was_started_by_hand_is_named_as_the_cause(single, progra
         assert done.returncode == 0 and ask(single)["app"] == "one", done
 
 
+def test_publish_waits_for_a_slow_daemon(single, program):
+    with cluster(single) as node:
+        folder = program("one")
+        node.hang()
+        threading.Timer(5, node.resume).start()
+        done = publish(node, folder)
+        assert done.returncode == 0, done
+
+
 def test_what_is_no_program_is_refused(single, program, tmp_path):
     with cluster(single) as node:
         (tmp_path / "empty").mkdir()

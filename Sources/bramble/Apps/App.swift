@@ -80,8 +80,9 @@ struct App: ParsableCommand {
 
         func run() async throws {
             let host = try App.pseudoHost(for: name)
-            let app = try RolloutMonitor.fetchApp(name, from: options.client)
-            let (previousRelease, allApps) = (app.release, (try? options.client.status())?.apps ?? [])
+            let client = RolloutMonitor.client(for: options)
+            let app = try RolloutMonitor.fetchApp(name, from: client)
+            let (previousRelease, allApps) = (app.release, (try? client.status())?.apps ?? [])
             if let conflict = app.portConflict(among: allApps) {
                 Output.writeDiagnostic("bramble: \(conflict)")
                 throw ExitCode(1)
@@ -114,7 +115,7 @@ struct App: ParsableCommand {
                     : Output.writeMessage("The nodes change to it one after the other.")
             }
             try RolloutMonitor(
-                name: name, previousRelease: previousRelease, timeout: timeout, json: json, client: options.client
+                name: name, previousRelease: previousRelease, timeout: timeout, json: json, client: client
             )
             .waitForRollout(String(release.prefix(8)))
         }
@@ -195,7 +196,8 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let previousRelease = try RolloutMonitor.fetchApp(name, from: options.client).release
+            let client = RolloutMonitor.client(for: options)
+            let previousRelease = try RolloutMonitor.fetchApp(name, from: client).release
             try options.execute(
                 .rollBack(release: release, site: App.pseudoHost(for: name)), json: json, defaultMessage: "going back",
                 isQuiet: json && !noWait)
@@ -203,11 +205,9 @@ struct App: ParsableCommand {
             // Wait until the nodes have agreed on the release to run.
             let deadline = ContinuousClock.now + .seconds(20)
             while ContinuousClock.now < deadline {
-                if let release = try RolloutMonitor.fetchApp(name, from: options.client).release,
-                    release != previousRelease
-                {
+                if let release = try RolloutMonitor.fetchApp(name, from: client).release, release != previousRelease {
                     let monitor = RolloutMonitor(
-                        name: name, previousRelease: previousRelease, timeout: 600, json: json, client: options.client)
+                        name: name, previousRelease: previousRelease, timeout: 600, json: json, client: client)
                     return try monitor.waitForRollout(release)
                 }
                 usleep(250_000)

@@ -15,6 +15,11 @@ struct RolloutMonitor {
     let json: Bool
     let client: ControlClient
 
+    /// Returns a client with a long timeout. A node that is starting an app can take seconds to answer.
+    static func client(for options: DaemonOptions) -> ControlClient {
+        ControlClient(path: options.controlPath, timeout: .seconds(30))
+    }
+
     /// Fetches an app's status from the local daemon. The command exits with 1 if there is no such app.
     static func fetchApp(_ name: String, from client: ControlClient) throws -> AppStatus {
         let apps = try client.requireStatus().apps ?? []
