@@ -35,7 +35,8 @@ public struct UpdateProgress: Sendable {
         case .failed, .cancelled: outcome = .failed(TerminalText.escape(UpdateText.headline(status)))
         }
         // Until the rollout begins, the entries are those of the previous one.
-        guard status.state != .downloading, status.state.isActive || last != nil else { return [] }
+        guard status.state != .downloading, !UpdateText.hasFailedToStart(status), status.state.isActive || last != nil
+        else { return [] }
         let known = last?.state == .downloading ? [] : last?.nodes ?? []
         var lines = status.nodes.compactMap { node -> String? in
             guard node.phase != .idle, node.phase != .waiting,

@@ -18,6 +18,7 @@ public enum UpdateText {
         var notes = status.nodes.compactMap { node in
             node.detail.flatMap { status.message?.contains($0) == true ? nil : "\(node.name): \($0)" }
         }
+        if hasFailedToStart(status) { notes.append("`sudo bramble update cancel` clears this message.") }
         notes += status.blocked.map { "Version \($0.version) is blocked. \($0.reason)" }
         if let version = status.available, !status.state.isActive {
             notes.append("Version \(version) is available. To install it, run `sudo bramble update`.")
@@ -34,7 +35,7 @@ public enum UpdateText {
 
     /// The state in full sentences, not escaped.
     public static func headline(_ status: UpdateStatus) -> String {
-        let name = (status.isRollback ? "The rollback" : "The update") + (status.version.map { " to \($0)" } ?? "")
+        let name = "The " + name(of: status)
         let first =
             switch status.state {
             case .idle: "No update is running."
@@ -42,11 +43,28 @@ public enum UpdateText {
             case .running, .unknown: "\(name) is running. Don't unplug the Pis."
             case .asking: "\(name) waits for you."
             case .done: "\(name) is done."
+            case .failed where hasFailedToStart(status): "The update didn't start."
             case .failed: "\(name) has failed."
             case .cancelled: "\(name) was cancelled."
             }
         let answer = status.state == .asking ? howToAnswer : nil
         return [first, status.message, answer].compactMap { $0 }.joined(separator: " ")
+    }
+
+    /// The escaped text before the question whether the last healthy node may restart.
+    public static func confirmation(_ status: UpdateStatus) -> String {
+        let effect = status.isRollback ? "The current version will be blocked." : nil
+        let sentences = ["The \(name(of: status)) waits for you.", effect, status.message]
+        return TerminalText.escape(sentences.compactMap { $0 }.joined(separator: " "))
+    }
+
+    /// Whether an update has failed before its rollout began. The nodes' entries are then those of another rollout.
+    static func hasFailedToStart(_ status: UpdateStatus) -> Bool {
+        status.state == .failed && status.version == nil && !status.isRollback
+    }
+
+    private static func name(of status: UpdateStatus) -> String {
+        (status.isRollback ? "rollback" : "update") + (status.version.map { " to \($0)" } ?? "")
     }
 
     private static let howToAnswer = "Run `sudo bramble update continue` or `sudo bramble update cancel`."
@@ -59,12 +77,12 @@ public enum UpdateText {
             let names = status.nodes.filter { $0.version == version }.map(\.name)
             return versions.count == 1 ? version : "\(version) on \(HumanFormat.list(names))"
         }
-        let name = (status.isRollback ? "the rollback" : "the update") + (status.version.map { " to \($0)" } ?? "")
+        let name = "the " + name(of: status)
         switch status.state {
         case .downloading: parts.append("downloading an update")
         case .running, .unknown: parts.append("\(name) is running, don't unplug the Pis")
         case .asking: parts.append("\(name) waits for you")
-        case .failed: parts.append("\(name) has failed")
+        case .failed: parts.append(hasFailedToStart(status) ? "the last update didn't start" : "\(name) has failed")
         case .idle, .done, .cancelled: break
         }
         if let version = status.available, !status.state.isActive { parts.append("\(version) is available") }
@@ -84,7 +102,7 @@ public enum UpdateText {
 
     static func words(for phase: UpdateStatus.Phase) -> String {
         switch phase {
-        case .idle: "running"
+        case .idle: "idle"
         case .unsupported: "has no slots"
         case .off: "doesn't answer"
         case .waiting: "waiting for its turn"

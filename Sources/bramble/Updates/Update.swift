@@ -9,10 +9,10 @@ struct Update: ParsableCommand {
         commandName: "update",
         abstract: "Update the system on all cards, or go back to the previous one.",
         discussion: """
-            Run it on any node. `bramble update --help` explains an update, and lists its options.
+            Run it on any node. `bramble help update install` explains an update, and lists its options.
 
             EXAMPLES
-              sudo bramble update bramble.raucb
+              ssh root@pi-oak.local bramble update - < bramble.raucb
               sudo bramble update https://example.org/bramble.raucb
               sudo bramble update status
               sudo bramble update rollback
@@ -68,7 +68,7 @@ struct Update: ParsableCommand {
             if noWait, [.downloading, .running].contains(status.state) { return try show(status, options) }
             if !options.json, status.state.isActive {
                 Output.writeMessage(
-                    "Started. The nodes continue if this command ends, as it does when this Pi restarts. "
+                    "The nodes continue if this command ends, as it does when this Pi restarts. "
                         + "`sudo bramble update status` shows how far they are.")
             }
             try UpdateMonitor(options: options).follow(from: status)
@@ -104,10 +104,11 @@ struct Update: ParsableCommand {
             abstract: "Let an update restart the last healthy node.",
             discussion: """
                 An update waits for this if no other node could serve the site. The site is down until the node is \
-                back.
+                back. This command ends at once.
 
                 EXAMPLES
                   sudo bramble update continue
+                  sudo bramble update continue && sudo bramble update status --wait
                 """)
 
         @OptionGroup var options: SettingsOptions

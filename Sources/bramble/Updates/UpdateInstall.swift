@@ -60,10 +60,8 @@ struct UpdateInstall: ParsableCommand {
             throw Output.report(ValidationError("\(error). Nothing was changed."))
         }
         defer { close(descriptor) }
-        let progress = ProgressLine()
-        progress.show("reading and verifying the bundle")
+        if !rollout.options.json { Output.writeMessage("Reading and verifying the bundle. This can take minutes.") }
         do throws(PublishClient.Failure) {
-            defer { progress.clear() }
             return try BundleClient(controlPath: rollout.options.daemon.controlPath).upload(descriptor)
         } catch {
             throw error.report()

@@ -36,7 +36,7 @@ struct UpdateMonitor {
         guard ConfirmationPrompt.isInteractive else {
             throw try failure(TerminalText.escape(UpdateText.headline(status)), status, code: 3)
         }
-        let isAllowed = ConfirmationPrompt.confirm(TerminalText.escape(status.message ?? ""), "Continue anyway?")
+        let isAllowed = ConfirmationPrompt.confirm(UpdateText.confirmation(status), "Continue anyway?")
         return try Update.send(UpdateRequest(isAllowed ? .proceed : .cancel), options)
     }
 

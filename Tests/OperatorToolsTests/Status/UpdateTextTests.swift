@@ -45,13 +45,34 @@ struct UpdateTextTests {
 
                 node  system  other slot  state
                 oak   1.0     -           failed
-                elm   1.0     -           running
+                elm   1.0     -           idle
 
                 Version 2.0 is blocked. It has failed.
                 Version 2.1 is available. To install it, run `sudo bramble update`.
 
                 """)
         #expect(UpdateText.summary(failed) == "1.0; the update to 2.0 has failed; 2.1 is available")
+    }
+
+    @Test("a refused download isn't reported as a failure of the installed system")
+    func refusedDownload() {
+        var refused = status(.failed, .done)
+        (refused.version, refused.message) = (nil, "The bundle was refused.")
+        var progress = UpdateProgress()
+        _ = progress.observe(status(.downloading, .done))
+        #expect(progress.observe(refused).isEmpty)
+        #expect(progress.outcome == .failed("The update didn't start. The bundle was refused."))
+        #expect(UpdateText.summary(refused) == "2.0; the last update didn't start")
+        #expect(UpdateText.report(refused, terminal: TerminalInfo()).contains("update cancel` clears"))
+    }
+
+    @Test("the question before a rollback names its target and the block")
+    func confirmation() {
+        var asking = status(.asking, .waiting, version: "1.0")
+        (asking.isRollback, asking.message) = (true, "The site would be down.")
+        #expect(
+            UpdateText.confirmation(asking)
+                == "The rollback to 1.0 waits for you. The current version will be blocked. The site would be down.")
     }
 
     @Test("each step is logged once, also across a restart of the daemon")

@@ -19,7 +19,7 @@
  * @type {Record<string, [string, import("../../ui/layout.js").Tone]>}
  */
 export const phases = {
-  idle: ["Running", "good"],
+  idle: ["Idle", "good"],
   unsupported: ["Has no slots", "neutral"],
   off: ["Doesn't answer", "warn"],
   waiting: ["Waiting for its turn", "neutral"],
@@ -51,6 +51,7 @@ export const busyNodes = (status) => status?.nodes.filter(({ phase }) => phase !
 export function titleOf({ state, version, rollback }) {
   if (state === "idle") return "No update is running.";
   if (state === "downloading") return "The update is being downloaded.";
+  if (state === "failed" && !version && !rollback) return "The update didn't start.";
   const verb = { asking: "waits for you", done: "is done", failed: "has failed", cancelled: "was cancelled" }[state] ?? "is running";
   return `The ${rollback ? "rollback" : "update"}${version ? ` to ${version}` : ""} ${verb}.`;
 }
