@@ -35,7 +35,12 @@ def test_the_manuals_commands_update_and_roll_back_through_a_restart_of_their_ow
         node, pc = card.node, shell_on(card.node, tmp_path)
         (tmp_path / "bramble.raucb").write_bytes(bundle("2.0"))
 
-        output = pc.paste(block("update.md", "update bramble.raucb"), {QUESTION: "y"})
+        pc.write("bin/ssh", '#!/bin/sh\nshift\nexec "$@"\n').chmod(0o755)
+        code, output = pc.try_to(block("update.md", "update - <"))
+        assert code == 3 and "Reading and verifying" in output
+        update(node, "cancel")
+
+        output = pc.paste(block("update.md", "update /var/tmp").replace("/var/tmp/", ""), {QUESTION: "y"})
         assert card.confirmed_version == "2.0"
         steps = ["would be down", "n1: installing", "This node doesn't answer", "n1: serving on trial", "2.0 is done."]
         assert sorted(steps, key=output.index) == steps
