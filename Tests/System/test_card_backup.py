@@ -23,7 +23,9 @@ def test_sticks_with_fat32_and_exfat_get_a_backup(tmp_path) -> None:
             guest.boot(BOOT)
             bench.wait_until(guest.status, "the daemon runs", BOOT)
             guest.run("bramble config set backup.to stick && bramble backup key && bramble backup key --saved", BOOT)
-            made = json.loads(guest.run("bramble backup now --json", BOOT))
+            said = guest.run("bramble backup now --json", BOOT)
+            assert said.startswith("{"), f"{kind}: {said}\n{guest.describe()}"
+            made = json.loads(said)
             assert made["name"] in guest.run("bramble backup list --json", BOOT)
             assert "/dev/sda" not in guest.run("cat /proc/mounts") and not failed_units(guest)
             guest.kill()
