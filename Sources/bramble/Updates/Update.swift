@@ -68,7 +68,7 @@ struct Update: ParsableCommand {
             if noWait, [.downloading, .running].contains(status.state) { return try show(status, options) }
             if !options.json, status.state.isActive {
                 Output.writeMessage(
-                    "The nodes continue if this command ends, as it does when this Pi restarts. "
+                    "This command ends when this Pi restarts, but the nodes go on. "
                         + "`sudo bramble update status` shows how far they are.")
             }
             try UpdateMonitor(options: options).follow(from: status)
