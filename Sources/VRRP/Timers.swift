@@ -12,6 +12,9 @@ public struct Timers: Hashable, Sendable {
     /// The shorter timeout that applies when liveness probes went unanswered for an interval: 2 · interval + skew. The
     /// probes replace the third missed advertisement.
     public let probedDownInterval: Duration
+    /// The shortest timeout, for unanswered probes on a link that has been steady: 1.5 · interval + half the priority's
+    /// skew + the rank's.
+    public let steadyDownInterval: Duration
 
     /// The cap on a Backup's rank (its position in the takeover order), so that the last one doesn't wait for several
     /// intervals.
@@ -25,10 +28,12 @@ public struct Timers: Hashable, Sendable {
     /// `rank` is the node's position among the Backups of equal priority: 0 takes over first.
     public init(interval centiseconds: UInt16, priority: UInt8, rank: Int = 0) {
         let nanoseconds = Int64(centiseconds) * 10_000_000
-        let skew = (256 - Int64(priority)) * nanoseconds / 256 + Int64(min(rank, Self.maxRank)) * nanoseconds / 8
+        let prioritySkew = (256 - Int64(priority)) * nanoseconds / 256
+        let skew = prioritySkew + Int64(min(rank, Self.maxRank)) * nanoseconds / 8
         self.interval = .nanoseconds(nanoseconds)
         self.skewTime = .nanoseconds(skew)
         activeDownInterval = .nanoseconds(3 * nanoseconds + skew)
         probedDownInterval = .nanoseconds(2 * nanoseconds + skew)
+        steadyDownInterval = .nanoseconds(3 * nanoseconds / 2 + skew - prioritySkew / 2)
     }
 }

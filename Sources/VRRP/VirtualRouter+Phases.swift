@@ -19,8 +19,10 @@ extension VirtualRouter {
         /// The Active node and the time of its latest advertisement; nil if unknown.
         private(set) var lastAdvertisement: (node: TieBreaker, at: Instant)?
         private var probeState = ProbeState.none
-        /// How much Active_Down_Interval is shortened because probing is possible: one interval, or zero.
+        /// How much Active_Down_Interval is shortened because probing is possible.
         private var timeoutReduction = Duration.zero
+        /// The part of `timeoutReduction` that is due to a steady link. It doesn't apply to a process that is only late.
+        private var steadyReduction = Duration.zero
         /// The Active node's interval in centiseconds.
         let interval: UInt16
         private var departure: Departure
@@ -35,11 +37,12 @@ extension VirtualRouter {
 
         init(
             waitingFrom now: Instant, interval: UInt16, priority: UInt8, rank: Int, resigned: Bool = false,
-            activeNode node: TieBreaker? = nil, canProbe: Bool = false
+            activeNode node: TieBreaker? = nil, canProbe: Bool = false, isSteady: Bool = false
         ) {
             let timers = Timers(interval: interval, priority: priority, rank: rank)
             if canProbe, !resigned, node != nil {
-                timeoutReduction = timers.activeDownInterval - timers.probedDownInterval
+                if isSteady { steadyReduction = timers.probedDownInterval - timers.steadyDownInterval }
+                timeoutReduction = timers.activeDownInterval - timers.probedDownInterval + steadyReduction
             }
             activeDownDeadline = now.advanced(
                 by: resigned ? timers.skewTime : timers.activeDownInterval - timeoutReduction)
@@ -56,11 +59,11 @@ extension VirtualRouter {
             guard departure == .none, let lastAdvertisement else { return nil }
             let interval = Timers.duration(of: interval)
             switch probeState {
-            // A high priority gives a short skew, so also wait 1.5 intervals: an advertisement may just be late.
+            // A high priority gives a short skew, so also allow for an advertisement that is just late.
             case .none:
                 return max(
                     activeDownDeadline.advanced(by: .zero - interval),
-                    lastAdvertisement.at.advanced(by: interval * 3 / 2))
+                    lastAdvertisement.at.advanced(by: interval + interval / (steadyReduction > .zero ? 4 : 2)))
             case .sent(let last):
                 let next = last.advanced(by: interval / 4)
                 return next < activeDownDeadline ? next : nil
@@ -96,7 +99,7 @@ extension VirtualRouter {
             guard departure == .none, probeState != .answered else { return }
             probeState = .unavailable
             activeDownDeadline = activeDownDeadline.advanced(by: timeoutReduction)
-            timeoutReduction = .zero
+            (timeoutReduction, steadyReduction) = (.zero, .zero)
         }
 
         /// How late an advertisement from `node` is. Nil if the previous one came from another node, or if a local
@@ -110,7 +113,7 @@ extension VirtualRouter {
         mutating func recordProbeAnswer(extendingBy gracePeriod: Duration) {
             guard case .sent = probeState, departure == .none else { return }
             probeState = .answered
-            activeDownDeadline = activeDownDeadline.advanced(by: gracePeriod)
+            activeDownDeadline = activeDownDeadline.advanced(by: steadyReduction + gracePeriod)
         }
 
         /// The reason to report if the Active_Down timer expires now.

@@ -51,13 +51,12 @@ extension VirtualRouter {
             jitter = JitterEstimator()
         }
         if let delay = backup.advertisementDelay(of: sender, at: now) {
-            jitter.record(delay, base: configuration.gracePeriod)
+            jitter.record(delay, interval: Timers.duration(of: backup.interval), base: configuration.gracePeriod)
         }
         phase = .backup(
             Backup(
                 waitingFrom: now, interval: interval, priority: priority, rank: rank, resigned: resigned,
-                activeNode: sender,
-                canProbe: isProbingEnabled))
+                activeNode: sender, canProbe: isProbingEnabled, isSteady: jitter.isSteady))
         return []
     }
 
@@ -113,7 +112,7 @@ extension VirtualRouter {
         guard case .active(var active) = phase else { return [] }
         let hasCompetingClaim = received.map { $0.priority != Advertisement.resignationPriority } ?? false
         let stallDuration = active.lastAdvertisedAt.duration(to: now)
-        // A pause counts as a stall once it is as long as the Backups' shortest takeover timeout.
+        // A pause counts as a stall once it is as long as the Backups' takeover timeout.
         guard stallDuration >= (isProbingEnabled ? ownTimers.probedDownInterval : ownTimers.activeDownInterval) else {
             // Another Active node's advertisement is the response to our query.
             return hasCompetingClaim && active.queriedAt != nil

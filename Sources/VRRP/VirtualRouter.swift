@@ -63,7 +63,8 @@ public import Wire
 /// certain, and a busy one not at all. Both are silent, but only the busy node's kernel answers a probe. The probe
 /// replaces the third missed advertisement, so two intervals plus the skew suffice, also in rows 7, 8, 15 and 30.
 /// Without probes the full Active_Down applies (37). The grace period adapts to how late earlier advertisements
-/// were, like TCP's retransmission timeout (Jacobson, 1988).
+/// were, like TCP's retransmission timeout (Jacobson, 1988). While they have all been punctual, probing starts at 1.25
+/// intervals, and `Timers.steadyDownInterval` applies.
 /// - **Process exits (27)** are detected through the lifeline, an idle TCP connection to the Active node that closes
 /// with its process. The Backups then take over by rank alone.
 /// - **Handover (28 to 30).** The successor claims before the holder releases, so the address is never unowned.

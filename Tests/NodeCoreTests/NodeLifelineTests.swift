@@ -63,7 +63,7 @@ struct NodeLifelineTests {
         var bench = try backup()
         let id = peer(bench)
         bench.call { node, now in node.lifelineClosed(id, at: now) }
-        bench.run(for: .milliseconds(50))
+        bench.run(for: .milliseconds(35))
         #expect(bench.state == .backup)
         bench.run(for: .milliseconds(50))
         #expect(bench.state == .active && bench.history.last?.reason == .activeSilent)
@@ -74,11 +74,11 @@ struct NodeLifelineTests {
         var bench = try backup()
         let id = peer(bench)
         _ = bench.take()
-        bench.run(for: .milliseconds(40))
+        bench.run(for: .milliseconds(30))
         #expect(Set(bench.take().asked) == [id])
         if answers { bench.call { node, now in node.livenessProbeSucceeded(id, at: now) } }
         bench.call { node, now in node.livenessProbeSucceeded(NodeID(high: 77, low: 7), at: now) }
-        bench.run(for: .milliseconds(20))
+        bench.run(for: .milliseconds(30))
         #expect(bench.state == (answers ? .backup : .active))
         bench.run(for: .milliseconds(50))
         #expect(bench.state == .active)
@@ -90,11 +90,11 @@ struct NodeLifelineTests {
     func cannotBeAsked(_ canAsk: Bool) throws {
         var bench = try backup()
         let id = peer(bench)
-        bench.run(for: .milliseconds(40))
+        bench.run(for: .milliseconds(30))
         #expect(Set(bench.take().asked) == [id])
         if !canAsk { bench.call { node, now in node.livenessProbeUnavailable(id, at: now) } }
         bench.call { node, now in node.livenessProbeUnavailable(NodeID(high: 77, low: 7), at: now) }
-        bench.run(for: .milliseconds(20))
+        bench.run(for: .milliseconds(30))
         #expect(bench.state == (canAsk ? .active : .backup))
         bench.run(for: .milliseconds(20))
         #expect(bench.state == .active && bench.history.last?.reason == .activeSilent)
@@ -112,7 +112,7 @@ struct NodeLifelineTests {
         #expect(bench.state == .backup)
         bench.call { node, now in node.lifelineClosed(NodeID(high: 77, low: 7), at: now) }
         bench.call { node, now in node.lifelineRefused(NodeID(high: 77, low: 7), at: now) }
-        bench.run(for: .milliseconds(20))
+        bench.run(for: .milliseconds(10))
         #expect(bench.state == .backup)
     }
 

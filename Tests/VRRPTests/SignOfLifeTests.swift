@@ -43,6 +43,21 @@ struct SignOfLifeTests {
         #expect(found.reason == (answers ? .activeHung : .activeSilent))
     }
 
+    @Test("on a steady link, only a silent machine is replaced sooner", arguments: [false, true])
+    func steady(_ answers: Bool) throws {
+        var (router, last) = backup(late: .zero, thenInTime: 50)
+        #expect(router.nextDeadline == last + .milliseconds(1250))
+        let found = try #require(takeOver(&router, after: last, answers: answers))
+        #expect(found.after == (answers ? down + Fixture.allowance : .milliseconds(1500) + Fixture.skew / 2))
+    }
+
+    @Test("after a lost advertisement, a link is steady again after 500 punctual ones", arguments: [499, 500])
+    func unsteady(_ count: Int) throws {
+        var (router, last) = backup(late: .seconds(1), thenInTime: count)
+        let found = try #require(takeOver(&router, after: last, answers: false))
+        #expect((found.after == down) == (count < 500))
+    }
+
     @Test("it allows for the lateness that it saw, in steps of half an allowance")
     func learns() throws {
         for (late, allowed) in [(100, 2000), (1500, 2000), (2001, 3000), (4000, 4000), (6900, 7000)] {
