@@ -16,8 +16,9 @@ public struct ExpiringStates<Key: Hashable & Sendable, Value: Sendable>: Sendabl
 
     /// When the oldest report expires; nil if there is none.
     public var nextExpiry: Instant? {
-        // Called for every datagram. A key path on a generic tuple would be instantiated on each call.
-        reports.values.min { $0.receivedAt < $1.receivedAt }?.receivedAt.advanced(by: lifetime)
+        // Called for every datagram. Iterating a generic dictionary looks up its metadata, even if it is empty.
+        guard !reports.isEmpty else { return nil }
+        return reports.values.min { $0.receivedAt < $1.receivedAt }?.receivedAt.advanced(by: lifetime)
     }
 
     /// Stores a report, or renews it.
