@@ -11,6 +11,8 @@ public struct ShareAnnouncement: Hashable, Sendable {
     public var distributesConnections = true
     /// Whether the node has stopped distributing connections, but still has some that others must forward to it.
     public var needsForwarding = false
+    /// Whether the node answers each advertisement with this announcement. Earlier versions answer only some.
+    public var acknowledgesAdvertisements = false
     /// The hash of the addresses and ports that the node serves, from ``hashEndpoints(of:ports:)``.
     public var endpointHash: UInt32 = 0
     /// The node's relative share of new connections: 0 for none, otherwise 1 to 100.
@@ -21,6 +23,10 @@ public struct ShareAnnouncement: Hashable, Sendable {
     public var services: [UInt16]
     /// The other nodes that this node forwards packets to, identified by ``shortID(of:)``.
     public var knownPeers: Set<UInt32> = []
+    /// From a holder: the nodes whose kernel has stopped answering. All nodes take them out of the ring.
+    public var lostPeers: Set<UInt32> = []
+    /// From a holder: the nodes whose daemon is silent while their kernel answers. All nodes keep them in the ring.
+    public var hungPeers: Set<UInt32> = []
 
     /// Creates an announcement.
     public init(isSharing: Bool, weight: UInt8, address: ShareAddress, services: [UInt16] = []) {
@@ -44,17 +50,29 @@ public struct ShareAnnouncement: Hashable, Sendable {
     /// The announcement in its wire format.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 24)
-        let flags = [isSharing, isBusy, distributesConnections, needsForwarding]
+        let flags = [isSharing, isBusy, distributesConnections, needsForwarding, acknowledgesAdvertisements]
         writer.writeInteger(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) })
         writer.writeInteger(weight)
         writer.writeBytes(address.ipv4?.bytes ?? [UInt8](repeating: 0, count: 4))
         writer.writeBytes(address.ipv6?.bytes ?? [UInt8](repeating: 0, count: 16))
         writer.writeInteger(UInt8(min(services.count, Self.maxServices)))
         for port in services.prefix(Self.maxServices) { writer.writeInteger(port) }
-        writer.writeInteger(UInt8(min(knownPeers.count, SharePlan.maxMembers)))
-        for peerID in knownPeers.sorted().prefix(SharePlan.maxMembers) { writer.writeInteger(peerID) }
+        Self.write(knownPeers, to: &writer)
         writer.writeInteger(endpointHash)
+        Self.write(lostPeers, to: &writer)
+        Self.write(hungPeers, to: &writer)
         return writer.bytes
+    }
+
+    private static func write(_ peers: Set<UInt32>, to writer: inout ByteWriter) {
+        writer.writeInteger(UInt8(min(peers.count, SharePlan.maxMembers)))
+        for peerID in peers.sorted().prefix(SharePlan.maxMembers) { writer.writeInteger(peerID) }
+    }
+
+    private static func readPeers(from reader: inout ByteReader) throws(DecodeError) -> Set<UInt32> {
+        var peers: Set<UInt32> = []
+        for _ in 0..<(try reader.readInteger(UInt8.self)) { peers.insert(try reader.readInteger()) }
+        return peers
     }
 
     /// Decodes a message, ignoring trailing bytes that a newer version may add.
@@ -72,9 +90,13 @@ public struct ShareAnnouncement: Hashable, Sendable {
             isSharing: flags & 1 != 0, weight: weight, address: ShareAddress(ipv4: ipv4, ipv6: ipv6), services: services
         )
         (announcement.isBusy, announcement.distributesConnections) = (flags & 2 != 0, flags & 4 != 0)
-        announcement.needsForwarding = flags & 8 != 0
-        for _ in 0..<(try reader.readInteger(UInt8.self)) { announcement.knownPeers.insert(try reader.readInteger()) }
+        (announcement.needsForwarding, announcement.acknowledgesAdvertisements) = (flags & 8 != 0, flags & 16 != 0)
+        announcement.knownPeers = try readPeers(from: &reader)
         announcement.endpointHash = try reader.readInteger()
+        // Earlier versions end here.
+        guard reader.readableBytes > 0 else { return announcement }
+        announcement.lostPeers = try readPeers(from: &reader)
+        announcement.hungPeers = try readPeers(from: &reader)
         return announcement
     }
 }

@@ -37,6 +37,8 @@ public struct SharePlan: Hashable, Sendable {
     public let node: NodeID
     /// The members in ring order, including the local node.
     public let members: [Member]
+    /// The former members with services whose machine has just been lost. Their clients are reset, not kept waiting.
+    public var lostProviders: [Member] = []
 
     /// Creates the plan of `node`, which must be one of `members`.
     public init(of node: NodeID, members: [Member]) {

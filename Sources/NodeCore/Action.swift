@@ -50,6 +50,11 @@ public enum Action: Sendable {
     /// Apply this load sharing plan for the floating addresses, or stop sharing if it is nil, then call
     /// `didApplySharePlan`. Existing connections continue.
     case applySharePlan(SharePlan?)
+    /// Accept the new web connections that would go to this node here, at once: applying a plan takes longer. With
+    /// `replaysSYNs`, also accept those whose SYN has been forwarded to it in vain.
+    case divertConnections(from: ShareAddress, replaysSYNs: Bool)
+    /// Send tickle ACKs to the clients of these connections of a lost node. `isRepeat` is false in the first round.
+    case tickle([ClientConnection], of: NodeID, isRepeat: Bool)
     /// Send a sealed datagram from a floating address that another node holds.
     case sendFrom(IPAddress, [UInt8], to: SocketAddress)
     /// Keep a lifeline open to exactly these nodes.

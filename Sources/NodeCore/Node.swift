@@ -54,6 +54,10 @@ public struct Node: Sendable {
     var rebalancer = AddressRebalancer()
     /// Load sharing for the floating addresses.
     var sharing = LoadSharingState()
+    /// Detects failed peers while this node holds an address.
+    var peerMonitor = PeerMonitor()
+    /// The long-lived client connections of all nodes.
+    var connections = ConnectionDirectory()
     var standardMode = StandardModeState()
     /// The DHCP lease state; nil if the cluster does not use DHCP.
     var leaseManager: LeaseManager?
@@ -105,6 +109,7 @@ public struct Node: Sendable {
     var ignored = IgnoreCounts()
     /// When `deadlineReached` was last called.
     var lastTickAt: Instant
+    var repeats = RepeatFilter()
 
     // MARK: Events
 
@@ -127,7 +132,10 @@ public struct Node: Sendable {
             if let reply { actions.append(.send(reply, to: .address(source))) }
             handleDuplicateNodeID(other, from: source.ip, at: now, into: &actions)
         case .message(let sender, let payload):
+            let hasRecovered = recordMessage(payload, from: sender.node, at: now)
             dispatch(payload, from: source, sender: sender, at: now, into: &actions)
+            let isRoutine = repeats.isRoutine(payload, from: sender.node, causing: actions, at: now)
+            if isRoutine, !hasRecovered, now < membership.nextDeadline { return actions }
         }
         gossipIfDue(at: now, into: &actions)
         reconcile(at: now, into: &actions)
@@ -163,6 +171,7 @@ public struct Node: Sendable {
         case MessageKind.shareAnnouncement: receiveShareAnnouncement(payload, sender: sender, at: now)
         case MessageKind.shareProbe: respondToShareProbe(from: sender, into: &actions)
         case MessageKind.shareProbeAck: receiveShareProbeAck(at: now, into: &actions)
+        case MessageKind.connections: receiveConnections(payload, sender: sender, at: now)
         case MessageKind.command:
             receiveCommand(payload, from: source, sender: sender, at: now, into: &actions)
         default: ignored.increment("unknown message kind")
@@ -174,6 +183,7 @@ public struct Node: Sendable {
     /// Derives the necessary actions from the node's whole state. Later steps depend on earlier ones.
     mutating func reconcile(at now: Instant, into actions: inout [Action]) {
         guard !isStopped else { return }
+        repeats.lastReconciledAt = now
         // The cluster's settings, and whether this node has them.
         reconcileSettings(at: now, into: &actions)
         // The cluster's release, and whether this node serves it.
@@ -190,11 +200,15 @@ public struct Node: Sendable {
         admitPendingAddresses(at: now, into: &actions)
         // The floating addresses that this node may hold, and its rank in the takeover order.
         reconcileRouters(at: now, into: &actions)
+        // The peers that have failed.
+        reconcilePeerMonitor(at: now)
         // The nodes that share the load of those addresses.
         reconcileSharing(at: now, into: &actions)
+        // The clients that wait for a lost node.
+        reconcileConnections(at: now, into: &actions)
         // Whether peers may use this node's apps.
         reconcileApps(at: now, into: &actions)
-        // The holders to monitor for a process exit.
+        // The nodes to monitor for a process exit.
         reconcileLifelines(into: &actions)
         // Whether an address should move to a less loaded node.
         rebalanceAddresses(at: now, into: &actions)
@@ -248,6 +262,8 @@ public struct Node: Sendable {
         consider(site.nextDeadline)
         consider(appsNextDeadline)
         consider(shareNextDeadline)
+        consider(peerMonitor.nextDeadline)
+        consider(connections.nextDeadline)
         consider(diagnosis.nextCheckAt.advanced(by: Self.gossipSlack))
         if lastTickAt < startupDelayEndsAt { consider(startupDelayEndsAt) }
         if lastTickAt < peerStatusDeadline { consider(peerStatusDeadline) }
@@ -268,6 +284,7 @@ public struct Node: Sendable {
         handleKeysDeadline(at: now, into: &actions)
         handlePairingDeadline(at: now, into: &actions)
         handleExitedHolders(at: now)
+        handlePeerMonitorDeadline(at: now, into: &actions)
         for index in routers.indices { handleRouterDeadline(index, at: now, into: &actions) }
         handleLeaseDeadline(at: now, into: &actions)
         diagnose(at: now, into: &actions)

@@ -106,7 +106,8 @@ struct SharePlanTests {
         ] {
             #expect(try ShareAnnouncement.decode(note.encoded[...]) == note)
             #expect(try ShareAnnouncement.decode((note.encoded + [1, 2, 3])[...]) == note)
-            for count in 0..<note.encoded.count {
+            // Earlier versions end before the two lists of failed peers.
+            for count in 0..<note.encoded.count where count != note.encoded.count - 2 {
                 #expect(throws: DecodeError.truncated) { try ShareAnnouncement.decode(note.encoded.prefix(count)) }
             }
         }

@@ -32,17 +32,15 @@ public final class EventFD: Sendable {
 
     /// Blocks until the eventfd is signalled (true) or the deadline passes (false), without clearing it.
     ///
-    /// For threads that wait for nothing else.
-    public func wait(until deadline: Instant) -> Bool {
+    /// For threads that wait for nothing else, or for one more descriptor: `other` being readable counts as a signal.
+    public func wait(until deadline: Instant, orReadable other: Int32? = nil) -> Bool {
+        // poll(2) skips a negative descriptor.
+        var descriptors = [event.rawValue, other ?? -1].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
         while true {
             let remaining = max(0, deadline.nanoseconds - MonotonicClock.now().nanoseconds)
-            var pollDescriptor = pollfd(fd: event.rawValue, events: Int16(POLLIN), revents: 0)
             // Round up, because waking early would cause a busy loop.
-            if poll(&pollDescriptor, 1, Int32(clamping: remaining / 1_000_000 + (remaining % 1_000_000 > 0 ? 1 : 0)))
-                > 0
-            {
-                return true
-            }
+            let milliseconds = Int32(clamping: remaining / 1_000_000 + (remaining % 1_000_000 > 0 ? 1 : 0))
+            if poll(&descriptors, 2, milliseconds) > 0 { return true }
             if remaining == 0 { return false }
         }
     }

@@ -30,7 +30,7 @@ public final class LifelineClient {
     }
 
     /// Coalesces probes, because several virtual routers with the same holder request one at about the same time.
-    private static let minProbeInterval = Duration.milliseconds(5)
+    private static let minProbeInterval = Duration.milliseconds(4)
 
     /// The peer's address. The TCP port number is the same as the UDP gossip port.
     public let address: SocketAddress

@@ -26,18 +26,9 @@ struct NetlinkMessage {
         return messages
     }
 
-    /// Parses the attributes after a fixed header of `size` bytes. If a type repeats, the last one wins.
+    /// Parses the attributes after a fixed header of `size` bytes.
     func attributes(after size: Int) -> [UInt16: ArraySlice<UInt8>] {
-        var remaining = payload.dropFirst(NetlinkMessage.aligned(size))
-        var attributes: [UInt16: ArraySlice<UInt8>] = [:]
-        while let length = remaining.hostInteger(UInt16.self, at: 0).map(Int.init), length >= 4,
-            length <= remaining.count
-        {
-            guard let type = remaining.hostInteger(UInt16.self, at: 2) else { break }
-            attributes[type & attributeTypeMask] = remaining.dropFirst(4).prefix(length - 4)
-            remaining = remaining.dropFirst(NetlinkMessage.aligned(length))
-        }
-        return attributes
+        payload.dropFirst(NetlinkMessage.aligned(size)).netlinkAttributes
     }
 
     static func aligned(_ length: Int) -> Int { (length + 3) & ~3 }
@@ -57,6 +48,20 @@ extension ArraySlice<UInt8> {
         return value
     }
 
+    /// Parses these bytes as a list of attributes. If a type repeats, the last one wins.
+    var netlinkAttributes: [UInt16: ArraySlice<UInt8>] {
+        var remaining = self
+        var attributes: [UInt16: ArraySlice<UInt8>] = [:]
+        while let length = remaining.hostInteger(UInt16.self, at: 0).map(Int.init), length >= 4,
+            length <= remaining.count
+        {
+            guard let type = remaining.hostInteger(UInt16.self, at: 2) else { break }
+            attributes[type & attributeTypeMask] = remaining.dropFirst(4).prefix(length - 4)
+            remaining = remaining.dropFirst(NetlinkMessage.aligned(length))
+        }
+        return attributes
+    }
+
     /// The bytes before the first NUL, as text.
     var nullTerminatedString: String { String(decoding: prefix { $0 != 0 }, as: UTF8.self) }
 }
@@ -73,6 +78,13 @@ struct NetlinkRequest {
     init(type: Int32, flags: Int32) {
         self.type = UInt16(truncatingIfNeeded: type)
         self.flags = UInt16(truncatingIfNeeded: flags | NLM_F_REQUEST)
+    }
+
+    /// Creates a request to a netfilter subsystem, with its struct nfgenmsg.
+    init(netfilterSubsystem subsystem: Int32, command: Int32, flags: Int32, resource: UInt16 = 0) {
+        self.init(type: subsystem << 8 | command, flags: flags)
+        append(UInt16(0))
+        append(resource.bigEndian)
     }
 
     /// Appends an integer in host byte order.

@@ -35,8 +35,8 @@ final class NetlinkSocket: Sendable {
         }
     }
 
-    /// Sends a dump request and collects the replies until NLMSG_DONE. If that carries an error, the partial result is
-    /// discarded.
+    /// Sends a request and collects the replies until NLMSG_DONE or an ACK. If that carries an error, the partial result
+    /// is discarded.
     func dump(_ request: NetlinkRequest, sequence: UInt32, operation: String) throws(SystemError) -> [NetlinkMessage] {
         let bytes = request.encoded(sequence: sequence)
         guard send(socket.rawValue, bytes, bytes.count, 0) == bytes.count else { throw .fromErrno(operation) }
@@ -48,7 +48,7 @@ final class NetlinkSocket: Sendable {
                 for message in messages where message.sequence == sequence {
                     let code = message.payload.hostInteger(Int32.self, at: 0)
                     switch Int32(message.type) {
-                    case NLMSG_DONE where (code ?? 0) == 0: return replies
+                    case NLMSG_DONE where (code ?? 0) == 0, NLMSG_ERROR where code == 0: return replies
                     case NLMSG_DONE, NLMSG_ERROR: throw SystemError(operation: operation, code: -(code ?? -EBADMSG))
                     default: replies.append(message)
                     }
@@ -63,8 +63,8 @@ final class NetlinkSocket: Sendable {
     }
 
     /// Receives one datagram. A datagram from another process instead of the kernel yields no messages.
-    func receive(flags: Int32) -> Received {
-        var buffer = [UInt8](repeating: 0, count: 32768)
+    func receive(flags: Int32, capacity: Int = 32768) -> Received {
+        var buffer = [UInt8](repeating: 0, count: capacity)
         var sender: UInt32 = 0
         while true {
             let count = bramble_receive_netlink(socket.rawValue, &buffer, buffer.count, flags, &sender)

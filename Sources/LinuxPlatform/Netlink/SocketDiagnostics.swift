@@ -7,14 +7,25 @@ public import Wire
 /// This includes those of other processes, and closed sockets that are still sending their last data.
 public enum SocketDiagnostics {
     /// Returns the peer addresses of the active connections to each of the given local addresses.
-    ///
-    /// Connections in FIN-WAIT-2 or TIME-WAIT do not count. If `ports` is given, only those local ports count. Throws
-    /// if the list is unavailable, for example because the kernel lacks `tcp_diag`.
     public static func activeConnections(
         to addresses: Set<IPAddress>, ports: Set<UInt16>? = nil
     ) throws(SystemError) -> [IPAddress: [SocketAddress]] {
-        let socket = try NetlinkSocket(protocol: NETLINK_SOCK_DIAG)
         var peers: [IPAddress: [SocketAddress]] = [:]
+        for (local, peer) in try activeEndpoints(at: addresses, ports: ports) {
+            peers[local.ip, default: []].append(peer)
+        }
+        return peers
+    }
+
+    /// Returns both ends of the active connections to the given local addresses.
+    ///
+    /// Connections in FIN-WAIT-2 or TIME-WAIT do not count. If `ports` is given, only those local ports count. Throws
+    /// if the list is unavailable, for example because the kernel lacks `tcp_diag`.
+    public static func activeEndpoints(
+        at addresses: Set<IPAddress>, ports: Set<UInt16>?
+    ) throws(SystemError) -> [(local: SocketAddress, peer: SocketAddress)] {
+        let socket = try NetlinkSocket(protocol: NETLINK_SOCK_DIAG)
+        var found: [(local: SocketAddress, peer: SocketAddress)] = []
         // IPv4 connections of dual-stack sockets appear in the IPv6 list.
         for family in [AF_INET, AF_INET6] {
             for message in try socket.dump(
@@ -23,10 +34,10 @@ public enum SocketDiagnostics {
                 guard let (local, peer) = endpoints(message), addresses.contains(local.ip),
                     ports?.contains(local.port) != false
                 else { continue }
-                peers[local.ip, default: []].append(peer)
+                found.append((local, peer))
             }
         }
-        return peers
+        return found
     }
 
     /// struct inet_diag_req_v2 (linux/inet_diag.h).

@@ -84,6 +84,12 @@ extension IPFamilyRules {
                 // here.
                 staleRejects = ["ct state new \(match) \(IPFamilyRules.rejectRules[0])"]
             }
+            let lostAddresses = generator.isIPv4 ? group.lostProviders.compactMap(\.ipv4) : []
+            if !lostAddresses.isEmpty {
+                staleRejects.append(
+                    "ct status dnat ct direction original \(originalMatch) "
+                        + "ip daddr \(IPFamilyRules.setLiteral(lostAddresses)) reject with tcp reset")
+            }
             guard !isLocal else {
                 let localAddress = generator.address(rules.ownIndex)
                 let rewrite = localAddress.map { "\(generator.family) daddr set \($0) " } ?? ""

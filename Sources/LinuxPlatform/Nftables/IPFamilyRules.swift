@@ -11,7 +11,7 @@ struct IPFamilyRules {
     let ttl: String
     /// Packets with at most this TTL were forwarded by the address's new holder during a handover (`HandoverRules`).
     private static let maxHandoverTTL: UInt8 = 2
-    private static let synMatch = "tcp flags & (syn | ack | rst | fin) == syn"
+    static let synMatch = "tcp flags & (syn | ack | rst | fin) == syn"
     /// The floating addresses as an nft set literal.
     let floatingSet: String
     /// The indices of the other nodes that have an address of this IP version.
@@ -42,7 +42,7 @@ struct IPFamilyRules {
             chain("to-\($0)", ["dup to \(addressText($0)) device \"\(rules.interfaceName)\"", "drop"])
         }
         for (groupIndex, group) in rules.groups.enumerated() { chains += routingChains(group, groupIndex) }
-        chains += serviceChains
+        chains += slotChains + serviceChains + injectionChains
         // Run before conntrack, which would otherwise track the connection on two nodes.
         chains.append(
             preroutingChain(
@@ -51,7 +51,7 @@ struct IPFamilyRules {
         // Declare the chains first, because a rule can only refer to an existing chain.
         let names = chains.filter { !$0.isBaseChain }.map { "add chain \(family) \(rules.table) \($0.name)\n" }
         return "add table \(family) \(rules.table)\n" + names.joined()
-            + "table \(family) \(rules.table) {\n\(chains.map(\.text).joined())}\n"
+            + "table \(family) \(rules.table) {\n\(slotSets)\(chains.map(\.text).joined())}\n"
     }
 
     private func addressText(_ index: Int) -> String { address(index)?.description ?? "" }
@@ -166,12 +166,15 @@ struct IPFamilyRules {
 
     /// Builds the rules that send a packet to the owner of its slot.
     private func slotDispatchRules(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [String] {
-        func targetChain(of owner: Int) -> String { peerIndices.contains(owner) ? "to-\(owner)" : "here-\(groupIndex)" }
+        func targetChain(of owner: Int) -> String {
+            guard peerIndices.contains(owner) else { return "here-\(groupIndex)" }
+            return group.servicePort == nil ? "slot-\(owner)" : "to-\(owner)"
+        }
         // Never fall back to this node for a service that it does not have.
         let owners =
             group.servicePort == nil
             ? group.owners : group.owners.filter { $0 == rules.ownIndex || peerIndices.contains($0) }
-        guard let first = owners.first else { return Self.rejectRules }
+        guard let first = owners.first else { return group.lostProviders.isEmpty ? Self.rejectRules : [Self.resetRule] }
         // Forwarding to another node decrements the TTL.
         let setTTL = "\(ttl) set \(rules.ownerTTL + 1)"
         if owners.allSatisfy({ targetChain(of: $0) == targetChain(of: first) }) {
@@ -185,6 +188,9 @@ struct IPFamilyRules {
 
     /// Resets new connections at once. Packets of established ones are dropped, so they can resume when a node is back.
     static let rejectRules = ["\(synMatch) reject with tcp reset", "drop"]
+
+    /// Resets every connection, because the machine that had them is lost.
+    private static let resetRule = "meta l4proto tcp reject with tcp reset"
 
     /// The index of the next reachable node in the ring; nil if there is none, or if this node is not in the ring.
     private func nextNode(in group: ShareRules.PortGroup) -> Int? {

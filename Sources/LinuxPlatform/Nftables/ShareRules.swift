@@ -37,6 +37,8 @@ public struct ShareRules: Hashable, Sendable {
         public var ring: [Int]
         /// The index in `nextHops` of each slot's owner; empty if no node serves the ports.
         public var owners: [Int]
+        /// The addresses of the nodes that had the service until their machine was lost, a moment ago.
+        public var lostProviders: [NextHop] = []
 
         /// Creates a port group.
         public init(ports: [UInt16], servicePort: UInt16? = nil, ring: [Int], owners: [Int]) {
@@ -61,6 +63,8 @@ public struct ShareRules: Hashable, Sendable {
     /// The nodes that get new web connections instead of this one, as indices in `nextHops`. The first one that has an
     /// address of the packet's IP version is used. If there is none, this node accepts the connection.
     public var newConnectionTargets: [Int] = []
+    /// Whether the rules report forwarded SYNs to `ForwardedSYNLog`, whose group is the gossip port.
+    public var logsSYNs = false
     /// The TTL (or hop limit) of a packet that has reached its slot's owner.
     public var ownerTTL: UInt8
 
@@ -111,6 +115,13 @@ public struct ShareRules: Hashable, Sendable {
 
     /// The commands that replace the installed rules with these, in one transaction.
     public var commands: String { Self.removalCommands(port: gossipPort) + families.map(\.commands).joined() }
+
+    /// The commands that make the installed rules keep the new web connections that they would forward to `node`. They
+    /// take a twentieth of the time of new rules. Empty if the rules forward nothing to it.
+    public func diversionCommands(from node: NextHop) -> String {
+        guard let index = nextHops.firstIndex(of: node) else { return "" }
+        return families.map { $0.diversionCommands(from: index) }.joined()
+    }
 
     /// The commands that delete these rules' tables. Prepended to ``commands``, they fail the transaction if another
     /// program has already deleted a table.

@@ -17,7 +17,7 @@ public struct MemberInfo: Sendable, Hashable {
     /// A hash of the member's password-protected paths and their users, equal on nodes with the same settings. Both 0
     /// and nil mean none. Any field added after it requires it to be present.
     public var protectedPathsHash: UInt32?
-    /// Bit 0 is `runsJobs`. Nil in records from older versions.
+    /// Bit 0 is `runsJobs`, bit 1 `readsConnectionLists`. Nil in records from older versions.
     var capabilities: UInt8?
     /// Fields from a newer version, forwarded unchanged.
     var unknownFields: [UInt8] = []
@@ -123,10 +123,18 @@ public struct MemberInfo: Sendable, Hashable {
     /// Whether the member can run jobs, such as sources, mirrors and backups. Set it after `protectedPathsHash`.
     public var runsJobs: Bool {
         get { (capabilities ?? 0) & 1 != 0 }
-        set {
-            capabilities = (capabilities ?? 0) & ~1 | (newValue ? 1 : 0)
-            protectedPathsHash = protectedPathsHash ?? 0
-        }
+        set { set(capability: 1, newValue) }
+    }
+
+    /// Whether the member keeps its peers' lists of client connections. Set it after `protectedPathsHash`.
+    public var readsConnectionLists: Bool {
+        get { (capabilities ?? 0) & 2 != 0 }
+        set { set(capability: 2, newValue) }
+    }
+
+    private mutating func set(capability: UInt8, _ isSet: Bool) {
+        capabilities = (capabilities ?? 0) & ~capability | (isSet ? capability : 0)
+        protectedPathsHash = protectedPathsHash ?? 0
     }
 
     private func contains(extendedFlag: UInt8) -> Bool { (extendedFlags ?? 0) & extendedFlag != 0 }

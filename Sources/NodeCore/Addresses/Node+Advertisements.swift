@@ -42,6 +42,7 @@ extension Node {
         }
         advertisementCount += 1
         send(encodeMessage(of: advertisement, index), to: destinations, into: &actions)
+        if routers[index].vrrp.state == .active { expectHeartbeats(at: now) }
     }
 
     /// The payload of a sealed advertisement.
@@ -84,7 +85,7 @@ extension Node {
         }
         guard isKnown else { return ignored.increment("advertisement of a virtual router that is not configured here") }
         lifelines.markAlive(sender.node)
-        sendShareHeartbeat(to: sender.node, at: now, into: &actions)
+        sendShareHeartbeat(to: sender.node, interval: advertisement.interval, at: now, into: &actions)
     }
 
     private mutating func receive(

@@ -1,14 +1,21 @@
 internal import VRRP
 public import Wire
 
-/// Lifelines: idle TCP connections to the holders of floating addresses, which close when a holder's process exits.
+/// Lifelines: idle TCP connections from and to the holders of floating addresses, which close when a process exits.
 extension Node {
     /// Reports that an established lifeline to `node` has closed.
     public mutating func lifelineClosed(_ node: NodeID, at now: Instant) -> [Action] {
         guard !isStopped, let peer = lifelines.peers.first(where: { $0.node == node }) else { return [] }
         var actions: [Action] = []
-        lifelines.recordDisconnect(node, at: now)
-        send([MessageKind.livenessQuery], to: .address(peer.address), into: &actions)
+        if routers.contains(where: { $0.holder == node }) {
+            lifelines.recordDisconnect(node, at: now)
+            send([MessageKind.livenessQuery], to: .address(peer.address), into: &actions)
+        }
+        // Unlike a takeover, this does no harm if the process lives, so it needs no confirmation.
+        if peerMonitor.recordDisconnect(node, at: now) {
+            divertConnections(from: node, replaysSYNs: false, into: &actions)
+            reconcile(at: now, into: &actions)
+        }
         return actions
     }
 
@@ -16,6 +23,7 @@ extension Node {
     public mutating func lifelineRefused(_ node: NodeID, at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         lifelines.recordConnectionRefused(node, at: now)
+        peerMonitor.recordExit(node, at: now)
         return []
     }
 
@@ -23,6 +31,7 @@ extension Node {
     /// exists.
     public mutating func livenessProbeSucceeded(_ node: NodeID, at now: Instant) -> [Action] {
         for index in routers.indices where routers[index].holder == node { routers[index].vrrp.handleProbeAnswer() }
+        peerMonitor.recordProbeAnswer(node)
         return []
     }
 
@@ -31,17 +40,22 @@ extension Node {
         for index in routers.indices where routers[index].holder == node {
             routers[index].vrrp.handleProbeUnavailable()
         }
+        peerMonitor.recordProbeUnavailable(node)
         return []
     }
 
-    /// Keeps a lifeline open to every peer that holds a floating address.
+    /// Keeps a lifeline open to every peer that holds a floating address, and to those that this node monitors.
     mutating func reconcileLifelines(into actions: inout [Action]) {
-        let peers: [LifelinePeer] = membershipView.presentPeers.compactMap { member in
+        var peers: [LifelinePeer] = membershipView.presentPeers.compactMap { member in
             guard mode == .sealed, let address = member.address, routers.contains(where: { $0.holder == member.node })
             else {
                 return nil
             }
             return LifelinePeer(node: member.node, address: address)
+        }
+        if mode == .sealed {
+            let holders = peers
+            peers += peerMonitor.lifelinePeers.filter { peer in !holders.contains { $0.node == peer.node } }
         }
         guard peers != lifelines.peers else { return }
         lifelines.peers = peers

@@ -78,6 +78,8 @@ struct LoadSharingState: Sendable {
     var resendAt = Instant.zero
     /// When each holder was last sent a heartbeat.
     var lastHeartbeatAt: [NodeID: Instant] = [:]
+    /// The peers that hold an address, and since when they have done so without a break.
+    var holders: [NodeID: Instant] = [:]
     /// When a timeout may change the plan.
     var replanAt: Instant?
 
@@ -85,7 +87,7 @@ struct LoadSharingState: Sendable {
     static let resendInterval = Duration.seconds(2)
     /// How long a peer may be silent before it gets no new connections.
     static let announcementTimeout = Duration.seconds(7)
-    /// The time between two heartbeats to a holder, which must detect a lost node quickly.
+    /// The time between two heartbeats of earlier versions, which don't answer every advertisement.
     static let heartbeatInterval = Duration.milliseconds(50)
     /// How long a peer that missed heartbeats waits before it gets connections again.
     static let cooldown = Duration.seconds(1)
@@ -112,6 +114,12 @@ struct LoadSharingState: Sendable {
                 wasSilent ? now.advanced(by: Self.cooldown) : isCoolingDown ? before.cooldownUntil : nil
         }
         peers[node] = peer
+    }
+
+    /// Keeps new connections away from a peer that has just recovered from a failure.
+    mutating func startCooldown(of node: NodeID, at now: Instant) {
+        let end = max(peers[node]?.cooldownUntil ?? now, now.advanced(by: Self.cooldown))
+        peers[node]?.cooldownUntil = end
     }
 
     /// Restarts the peers' heartbeat timers, because this node has become a holder. The former holder gets no
@@ -142,6 +150,15 @@ struct LoadSharingState: Sendable {
         }
         peers[node]?.waitingSince = nil
         return (true, nil)
+    }
+
+    /// Whether no node forwards packets to `node` any more, as far as they have said so.
+    func isOutOfAllRings(_ node: NodeID) -> Bool {
+        let id = ShareAnnouncement.shortID(of: node)
+        return (appliedPlan?.members ?? []).allSatisfy { member in
+            let knownPeers = member.isDaemonDown ? nil : peers[member.node]?.announcement.knownPeers
+            return member.node != node && knownPeers?.contains(id) != true
+        }
     }
 
     /// A peer's current weight for new connections, and when a timeout may change it.

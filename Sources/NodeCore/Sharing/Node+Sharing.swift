@@ -62,9 +62,10 @@ extension Node {
 
     // MARK: Reconciliation
 
-    private var isHolder: Bool { routers.contains { $0.vrrp.state == .active } }
+    /// Whether this node holds a floating address.
+    var isHolder: Bool { routers.contains { $0.vrrp.state == .active } }
 
-    /// How long a holder waits for each peer's next heartbeat: four intervals. Nil if this node holds no address.
+    /// How long a holder waits for a heartbeat if `PeerMonitor` can't tell sooner. Nil if this node holds no address.
     private var shareHeartbeatTimeout: Duration? {
         guard isHolder else { return nil }
         return max(LoadSharingState.heartbeatInterval, routers.first?.interval ?? .zero) * 4
@@ -105,17 +106,19 @@ extension Node {
             SharePlan.Member(
                 node: session.node, weight: ownWeight, address: capability.address, services: capability.services)
         ]
-        let present = Set(membershipView.presentMembers.map(\.id))
-        var ringMembers = (sharing.plan?.members ?? []).filter { !$0.isDaemonDown && present.contains($0.node) }.map(
-            \.node)
+        let failures = failedPeers(at: now)
+        let reachable = membershipView.presentMembers.filter { !failures.isLost($0.id) }
+        var ringMembers = (sharing.plan?.members ?? []).filter { member in
+            !member.isDaemonDown && reachable.contains { $0.id == member.node }
+        }.map(\.node)
         // Only a holder requires peers to know it first. If every node did, they would all wait for each other.
         if isHolder { ringMembers.append(session.node) }
-        for member in membershipView.presentMembers {
+        for member in reachable {
             let (isAdmitted, until) = sharing.admitToRing(member.id, besides: ringMembers, at: now)
             sharing.replanAt = [sharing.replanAt, until].compactMap { $0 }.min()
             guard isAdmitted, let peer = sharing.peers[member.id] else { continue }
             var weight: UInt8 = 0
-            if capability.weight != nil, member.state == .alive,
+            if capability.weight != nil, member.state == .alive, !peerMonitor.hasFailed(member.id),
                 peer.announcement.endpointHash == capability.endpointHash
             {
                 let current = sharing.weight(of: peer, timeout: shareHeartbeatTimeout, at: now)
@@ -127,26 +130,44 @@ extension Node {
                     node: member.id, weight: weight, address: peer.announcement.address,
                     services: peer.announcement.services))
         }
-        return SharePlan(of: session.node, members: members + lostMembers(besides: members, at: now))
+        var plan = SharePlan(of: session.node, members: members + deadMembers(besides: members, failures, at: now))
+        plan.lostProviders = lostProviders(failures)
+        return plan
     }
 
-    /// Members whose daemon has just died, and which had a service that no other node has. The service may still be
-    /// running, and the daemon should be back in a moment.
-    private mutating func lostMembers(besides members: [SharePlan.Member], at now: Instant) -> [SharePlan.Member] {
+    /// The lost peers that had services.
+    private func lostProviders(_ failures: FailedPeers) -> [SharePlan.Member] {
+        guard !failures.lost.isEmpty else { return [] }
+        return sharing.peers.filter { failures.isLost($0.key) && !$0.value.announcement.services.isEmpty }.map {
+            let announcement = $0.value.announcement
+            return SharePlan.Member(
+                node: $0.key, weight: 0, address: announcement.address, services: announcement.services)
+        }.sorted { $0.node < $1.node }
+    }
+
+    /// The members that gossip has declared dead, but whose kernel may still have connections.
+    ///
+    /// A hung one stays in the ring. One that had a service that no other node has keeps it for a moment: the service may
+    /// still be running, and the daemon should be back soon.
+    private mutating func deadMembers(
+        besides members: [SharePlan.Member], _ failures: FailedPeers, at now: Instant
+    ) -> [SharePlan.Member] {
+        guard membershipView.hasDeadPeers else { return [] }
         let availableServices = Set(members.flatMap(\.services))
         return membership.members.compactMap { member in
+            guard member.state == .dead, !failures.isLost(member.id),
+                let announcement = sharing.peers[member.id]?.announcement
+            else { return nil }
             let end = member.since.advanced(by: LoadSharingState.lostMemberGracePeriod)
-            guard member.state == .dead, now < end, let announcement = sharing.peers[member.id]?.announcement else {
-                return nil
-            }
             // A service that moved to another node doesn't come back here.
             let plannedServices = sharing.plan?.members.first { $0.node == member.id }?.services ?? []
-            let services = plannedServices.filter { !availableServices.contains($0) }
-            guard !services.isEmpty else { return nil }
-            sharing.replanAt = min(sharing.replanAt ?? end, end)
-            var lost = SharePlan.Member(node: member.id, weight: 0, address: announcement.address, services: services)
-            lost.isDaemonDown = true
-            return lost
+            let services = now < end ? plannedServices.filter { !availableServices.contains($0) } : []
+            let isHung = announcement.isSharing && failures.isHung(member.id)
+            guard isHung || !services.isEmpty else { return nil }
+            if !services.isEmpty { sharing.replanAt = min(sharing.replanAt ?? end, end) }
+            var dead = SharePlan.Member(node: member.id, weight: 0, address: announcement.address, services: services)
+            dead.isDaemonDown = !isHung
+            return dead
         }
     }
 
@@ -163,7 +184,11 @@ extension Node {
         (announcement.isBusy, announcement.distributesConnections, announcement.endpointHash) = (
             capability.isBusy, capability.weight != nil, capability.endpointHash
         )
-        announcement.needsForwarding = capability.needsForwarding
+        (announcement.needsForwarding, announcement.acknowledgesAdvertisements) = (
+            capability.needsForwarding, isSharing
+        )
+        let failures = peerMonitor.failedPeers
+        (announcement.lostPeers, announcement.hungPeers) = (failures.lost, failures.hung)
         let own = session.node
         announcement.knownPeers = Set(
             (sharing.appliedPlan?.members ?? []).filter { $0.node != own }.map {
@@ -182,9 +207,14 @@ extension Node {
 
     /// Responds to a holder's advertisement with a heartbeat, so that it keeps forwarding connections here. Skips
     /// holders of earlier versions, which send no share announcements and do not forward.
-    mutating func sendShareHeartbeat(to holder: NodeID, at now: Instant, into actions: inout [Action]) {
-        guard isSharing, let announcement = sharing.lastSent, announcement.weight > 0, sharing.peers[holder] != nil,
-            sharing.lastHeartbeatAt[holder].map({ $0.advanced(by: LoadSharingState.heartbeatInterval) <= now }) ?? true,
+    ///
+    /// One heartbeat answers the advertisements of several virtual routers, if they are close together.
+    mutating func sendShareHeartbeat(
+        to holder: NodeID, interval centiseconds: UInt16, at now: Instant, into actions: inout [Action]
+    ) {
+        let minSpacing = Duration.milliseconds(10 * Int(centiseconds)) / 4
+        guard isSharing, let announcement = sharing.lastSent, sharing.peers[holder] != nil,
+            sharing.lastHeartbeatAt[holder].map({ $0.advanced(by: minSpacing) <= now }) ?? true,
             let address = address(of: holder)
         else { return }
         sharing.lastHeartbeatAt[holder] = now
@@ -196,70 +226,6 @@ extension Node {
             return ignored.increment("malformed word of a node's part in the floating address")
         }
         sharing.receive(announcement, from: sender.node, timeout: shareHeartbeatTimeout, at: now)
-    }
-
-    // MARK: Source address probe
-
-    /// Tests whether the network lets this node send from a floating address, which some switches block.
-    ///
-    /// The node sends a probe from that address to its holder, and accepts connections only while the holder responds.
-    private mutating func sendShareProbeIfDue(at now: Instant, into actions: inout [Action]) {
-        guard isSharing, !isStopping, sharing.probe.nextAt <= now, let (address, holder) = shareProbeTarget() else {
-            return
-        }
-        guard sharing.probe.attempts < LoadSharingState.maxProbeAttempts else {
-            if !sharing.probe.isBlocked { actions.append(.log(.sharingBlocked(address, isBlocked: true))) }
-            (sharing.probe.hasSucceeded, sharing.probe.isBlocked) = (false, true)
-            // From now on, send only an occasional probe.
-            sharing.probe.attempts = LoadSharingState.maxProbeAttempts - 1
-            sharing.probe.nextAt = now.advanced(by: LoadSharingState.blockedReprobeInterval)
-            return
-        }
-        sharing.probe.attempts += 1
-        sharing.probe.nextAt = now.advanced(by: LoadSharingState.probeRetryInterval)
-        guard let datagram = try? link.seal([MessageKind.shareProbe]) else { return }
-        actions.append(.sendFrom(address, datagram, to: holder))
-    }
-
-    /// A floating address that another node holds, and that holder's address on the same network. Nil if there is
-    /// nothing to probe, or no holder has announced that it shares.
-    private func shareProbeTarget() -> (IPAddress, SocketAddress)? {
-        guard let capability = sharing.capability, capability.weight != nil || capability.hasServices else {
-            return nil
-        }
-        return shareProbeRoute { $0.holder }
-    }
-
-    /// A floating address to send from, and the address of the node that `receiver` picks for its router. Prefers IPv4,
-    /// as clients do.
-    private func shareProbeRoute(to receiver: (FloatingRouter) -> NodeID?) -> (IPAddress, SocketAddress)? {
-        var route: (IPAddress, SocketAddress)?
-        for router in routers where route?.0.isIPv4 != true {
-            guard let node = receiver(router), let announcement = sharing.peers[node]?.announcement,
-                announcement.isSharing,
-                let port = self.address(of: node)?.port, let address = router.addresses.first?.ip,
-                let ip = address.isIPv4 ? announcement.address.ipv4 : announcement.address.ipv6
-            else { continue }
-            route = (address, SocketAddress(ip: ip, port: port))
-        }
-        return route
-    }
-
-    /// Acknowledges a probe that a peer sent from a floating address.
-    mutating func respondToShareProbe(from sender: Session, into actions: inout [Action]) {
-        guard let (address, prober) = shareProbeRoute(to: { $0.vrrp.state == .active ? sender.node : nil }),
-            let datagram = try? link.seal([MessageKind.shareProbeAck])
-        else { return }
-        actions.append(.sendFrom(address, datagram, to: prober))
-    }
-
-    /// Records that the network lets this node send from a floating address.
-    mutating func receiveShareProbeAck(at now: Instant, into actions: inout [Action]) {
-        if sharing.probe.isBlocked, let address = floatingAddresses.first?.ip {
-            actions.append(.log(.sharingBlocked(address, isBlocked: false)))
-        }
-        sharing.probe = LoadSharingState.Probe(
-            hasSucceeded: true, nextAt: now.advanced(by: LoadSharingState.reprobeInterval))
     }
 
     /// The next load sharing timer.

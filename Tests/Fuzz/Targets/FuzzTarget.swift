@@ -42,6 +42,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         alertInputs,
         updateRecords, systemVersions,
         imagerFiles,
+        connectionPage, tcpSegment,
         nightlyName, storageResponse,
         updateFeed,
         telemetryMessage, eventFile,

@@ -52,10 +52,10 @@ final class LifelineHandler {
         }
     }
 
-    /// Tests whether an address holder's machine is alive, or tells the node that there is no lifeline to test it on.
-    func sendLivenessProbe(_ holder: NodeID, at now: Instant) {
-        guard !lifelines.sendLivenessProbe(holder, at: now) else { return }
-        driver.perform(driver.node.livenessProbeUnavailable(holder, at: now))
+    /// Tests whether a peer's machine is alive, or tells the node that there is no lifeline to test it on.
+    func sendLivenessProbe(_ node: NodeID, at now: Instant) {
+        guard !lifelines.sendLivenessProbe(node, at: now) else { return }
+        driver.perform(driver.node.livenessProbeUnavailable(node, at: now))
     }
 
     /// Passes liveness acknowledgements to the node. Called before its deadline, so that it keeps waiting for a peer

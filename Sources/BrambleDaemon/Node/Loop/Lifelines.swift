@@ -2,7 +2,7 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Wire
 
-/// This node's lifelines: its outbound connections to Active nodes, and the listener for inbound ones. A lifeline is an
+/// This node's lifelines: its outbound connections to the nodes that it watches, and the listener for inbound ones. A lifeline is an
 /// idle TCP connection whose end shows at once that the peer's daemon may have died.
 final class Lifelines {
     /// An event on an outbound lifeline.

@@ -39,6 +39,8 @@ final class Mailbox: Sendable {
         case sharePlanApplied(SharePlan?)
         /// The number of open connections to each shared address, while they are being counted; nil if unknown.
         case sharedConnectionCounts([IPAddress: Int]?)
+        /// This node's long-lived client connections have changed.
+        case connectionPages([ConnectionPage])
         /// The kernel has added a floating address for which the node wanted confirmation.
         case claimConfirmed(AddressBinding)
         /// A floating address couldn't be added, for this reason. The interface is nil if no network contains the

@@ -52,7 +52,9 @@ extension Action {
     /// Whether the node's state is published right after this action. Routine actions wait for the periodic publish.
     fileprivate var requiresPublish: Bool {
         switch self {
-        case .send, .sendFrom, .advertise, .claim, .probeLiveness, .probeTCP, .setUpstreams, .receiveTelemetry: false
+        case .send, .sendFrom, .advertise, .claim, .probeLiveness, .probeTCP, .setUpstreams, .receiveTelemetry,
+            .divertConnections, .tickle:
+            false
         default: true
         }
     }

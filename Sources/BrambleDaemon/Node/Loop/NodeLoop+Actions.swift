@@ -20,10 +20,17 @@ extension NodeLoop: ActionExecutor {
         case .relinquish(let address): handover.startLingering(address)
         case .prepareTakeover(let address, let holder): handover.adopt(address, from: holder)
         case .applySharePlan(let plan): sharing.setPlan(to: plan)
+        case .divertConnections(let node, let replaysSYNs):
+            sharing.ruleManager?.divertConnections(from: node, replaysSYNs: replaysSYNs)
+        case .tickle(let lost, let node, let isRepeat):
+            connections.tickle(lost)
+            guard !isRepeat else { break }
+            let name = driver.node.snapshot.memberNames[node] ?? node.short
+            logger.info("\(name) is gone, so its clients are told to connect again (connections: \(lost.count))")
         case .sendFrom(let origin, let bytes, let destination):
             gossipTransport.send(bytes, from: origin, to: destination)
         case .setLifelines(let peers): lifelines.setPeers(peers, at: now)
-        case .probeLiveness(let holder): lifelineHandler.sendLivenessProbe(holder, at: now)
+        case .probeLiveness(let node): lifelineHandler.sendLivenessProbe(node, at: now)
         case .probeTCP(let target): portProbes.start(target, at: now)
         case .announce(let address): addresses.announce(address)
         case .storePeers(let peers): setup.fileWriter.save(peers)

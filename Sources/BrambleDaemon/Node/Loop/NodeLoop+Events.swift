@@ -25,7 +25,10 @@ extension NodeLoop {
         case .adopted(let ip): handover.handleAdopted(ip, at: now)
         case .arpSuppressed(let ip, let isSuppressed): handover.handleARPSuppressed(ip, isSuppressed)
         case .lingeringConnectionCounts(let counts): handover.updateConnectionCounts(counts, at: now)
-        case .services(let services, let localPorts): sharing.updateServices(services, localPorts: localPorts, at: now)
+        case .services(let services, let localPorts):
+            sharing.updateServices(services, localPorts: localPorts, at: now)
+            connections.setServicePorts(localPorts)
+        case .connectionPages(let pages): driver.perform(driver.node.reportConnections(pages, at: now))
         case .sharingSupportChecked(let problem): sharing.handleSupportCheck(problem, at: now)
         case .sharePlanApplied(let plan):
             driver.perform(driver.node.didApplySharePlan(plan, at: now))
@@ -149,6 +152,7 @@ extension NodeLoop {
         lifelines.floating = Set(driver.floatingAddresses.map(\.ip))
         dhcp.handleNetworkChange(at: now)
         sharing.update(at: now)
+        connections.setEndpoints(driver.floatingAddresses.map(\.ip), webPorts: driver.configuration.sharedPorts)
         health.update(at: now)
     }
 

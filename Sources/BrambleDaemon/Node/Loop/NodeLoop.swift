@@ -50,6 +50,7 @@ final class NodeLoop {
     let health: HealthReporter
     let dhcp: DHCPTransport
     let sharing: LoadSharing
+    let connections: ConnectionWatcher
     let drain: DrainController
     let handover: AddressHandover
     let gossipTransport: GossipTransport
@@ -113,7 +114,8 @@ final class NodeLoop {
             daemonState: setup.daemonState)
         dhcp = DHCPTransport(
             setup, driver: driver, poller: poller, interfaceManager: interfaceManager, network: network)
-        // The threads of `sharing` and `handover` run until `tearDown`, so nothing below may throw.
+        connections = try ConnectionWatcher(setup)
+        // The threads of `connections`, `sharing` and `handover` run until `tearDown`, so nothing below may throw.
         sharing = LoadSharing(setup, driver: driver, addresses: addresses)
         drain = DrainController(setup, driver: driver, sharing: sharing)
         handover = AddressHandover(
@@ -160,6 +162,7 @@ final class NodeLoop {
         driver.perform(driver.node.stopNow(at: MonotonicClock.now()))
         for address in driver.floatingAddresses { addresses.release(address.ip) }
         handover.stop()
+        connections.stop()
         sharing.ruleManager?.stop()
         interfaceManager.stop()
         lights.stop()

@@ -30,6 +30,8 @@ struct NodeHost: SimulatedHost {
     private(set) var clusterView: [String] = []
     private(set) var lights = ""
     private(set) var sharePlan: SharePlan?
+    /// The connections that this host has sent tickle ACKs for.
+    private(set) var tickled: [ClientConnection] = []
 
     /// Marks a datagram as an advertisement of standard mode, which really has an IP protocol of its own.
     private static let plainVRRPPrefix = Array("VRRP".utf8)
@@ -271,6 +273,11 @@ struct NodeHost: SimulatedHost {
         case .applySharePlan(let plan):
             sharePlan = plan
             return execute(node.didApplySharePlan(plan, at: now), at: now)
+        // Plans are applied at once here.
+        case .divertConnections: return []
+        case .tickle(let connections, _, _):
+            tickled += connections
+            return []
         case .sendFrom where flawInjector.flaw == .dropsSharedAddressPackets: return []
         case .sendFrom(_, let bytes, let destination):
             let host = HostID(ip: destination.ip)

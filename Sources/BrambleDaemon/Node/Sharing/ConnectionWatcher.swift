@@ -1,0 +1,121 @@
+internal import Balancing
+internal import LinuxPlatform
+internal import Logging
+internal import WebServer
+internal import Wire
+
+/// Lists this node's long-lived client connections for its peers, and sends tickle ACKs to the clients of a lost node.
+///
+/// The lists come from periodic scans of the kernel's tables on a thread of their own, so requests cost nothing extra.
+final class ConnectionWatcher: Sendable {
+    fileprivate struct Requests: Sendable {
+        var addresses: Set<IPAddress> = []
+        var webPorts: Set<UInt16> = []
+        /// The ports of the services that this node provides.
+        var servicePorts: Set<UInt16> = []
+        var tickles: [ClientConnection] = []
+        var isStopping = false
+    }
+
+    private let inbox: Inbox<Requests>
+
+    /// Starts the thread.
+    init(_ setup: NodeSetup) throws(SystemError) {
+        inbox = try Inbox(Requests())
+        _ = try NamedThread(name: "bramble-clients") {
+            [inbox, mailbox = setup.mailbox, state = setup.daemonState, logger = setup.logger] in
+            ConnectionWorker(inbox, mailbox: mailbox, daemonState: state, logger: logger).run()
+        }
+    }
+
+    /// Sets the floating addresses, and the web server's ports.
+    func setEndpoints(_ addresses: [IPAddress], webPorts: [UInt16]) {
+        inbox.post { ($0.addresses, $0.webPorts) = (Set(addresses), Set(webPorts)) }
+    }
+
+    func setServicePorts(_ ports: [UInt16]) { inbox.post { $0.servicePorts = Set(ports) } }
+
+    /// Requests tickle ACKs for the clients of these connections.
+    func tickle(_ connections: [ClientConnection]) { inbox.post { $0.tickles += connections } }
+
+    /// Tells the thread to exit.
+    func stop() { inbox.post { $0.isStopping = true } }
+}
+
+/// Executes the requests of `ConnectionWatcher`. Confined to its thread.
+private final class ConnectionWorker {
+    private let inbox: Inbox<ConnectionWatcher.Requests>
+    private let mailbox: Mailbox
+    private let daemonState: DaemonState
+    private let logger: Logger
+    private lazy var table = try? ConnectionTable()
+    private var tracker = ConnectionTracker()
+    private var reported: [ClientConnection] = []
+    private var nextScanAt = Instant.zero
+
+    /// A connection is listed once two scans have found it.
+    private static let scanInterval = Duration.milliseconds(400)
+    /// Slow scans are spaced out, so that they take at most a fiftieth of a core. Waiting for one counts as slow, too.
+    private static let (minPauseFactor, maxScanInterval) = (50, Duration.seconds(2))
+    /// Tickles are paced, because a network interface queues only about a thousand packets.
+    private static let (tickleBatchSize, tickleBatchPause) = (64, Duration.milliseconds(2))
+
+    init(_ inbox: Inbox<ConnectionWatcher.Requests>, mailbox: Mailbox, daemonState: DaemonState, logger: Logger) {
+        (self.inbox, self.mailbox, self.daemonState, self.logger) = (inbox, mailbox, daemonState, logger)
+    }
+
+    func run() {
+        while true {
+            inbox.wakeUp.clear()
+            let requests = inbox.withLock { requests in
+                defer { requests.tickles = Array(requests.tickles.dropFirst(Self.tickleBatchSize)) }
+                return requests
+            }
+            guard !requests.isStopping else { return }
+            tickle(requests.tickles.prefix(Self.tickleBatchSize))
+            let now = MonotonicClock.now()
+            if requests.tickles.count > Self.tickleBatchSize {
+                _ = inbox.wakeUp.wait(until: now.advanced(by: Self.tickleBatchPause))
+                continue
+            }
+            if nextScanAt <= now { scan(requests, at: now) }
+            let isIdle = requests.addresses.isEmpty && tracker.isEmpty
+            _ = inbox.wakeUp.wait(until: isIdle ? Instant(nanoseconds: .max) : nextScanAt)
+        }
+    }
+
+    private func tickle(_ connections: ArraySlice<ClientConnection>) {
+        guard !connections.isEmpty else { return }
+        do throws(SystemError) {
+            let injector = try TCPInjector()
+            for connection in connections { injector.tickle(connection.client, from: connection.server) }
+        } catch {
+            logger.debug("\(error)")
+        }
+    }
+
+    private func scan(_ requests: ConnectionWatcher.Requests, at start: Instant) {
+        let lasting = tracker.update(open: openConnections(requests))
+        if lasting != reported { mailbox.post(.connectionPages(ConnectionPage.pages(of: lasting))) }
+        reported = lasting
+        let end = MonotonicClock.now()
+        let pause = min(start.duration(to: end) * Self.minPauseFactor, Self.maxScanInterval)
+        nextScanAt = end.advanced(by: max(Self.scanInterval, pause))
+    }
+
+    private func openConnections(_ requests: ConnectionWatcher.Requests) -> Set<ClientConnection> {
+        var open: Set<ClientConnection> = []
+        // A socket that the web server has closed may still be sending, so known connections are followed to their end.
+        if !tracker.isEmpty || daemonState.snapshot.readTraffic?().openConnections ?? 0 > 0 {
+            let sockets = try? SocketDiagnostics.activeEndpoints(at: requests.addresses, ports: requests.webPorts)
+            open.formUnion((sockets ?? []).map { ClientConnection(server: $0.local, client: $0.peer) })
+        }
+        guard !requests.servicePorts.isEmpty else { return open }
+        // A service's sockets have the node's own address, or are in a container.
+        for entry in (try? table?.destinationNATs()) ?? []
+        where requests.addresses.contains(entry.server.ip) && requests.servicePorts.contains(entry.server.port) {
+            open.insert(ClientConnection(server: entry.server, client: entry.client))
+        }
+        return open
+    }
+}

@@ -1,0 +1,97 @@
+internal import Balancing
+internal import Membership
+internal import VRRP
+internal import Wire
+
+/// Failure detection for the nodes that serve the floating addresses besides their holder (see `PeerMonitor`).
+extension Node {
+    /// How long a peer must have held an address before its verdicts count. A node that was cut off takes all others for
+    /// lost, and is a holder for a moment when it returns.
+    private static let minHolderAge = Duration.milliseconds(100)
+
+    private var monitorTiming: PeerMonitor.Timing {
+        PeerMonitor.Timing(interval: routers.first?.interval ?? .zero, gracePeriod: configuration.livenessGracePeriod)
+    }
+
+    private func sendsHeartbeats(_ node: NodeID) -> Bool {
+        guard mode == .sealed, let announcement = sharing.peers[node]?.announcement else { return false }
+        return announcement.acknowledgesAdvertisements && announcement.endpointHash == sharing.capability?.endpointHash
+    }
+
+    /// Starts waiting for the peers' answers to an advertisement.
+    mutating func expectHeartbeats(at now: Instant) {
+        let timing = monitorTiming
+        for peer in membershipView.presentPeers where sendsHeartbeats(peer.node) {
+            guard let address = peer.address else { continue }
+            peerMonitor.expectMessage(from: LifelinePeer(node: peer.node, address: address), timing, at: now)
+        }
+    }
+
+    /// Goes on watching the failed holder that this node has just replaced, because it may have client connections.
+    mutating func monitorFormerHolder(
+        of index: Int, replacedBecause reason: TransitionReason, at now: Instant, into actions: inout [Action]
+    ) {
+        guard [.activeSilent, .activeHung, .activeExited].contains(reason) else { return }
+        guard let node = routers[index].holder, node != session.node,
+            let address = membership.members.first(where: { $0.id == node })?.address
+        else { return }
+        peerMonitor.expectMessage(from: LifelinePeer(node: node, address: address), monitorTiming, at: now)
+        if reason == .activeExited { peerMonitor.recordExit(node, at: now) }
+        divertConnections(from: node, replaysSYNs: false, into: &actions)
+    }
+
+    /// Records that a peer's daemon is running. Returns whether it had been taken for failed.
+    mutating func recordMessage(_ payload: [UInt8], from node: NodeID, at now: Instant) -> Bool {
+        let isHeartbeat = payload.first == MessageKind.shareAnnouncement
+        guard !peerMonitor.isEmpty,
+            peerMonitor.recordMessage(from: node, isHeartbeat: isHeartbeat, monitorTiming, at: now)
+        else { return false }
+        sharing.startCooldown(of: node, at: now)
+        return true
+    }
+
+    mutating func handlePeerMonitorDeadline(at now: Instant, into actions: inout [Action]) {
+        guard let due = peerMonitor.nextDeadline, due <= now else { return }
+        for task in peerMonitor.advance(monitorTiming, at: now) {
+            switch task {
+            case .probe(let node): actions.append(.probeLiveness(node))
+            case .divert(let node, let isSilent): divertConnections(from: node, replaysSYNs: isSilent, into: &actions)
+            }
+        }
+    }
+
+    /// Stops forwarding new connections to a failed peer, ahead of the next plan.
+    func divertConnections(from node: NodeID, replaysSYNs: Bool, into actions: inout [Action]) {
+        guard isSharing, let address = sharing.peers[node]?.announcement.address else { return }
+        actions.append(.divertConnections(from: address, replaysSYNs: replaysSYNs))
+    }
+
+    mutating func reconcilePeerMonitor(at now: Instant) {
+        guard !peerMonitor.isEmpty else { return }
+        var monitor = isHolder ? peerMonitor : PeerMonitor()
+        monitor.reconcile(at: now) { node in
+            if membershipView.presentPeers.contains(where: { $0.node == node }) {
+                return .present(sendsHeartbeats: sendsHeartbeats(node))
+            }
+            return membership.members.contains { $0.id == node && $0.state == .dead } ? .dead : .left
+        }
+        peerMonitor = monitor
+    }
+
+    /// The failed peers according to all holders, including this node.
+    mutating func failedPeers(at now: Instant) -> FailedPeers {
+        let (own, current) = (session.node, routers.compactMap(\.holder))
+        for node in sharing.holders.keys where !current.contains(node) { sharing.holders[node] = nil }
+        var failed = peerMonitor.failedPeers
+        for node in current where node != own {
+            let since = sharing.holders[node] ?? now
+            sharing.holders[node] = since
+            guard since.advanced(by: Self.minHolderAge) <= now, let announcement = sharing.peers[node]?.announcement,
+                !announcement.lostPeers.contains(ShareAnnouncement.shortID(of: own))
+            else { continue }
+            failed.lost.formUnion(announcement.lostPeers)
+            failed.hung.formUnion(announcement.hungPeers)
+        }
+        return failed
+    }
+}
