@@ -52,7 +52,7 @@ struct NodeLifelineTests {
         let id = peer(bench)
         bench.call { node, now in node.lifelineClosed(id, at: now) }
         bench.call { node, now in node.lifelineRefused(id, at: now) }
-        bench.run(for: .milliseconds(2))
+        bench.run(for: .milliseconds(1))
         try bench.advertise(200)
         bench.run(for: .milliseconds(20))
         #expect(bench.state == .backup)

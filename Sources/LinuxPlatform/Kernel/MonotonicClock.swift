@@ -10,6 +10,13 @@ public enum MonotonicClock {
         return Instant(nanoseconds: Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
     }
 
+    /// The processor time that the calling thread has used.
+    public static func threadTime() -> Duration {
+        var time = timespec()
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+        return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+    }
+
     /// The seconds since the machine was powered on: CLOCK_BOOTTIME, which includes suspension.
     public static func secondsSinceBoot() -> UInt64 {
         var time = timespec()

@@ -18,7 +18,7 @@ struct LifelineMonitor: Sendable {
     private var suspects: [Suspect] = []
 
     /// How long the holder has to respond. A response crosses a LAN in under 1 ms and comes from a real-time thread.
-    private static let gracePeriod = Duration.milliseconds(3)
+    private static let gracePeriod = Duration.milliseconds(2)
     /// How long after a lifeline closes a refused reconnect still counts as evidence.
     private static let suspicionTimeout = Duration.milliseconds(200)
 

@@ -110,6 +110,7 @@ extension Node {
                 if from == .active { routers[index].handover = nil }
                 if to == .active { sharing.didBecomeHolder(after: routers[index].holder, at: now) }
                 if to == .active { monitorFormerHolder(of: index, replacedBecause: reason, at: now, into: &actions) }
+                if to == .active { monitorHungPeers(at: now) }
                 if to == .active { setHolder(index, session.node, until: nil, into: &actions) }
                 if from == .active { setHolder(index, nil, until: nil, into: &actions) }
             case .mismatchDetected(let mismatch):

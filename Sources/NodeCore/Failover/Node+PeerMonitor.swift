@@ -5,7 +5,7 @@ internal import Wire
 
 /// Failure detection for the nodes that serve the floating addresses besides their holder (see `PeerMonitor`).
 extension Node {
-    /// How long a peer must have held an address before its verdicts count. A node that was cut off takes all others for
+    /// How long a peer must have held an address before it can declare others lost. A node that was cut off takes all others for
     /// lost, and is a holder for a moment when it returns.
     private static let minHolderAge = Duration.milliseconds(100)
 
@@ -24,6 +24,17 @@ extension Node {
         for peer in membershipView.presentPeers where sendsHeartbeats(peer.node) {
             guard let address = peer.address else { continue }
             peerMonitor.expectMessage(from: LifelinePeer(node: peer.node, address: address), timing, at: now)
+        }
+    }
+
+    /// Starts watching the hung peers that an earlier holder has kept in the ring.
+    mutating func monitorHungPeers(at now: Instant) {
+        guard membershipView.hasDeadPeers, let plan = sharing.plan else { return }
+        for member in membership.members where member.state == .dead {
+            guard plan.members.contains(where: { $0.node == member.id && !$0.isDaemonDown }),
+                let address = member.address
+            else { continue }
+            peerMonitor.expectMessage(from: LifelinePeer(node: member.id, address: address), monitorTiming, at: now)
         }
     }
 
@@ -70,8 +81,8 @@ extension Node {
         guard !peerMonitor.isEmpty else { return }
         var monitor = isHolder ? peerMonitor : PeerMonitor()
         monitor.reconcile(at: now) { node in
-            if membershipView.presentPeers.contains(where: { $0.node == node }) {
-                return .present(sendsHeartbeats: sendsHeartbeats(node))
+            if let state = membershipView.presentMembers.first(where: { $0.id == node })?.state {
+                return state == .alive ? .alive(sendsHeartbeats: sendsHeartbeats(node)) : .suspect
             }
             return membership.members.contains { $0.id == node && $0.state == .dead } ? .dead : .left
         }
@@ -86,11 +97,12 @@ extension Node {
         for node in current where node != own {
             let since = sharing.holders[node] ?? now
             sharing.holders[node] = since
-            guard since.advanced(by: Self.minHolderAge) <= now, let announcement = sharing.peers[node]?.announcement,
+            guard let announcement = sharing.peers[node]?.announcement else { continue }
+            failed.hung.formUnion(announcement.hungPeers)
+            guard since.advanced(by: Self.minHolderAge) <= now,
                 !announcement.lostPeers.contains(ShareAnnouncement.shortID(of: own))
             else { continue }
             failed.lost.formUnion(announcement.lostPeers)
-            failed.hung.formUnion(announcement.hungPeers)
         }
         return failed
     }

@@ -69,8 +69,23 @@ struct PeerMonitor: Sendable {
         var lastHeartbeatAt: Instant?
         var wait: Wait?
         var jitter = JitterEstimator()
+        /// Whether gossip has the peer as suspect or dead.
+        var isDoubted = false
+        /// After a hang: until when other nodes may still have the peer as dead.
+        var recoveryEndsAt: Instant?
+
+        /// Whether the peer's kernel may have connections that gossip's verdict must not cut off.
+        var mustStayInRing: Bool {
+            state == .hung || state == .responsive && (recoveryEndsAt != nil || isDoubted && wait?.nextStepAt != nil)
+        }
+
+        /// Whether nothing comes from the peer's machine, as far as can be told.
+        var isUnheard: Bool {
+            state == .silent || state == .lost || state == .responsive && wait != nil && wait?.nextStepAt == nil
+        }
 
         mutating func change(to state: State, at now: Instant) {
+            if self.state == .hung, state == .responsive { recoveryEndsAt = now.advanced(by: recoveryPeriod) }
             (self.state, changedAt) = (state, now)
             wait?.unansweredProbes = 0
             if state != .silent, state != .hung { wait?.nextStepAt = nil }
@@ -87,6 +102,10 @@ struct PeerMonitor: Sendable {
     private static let probesUntilLost = 4
     /// How long a lost peer is remembered after gossip has declared it dead. Its clients are tickled meanwhile.
     private static let lostRetention = Duration.seconds(5)
+    /// How long gossip needs to tell all nodes that a dead peer is alive.
+    private static let recoveryPeriod = Duration.seconds(2)
+    /// How long a closed lifeline waits for the refusal that shows that the machine is up.
+    private static let refusalTimeout = Duration.milliseconds(500)
     /// How long a hung peer keeps its connections. systemd's watchdog restarts it much sooner.
     private static let maxHangDuration = Duration.seconds(60)
 
@@ -108,10 +127,10 @@ struct PeerMonitor: Sendable {
 
     var failedPeers: FailedPeers {
         var failed = FailedPeers()
-        for peer in peers where peer.state != .responsive {
+        for peer in peers {
             let id = ShareAnnouncement.shortID(of: peer.lifeline.node)
             if peer.state == .lost { failed.lost.insert(id) }
-            if peer.state == .hung { failed.hung.insert(id) }
+            if peer.mustStayInRing { failed.hung.insert(id) }
         }
         return failed
     }
@@ -211,12 +230,12 @@ struct PeerMonitor: Sendable {
     }
 
     /// Whether several peers are silent and none answers, which suggests that this node is the one that is cut off.
-    private var mayBeIsolated: Bool { peers.count > 1 && peers.allSatisfy { $0.state == .silent || $0.state == .lost } }
+    private var mayBeIsolated: Bool { peers.count > 1 && peers.allSatisfy(\.isUnheard) }
 
     /// What gossip and the peer's announcements say about a peer.
-    enum Standing: Sendable {
-        /// It is a present member, and answers advertisements or doesn't.
-        case present(sendsHeartbeats: Bool)
+    enum Standing: Hashable, Sendable {
+        case alive(sendsHeartbeats: Bool)
+        case suspect
         case dead
         case left
     }
@@ -224,19 +243,23 @@ struct PeerMonitor: Sendable {
     /// Applies gossip's verdicts, and forgets the peers that need no more monitoring.
     mutating func reconcile(at now: Instant, standing: (NodeID) -> Standing) {
         for index in peers.indices.reversed() {
-            let peer = peers[index]
+            let (peer, standing) = (peers[index], standing(peers[index].lifeline.node))
+            peers[index].isDoubted = standing == .suspect || standing == .dead
+            if let end = peer.recoveryEndsAt, end <= now { peers[index].recoveryEndsAt = nil }
             var isKept = true
-            switch (standing(peer.lifeline.node), peer.state) {
-            case (.present(let sendsHeartbeats), .responsive):
+            switch (standing, peer.state) {
+            case (.alive(let sendsHeartbeats), .responsive):
                 // A former holder that sends none is monitored until it has been heard.
                 isKept = sendsHeartbeats || peer.wait != nil && peer.lastHeartbeatAt == nil
-            case (.present, _): break
+            // With a long interval, gossip is faster than the heartbeats. Only probes tell a hung peer from a lost one.
+            case (.suspect, .responsive) where peer.wait == nil, (.dead, .responsive) where peer.wait == nil:
+                peers[index].wait = Wait(since: now, nextStepAt: now)
+            case (.alive, _), (.suspect, _): break
             case (.left, _), (.dead, .exited): isKept = false
             case (.dead, .hung): isKept = now < peer.changedAt.advanced(by: Self.maxHangDuration)
             case (.dead, .lost): isKept = now < peer.changedAt.advanced(by: Self.lostRetention)
-            // With a long interval, gossip is faster than the probes. They still have to tell a hung peer from a lost one.
             case (.dead, .responsive) where peer.wait?.nextStepAt != nil: break
-            case (.dead, .responsive) where peer.wait == nil: peers[index].wait = Wait(since: now, nextStepAt: now)
+            case (.dead, .disconnected) where now < peer.changedAt.advanced(by: Self.refusalTimeout): break
             case (.dead, _): peers[index].change(to: .lost, at: now)
             }
             if !isKept { peers.remove(at: index) }

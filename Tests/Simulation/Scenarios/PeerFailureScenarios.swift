@@ -80,6 +80,25 @@ struct PeerFailureScenarios {
         #expect(tickles(network) == [Self.connection], network.report)
     }
 
+    @Test(
+        "a hung one that wakes up stays in every ring, whatever the interval", arguments: [2, 100] as [UInt16], 1...5)
+    func wake(_ interval: UInt16, _ seed: UInt64) throws {
+        var network = NodeNetwork.ofNodes(3, seed: seed, interval: interval)
+        network.checkers = []
+        network.run(for: .seconds(10))
+        let leader = try network.leader()
+        let victim = try #require(network.hosts.first { $0 != leader })
+        for fault in [Fault.hang(victim), .resume(victim)] {
+            network.apply(fault)
+            for _ in 0..<4000 {
+                network.run(for: .milliseconds(1))
+                try #require(
+                    network.hosts.allSatisfy { member(victim, in: network, of: $0)?.isDaemonDown == false },
+                    network.report)
+            }
+        }
+    }
+
     @Test("an outage of 100 ms resets nothing", arguments: [false, true], 1...10)
     func shortOutage(_ ofLeader: Bool, _ seed: UInt64) throws {
         var (network, victim) = try cluster(seed: seed, ofLeader: ofLeader)
@@ -93,9 +112,9 @@ struct PeerFailureScenarios {
         #expect(tickles(network).isEmpty)
     }
 
-    @Test("a node that is cut off doesn't take all others for lost before gossip does")
-    func isolated() throws {
-        var (network, victim) = try cluster(ofLeader: true)
+    @Test("a node that is cut off doesn't take all others for lost before gossip does", arguments: [false, true])
+    func isolated(_ ofLeader: Bool) throws {
+        var (network, victim) = try cluster(ofLeader: ofLeader)
         network.apply(.partition([[victim], network.hosts.filter { $0 != victim }]))
         network.run(for: .milliseconds(400))
         #expect(network.sharePlan(of: victim)?.ring.count == 3)

@@ -55,7 +55,7 @@ private final class ConnectionWorker {
 
     /// A connection is listed once two scans have found it.
     private static let scanInterval = Duration.milliseconds(400)
-    /// Slow scans are spaced out, so that they take at most a fiftieth of a core. Waiting for one counts as slow, too.
+    /// Slow scans are spaced out, so that they take at most a fiftieth of a core.
     private static let (minPauseFactor, maxScanInterval) = (50, Duration.seconds(2))
     /// Tickles are paced, because a network interface queues only about a thousand packets.
     private static let (tickleBatchSize, tickleBatchPause) = (64, Duration.milliseconds(2))
@@ -78,7 +78,7 @@ private final class ConnectionWorker {
                 _ = inbox.wakeUp.wait(until: now.advanced(by: Self.tickleBatchPause))
                 continue
             }
-            if nextScanAt <= now { scan(requests, at: now) }
+            if nextScanAt <= now { scan(requests) }
             let isIdle = requests.addresses.isEmpty && tracker.isEmpty
             _ = inbox.wakeUp.wait(until: isIdle ? Instant(nanoseconds: .max) : nextScanAt)
         }
@@ -94,13 +94,13 @@ private final class ConnectionWorker {
         }
     }
 
-    private func scan(_ requests: ConnectionWatcher.Requests, at start: Instant) {
+    private func scan(_ requests: ConnectionWatcher.Requests) {
+        let start = MonotonicClock.threadTime()
         let lasting = tracker.update(open: openConnections(requests))
         if lasting != reported { mailbox.post(.connectionPages(ConnectionPage.pages(of: lasting))) }
         reported = lasting
-        let end = MonotonicClock.now()
-        let pause = min(start.duration(to: end) * Self.minPauseFactor, Self.maxScanInterval)
-        nextScanAt = end.advanced(by: max(Self.scanInterval, pause))
+        let pause = min((MonotonicClock.threadTime() - start) * Self.minPauseFactor, Self.maxScanInterval)
+        nextScanAt = MonotonicClock.now().advanced(by: max(Self.scanInterval, pause))
     }
 
     private func openConnections(_ requests: ConnectionWatcher.Requests) -> Set<ClientConnection> {

@@ -51,6 +51,12 @@ final class SYNRescue {
         if !isComplete { pending = [:] }
     }
 
+    /// Forgets all SYNs, because new rules don't know them and won't report their answers.
+    func reset() {
+        _ = log.read()
+        pending = [:]
+    }
+
     /// Delivers the unanswered SYNs of a failed node locally.
     func replay(forwardedTo node: ShareAddress, at now: Instant) {
         readLog(at: now)

@@ -190,6 +190,7 @@ final class ShareRuleWorker {
         }
         if wereInstalled != true { try filter.run(commands) }
         (installedRules, isDiverting) = (rules, false)
+        synRescue?.reset()
         guard wereInstalled == false else { return }
         logger.notice("another program removed Bramble's rules from the packet filter, so they were added again")
     }
