@@ -112,6 +112,8 @@ public enum Action: Sendable {
     case recordConnectors(ConnectorMessage, of: NodeID)
     /// Handle a peer's message about vitals or events.
     case receiveTelemetry([UInt8], from: NodeID)
+    /// Accept the TLS session tickets that a peer has sealed with this key.
+    case addTicketKey([UInt8])
     /// Replace the list of floating addresses.
     case setFloatingAddresses([FloatingAddress])
     /// Show this signal on the status lights.

@@ -24,6 +24,8 @@ enum MessageKind {
     static let shareProbeAck: UInt8 = 0x27
     /// A `ConnectionPage`: a part of the list of the sender's long-lived client connections.
     static let connections: UInt8 = 0x28
+    /// The key with which the sender seals TLS session tickets.
+    static let ticketKey: UInt8 = 0x29
     /// A `NodeCommand` that an operator issued on another node.
     static let command: UInt8 = 0x30
     /// A `KeyMessage`, for a member that lacks the newest key.

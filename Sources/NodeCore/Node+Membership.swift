@@ -104,7 +104,7 @@ extension Node {
         info.sendsAlerts = true
         info.protectedPathsHash = privatePagesFingerprint
         info.runsJobs = true
-        info.readsConnectionLists = true
+        info.readsClientState = true
         info.cannotFetchReleases = siteGossip.areReleaseSourcesUnreachable
         siteGossip.lastGossipedIsServing = siteAccess == .open
         keyChanges.lastGossiped = keys.summary

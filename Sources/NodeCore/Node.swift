@@ -172,6 +172,7 @@ public struct Node: Sendable {
         case MessageKind.shareProbe: respondToShareProbe(from: sender, into: &actions)
         case MessageKind.shareProbeAck: receiveShareProbeAck(at: now, into: &actions)
         case MessageKind.connections: receiveConnections(payload, sender: sender, at: now)
+        case MessageKind.ticketKey: actions.append(.addTicketKey(Array(payload.dropFirst())))
         case MessageKind.command:
             receiveCommand(payload, from: source, sender: sender, at: now, into: &actions)
         default: ignored.increment("unknown message kind")

@@ -17,7 +17,7 @@ public struct MemberInfo: Sendable, Hashable {
     /// A hash of the member's password-protected paths and their users, equal on nodes with the same settings. Both 0
     /// and nil mean none. Any field added after it requires it to be present.
     public var protectedPathsHash: UInt32?
-    /// Bit 0 is `runsJobs`, bit 1 `readsConnectionLists`. Nil in records from older versions.
+    /// Bit 0 is `runsJobs`, bit 1 `readsClientState`. Nil in records from older versions.
     var capabilities: UInt8?
     /// Fields from a newer version, forwarded unchanged.
     var unknownFields: [UInt8] = []
@@ -126,8 +126,8 @@ public struct MemberInfo: Sendable, Hashable {
         set { set(capability: 1, newValue) }
     }
 
-    /// Whether the member keeps its peers' lists of client connections. Set it after `protectedPathsHash`.
-    public var readsConnectionLists: Bool {
+    /// Whether the member keeps its peers' connection lists and TLS ticket keys. Set it after `protectedPathsHash`.
+    public var readsClientState: Bool {
         get { (capabilities ?? 0) & 2 != 0 }
         set { set(capability: 2, newValue) }
     }

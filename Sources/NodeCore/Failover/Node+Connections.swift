@@ -13,13 +13,22 @@ extension Node {
         return actions
     }
 
-    /// Sends pages to all peers, because any of them may be the holder when this node is lost.
+    /// Sends the key of this node's TLS session tickets, so that its clients can resume their sessions on any node.
+    public mutating func reportTicketKey(_ key: [UInt8]) -> [Action] {
+        guard !isStopped else { return [] }
+        var actions: [Action] = []
+        sendClientState([MessageKind.ticketKey] + key, into: &actions)
+        return actions
+    }
+
     private mutating func send(_ pages: [ConnectionPage], into actions: inout [Action]) {
-        guard !pages.isEmpty else { return }
-        let addresses = membershipView.presentMembers.filter(\.info.readsConnectionLists).compactMap(\.address)
-        for page in pages where !addresses.isEmpty {
-            send([MessageKind.connections] + page.encoded, to: addresses.map(Destination.address), into: &actions)
-        }
+        for page in pages { sendClientState([MessageKind.connections] + page.encoded, into: &actions) }
+    }
+
+    /// Sends a message to all peers that understand it, because any of them may have to take over this node's clients.
+    private mutating func sendClientState(_ payload: [UInt8], into actions: inout [Action]) {
+        let addresses = membershipView.presentMembers.filter(\.info.readsClientState).compactMap(\.address)
+        if !addresses.isEmpty { send(payload, to: addresses.map(Destination.address), into: &actions) }
     }
 
     mutating func receiveConnections(_ payload: [UInt8], sender: Session, at now: Instant) {

@@ -75,11 +75,11 @@ public struct ServerCertificate: Hashable, Sendable {
     private struct LoadError: Error { let text: String }
 
     /// The TLS 1.2 cipher suites that RFC 9325 §4.2 recommends and HTTP/2 allows (RFC 9113 §9.2.2). Every browser since
-    /// 2014 supports one.
+    /// 2014 supports one. The order is for a processor without AES instructions; with them, the client's order counts.
     private static let ciphers: [NIOTLSCipher] = [
-        .TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, .TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
-        .TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, .TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
-        .TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256, .TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+        .TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, .TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
+        .TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, .TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+        .TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, .TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
     ]
 
     /// Builds a TLS context with this certificate as the default. `sniCertificates` override it for their host names.
@@ -96,7 +96,9 @@ public struct ServerCertificate: Hashable, Sendable {
                 $1.succeed(sniCertificates.configurationOverride(for: $0.serverHostname))
             }
         }
-        return try NIOSSLContext(configuration: configuration)
+        let context = try NIOSSLContext(configuration: configuration)
+        BoringSSLOptions.apply(to: context, prefersOwnCiphers: !BoringSSLOptions.hasAESHardware)
+        return context
     }
 
     /// The parsed chain and key, in the form that NIOSSL's configuration takes.

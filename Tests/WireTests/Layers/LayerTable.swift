@@ -45,7 +45,7 @@ struct Layer: Sendable {
         Layer(
             name: "WebServer", butNot: ["LinuxPlatform"],
             others: [
-                "CCrypt", "Crypto", "FoundationEssentials", "Glibc", "Logging", "NIOCore", "NIOPosix",
+                "CCrypt", "CNIOBoringSSL", "Crypto", "FoundationEssentials", "Glibc", "Logging", "NIOCore", "NIOPosix",
                 "NIOSSL", "NIOTLS", "ServiceLifecycle", "Synchronization",
             ]),
         Layer(

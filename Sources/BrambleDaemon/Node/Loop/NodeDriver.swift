@@ -53,7 +53,7 @@ extension Action {
     fileprivate var requiresPublish: Bool {
         switch self {
         case .send, .sendFrom, .advertise, .claim, .probeLiveness, .probeTCP, .setUpstreams, .receiveTelemetry,
-            .divertConnections, .tickle:
+            .divertConnections, .tickle, .addTicketKey:
             false
         default: true
         }

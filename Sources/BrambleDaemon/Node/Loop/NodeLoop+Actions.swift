@@ -36,7 +36,9 @@ extension NodeLoop: ActionExecutor {
         case .storePeers(let peers): setup.fileWriter.save(peers)
         case .sendDHCP(let request): dhcp.send(request)
         case .storeLease(let record): setup.fileWriter.save(record)
-        case .storeKeys(let ring): keys.store(ring)
+        case .storeKeys(let ring):
+            keys.store(ring)
+            SessionTicketKeys.shared.removeAll()
         case .archiveKeys: setup.fileWriter.save(nil) { _ in }
         case .storePairing(let record): keys.store(record)
         case .fetch(let release, let sources, let receivers):
@@ -59,6 +61,7 @@ extension NodeLoop: ActionExecutor {
         case .receiveTelemetry(let bytes, let node):
             setup.daemonState.telemetry.messages.continuation.yield((bytes, node))
         case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)
+        case .addTicketKey(let key): SessionTicketKeys.shared.add(key)
         case .setFloatingAddresses: handleFloatingAddressChange(at: now)
         case .showSignal(let signal): lights.show(signal, at: now)
         case .log(let event):

@@ -40,6 +40,7 @@ final class NodeLoop {
     let controlSocket: ControlSocketHandler
     var watchdog: Watchdog
     let lifelines: Lifelines
+    private var ticketKeySender = TicketKeySender()
 
     // The components. Each uses only those above it.
     let commands: CommandDispatcher
@@ -246,6 +247,10 @@ final class NodeLoop {
         drain.reportCounts(at: now)
         let isPublishDue =
             previousPublish == publisher.publishedAt && previousPublish.advanced(by: Self.minPublishInterval) <= now
-        if isPublishDue || publisher.areMembersStale { publishState(at: now) }
+        guard isPublishDue || publisher.areMembersStale else { return }
+        publishState(at: now)
+        if let key = ticketKeySender.takeDueKey(membershipRevision: driver.node.membershipRevision, at: now) {
+            driver.perform(driver.node.reportTicketKey(key))
+        }
     }
 }

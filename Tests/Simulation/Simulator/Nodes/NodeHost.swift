@@ -273,8 +273,8 @@ struct NodeHost: SimulatedHost {
         case .applySharePlan(let plan):
             sharePlan = plan
             return execute(node.didApplySharePlan(plan, at: now), at: now)
-        // Plans are applied at once here.
-        case .divertConnections: return []
+        // Plans are applied at once here, and TLS isn't simulated.
+        case .divertConnections, .addTicketKey: return []
         case .tickle(let connections, _, _):
             tickled += connections
             return []
