@@ -1,31 +1,35 @@
 package import NIOCore
 
-/// Defers the flushes of one event loop's connections until the loop has handled all pending reads.
+/// Output that can wait for the end of an event loop iteration.
+package protocol BatchFlushable: AnyObject {
+    /// Sends the output.
+    func flushBatched()
+}
+
+/// Defers the writes of one event loop's connections until the loop has handled all pending reads.
 ///
-/// Under load, this is about 10% faster than flushing after each request. The first flush of each loop iteration is
-/// immediate, because on a quiet node it is the only one.
+/// A write runs much of the kernel's TCP stack, which evicts the server's code from the processor's caches. So handling
+/// all requests first, and then sending all responses, is much faster under load than alternating.
 package final class FlushBatch {
-    private var pending: [ChannelPipeline] = []
-    private var isBatching = false
+    private let eventLoop: any EventLoop
+    private var pending: [any BatchFlushable] = []
 
-    package init() {}
+    package init(on eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
-    /// Flushes a connection, either now or at the end of this loop iteration.
-    package func flush(_ context: ChannelHandlerContext) {
-        guard !isBatching else { return pending.append(context.pipeline) }
-        isBatching = true
-        context.flush()
-        context.eventLoop.assumeIsolated().execute { self.flushAll() }
+    /// Flushes `output` at the end of this loop iteration.
+    package func add(_ output: any BatchFlushable) {
+        if pending.isEmpty { eventLoop.assumeIsolatedUnsafeUnchecked().execute { self.flushAll() } }
+        pending.append(output)
     }
 
     private func flushAll() {
         // A flush can append to `pending`.
         var index = 0
         while index < pending.count {
-            pending[index].flush()
+            let output = pending[index]
+            output.flushBatched()
             index += 1
         }
         pending.removeAll(keepingCapacity: true)
-        isBatching = false
     }
 }

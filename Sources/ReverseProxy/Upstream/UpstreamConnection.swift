@@ -4,7 +4,7 @@ internal import HTTPCore
 internal import NIOCore
 
 /// An HTTP/1.1 connection to an upstream. It carries one request at a time and can be reused for any client.
-final class UpstreamConnection: ChannelInboundHandler {
+final class UpstreamConnection: ChannelInboundHandler, BatchFlushable {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = IOData
 
@@ -23,6 +23,10 @@ final class UpstreamConnection: ChannelInboundHandler {
     /// Whether the channel uses TLS, whose handler takes `ByteBuffer` instead of `IOData`.
     private let isEncrypted: Bool
     private var context: ChannelHandlerContext?
+    /// Set with the first request, if the upstream is local.
+    private var socket: DirectSocket?
+    /// A request without a body that waits for the ``FlushBatch``.
+    private var batchedHead: ByteBuffer?
     private var phase = Phase.idle
     private var parser: UpstreamResponseParser
     private var input = ByteBuffer()
@@ -64,7 +68,7 @@ final class UpstreamConnection: ChannelInboundHandler {
     var unsentBytes: Int { (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0 }
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
-    func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
+    func handlerRemoved(context: ChannelHandlerContext) { (self.context, socket) = (nil, nil) }
 
     // MARK: Request
 
@@ -75,16 +79,29 @@ final class UpstreamConnection: ChannelInboundHandler {
         (self.request, self.delegate) = (request, delegate)
         (phase, isRequestComplete) = (.awaitingHead, request.body == .none)
         requestCount += 1
-        switch upstream.address {
-        case .local, .peer: write(request.head)
-        case .external(let host): write(request.head(for: host))
-        case .home: write(request.headForHome)
-        }
-        // With a body, the flush waits: its first bytes may already be available.
-        if isRequestComplete, let context {
-            if let batch { batch.flush(context) } else { context.flush() }
+        if requestCount == 1, case .local = upstream.address, let context { socket = DirectSocket(context.channel) }
+        let head =
+            switch upstream.address {
+            case .local, .peer: request.head
+            case .external(let host): request.head(for: host)
+            case .home: request.headForHome
+            }
+        if isRequestComplete {
+            batchedHead = head
+            if let batch { batch.add(self) } else { flushBatched() }
+        } else {
+            // The flush waits, because the body's first bytes may already be available.
+            write(head)
         }
         read()
+    }
+
+    func flushBatched() {
+        guard var head = batchedHead.take() else { return }
+        head.moveReaderIndex(forwardBy: socket?.send(head) ?? 0)
+        guard head.readableBytes > 0 else { return }
+        write(head)
+        flush()
     }
 
     /// Writes a part of the request body, as a chunk unless the body's length is known.
@@ -113,12 +130,13 @@ final class UpstreamConnection: ChannelInboundHandler {
 
     private func write(_ bytes: ByteBuffer) {
         guard let context else { return }
+        socket?.recordChannelWrite()
         context.write(isEncrypted ? NIOAny(bytes) : NIOAny(IOData.byteBuffer(bytes)), promise: nil)
     }
 
     /// Closes the connection without notifying the delegate.
     func close() {
-        (phase, delegate) = (.closed, nil)
+        (phase, delegate, batchedHead) = (.closed, nil, nil)
         context?.close(promise: nil)
     }
 
@@ -236,7 +254,10 @@ final class UpstreamConnection: ChannelInboundHandler {
         let announcedTimeout = responseHead?.keepAliveTimeout.map {
             TimeAmount.seconds(Int64(max(1, min($0, 3600)) - 1))
         }
-        if responseHead?.keepAlive == true, isRequestComplete, input.readableBytes == 0, announcedTimeout != .zero {
+        // An upstream that has answered before the request was sent is out of step.
+        if responseHead?.keepAlive == true, isRequestComplete, batchedHead == nil, input.readableBytes == 0,
+            announcedTimeout != .zero
+        {
             (phase, request, self.responseHead) = (.idle, nil, nil)
             (idleSince, idleTimeout) = (.now(), announcedTimeout ?? Self.defaultIdleTimeout)
             input = ByteBuffer()

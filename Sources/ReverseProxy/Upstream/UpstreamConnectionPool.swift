@@ -8,7 +8,7 @@ internal import Wire
 /// One event loop's connection pool: it opens upstream connections and reuses idle ones.
 package final class UpstreamConnectionPool {
     let eventLoop: any EventLoop
-    package let flushBatch = FlushBatch()
+    package let flushBatch: FlushBatch
     let registry: AppRegistry
     /// The idle connections by ``Upstream``. The connections retain their upstream, so the keys stay valid.
     private var idle: [ObjectIdentifier: IdleConnections] = [:]
@@ -35,6 +35,7 @@ package final class UpstreamConnectionPool {
         (self.registry, self.eventLoop, self.maxConnections, self.isClockSet) = (
             registry, eventLoop, maxConnections, isClockSet
         )
+        flushBatch = FlushBatch(on: eventLoop)
     }
 
     /// Takes an idle connection from the pool; nil if there is none. A retryable request may get an older one.

@@ -41,7 +41,8 @@ final class EventLoopState {
     let responder: Responder
     let counters: EventLoopCounters
     let eventLoop: any EventLoop
-    let reusableBuffer = ReusableBuffer()
+    let bufferPool = BufferPool()
+    let flushBatch: FlushBatch
     let upstreamPool: UpstreamConnectionPool
     var visits: VisitBuffer
     private(set) var isStopping = false
@@ -65,6 +66,7 @@ final class EventLoopState {
             to: settings.apps, on: eventLoop,
             atMost: settings.maxUpstreamConnections,
             isClockSet: responder.endpoints.node.isClockSet)
+        flushBatch = upstreamPool.flushBatch
         self.responder = responder
         self.counters = counters
         self.connectionLimiter = connectionLimiter

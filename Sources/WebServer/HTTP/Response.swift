@@ -145,12 +145,25 @@ struct Response {
         case file(OpenFile, Range<Int>)
     }
 
+    /// Indirect, to keep the responses that don't have one cheap to copy.
+    private indirect enum Placeholder {
+        case passwordCheck(PasswordCheck)
+        case proxy(ProxyTarget)
+    }
+
     var head: ResponseHead
     var body: Body
     /// If set, this response is a placeholder: the password must be verified first.
-    var pendingPasswordCheck: PasswordCheck?
+    var pendingPasswordCheck: PasswordCheck? {
+        get { if case .passwordCheck(let check) = placeholder { check } else { nil } }
+        set { placeholder = newValue.map(Placeholder.passwordCheck) }
+    }
     /// If set, this response is a placeholder: the request must be proxied to this target.
-    var proxyTarget: ProxyTarget?
+    var proxyTarget: ProxyTarget? {
+        get { if case .proxy(let target) = placeholder { target } else { nil } }
+        set { placeholder = newValue.map(Placeholder.proxy) }
+    }
+    private var placeholder: Placeholder?
     /// The file that owns the body's memory. Retaining it keeps the memory reserved until the body is sent.
     var bodyOwner: PreparedFile?
 

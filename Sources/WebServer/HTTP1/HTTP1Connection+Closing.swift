@@ -126,6 +126,7 @@ extension HTTP1Connection {
     func close(_ context: ChannelHandlerContext) {
         if case .closed = phase { return }
         phase = .closed
+        output.flushBatched()
         cancelUpload()
         cancelProxiedRequest()
         context.close(promise: nil)

@@ -17,7 +17,7 @@ extension HTTP1Connection {
         upload = receiver
         guard let receiver else { return send(loop.responder.tooBusyResponse, to: head, context) }
         // After `100 Continue`, the client may send the body at any time.
-        if head.expectsContinue, head.minorVersion > 0 { output.appendContinue() }
+        if head.expectsContinue, head.minorVersion > 0 { output.appendContinue(to: context) }
         consumer(receiver.body)
     }
 

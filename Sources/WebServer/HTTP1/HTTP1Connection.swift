@@ -58,7 +58,7 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     init(_ loop: EventLoopState, isSecure: Bool = false, connector: ConnectorTrust? = nil) {
         self.loop = loop
         self.isSecure = isSecure
-        output = ResponseWriter(isEncrypted: isSecure, reusableBuffer: loop.reusableBuffer)
+        output = ResponseWriter(isEncrypted: isSecure, pool: loop.bufferPool)
         parser = RequestParser(loop.settings.requestLimits)
         client.connector = connector
     }
@@ -79,6 +79,7 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
             context.close(promise: nil)
             return
         }
+        output.attach(context.channel)
         context.read()
     }
 
@@ -87,6 +88,7 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
         cancelUpload()
         cancelProxiedRequest()
         self.context = nil
+        output.detach()
         loop.unregister(self)
         context.fireChannelInactive()
     }
@@ -139,7 +141,8 @@ extension HTTP1Connection {
         var needsInput = false
         while !needsInput, canRespond(context) {
             needsInput = respondToBufferedRequests(context)
-            if isOpen { output.flush(context) }
+            // Output that has stopped the responses must go now, because sending it may let them continue.
+            if isOpen { output.flush(context, in: needsInput || proxiedRequest != nil ? loop.flushBatch : nil) }
         }
         // Release the buffer so that the next read can reuse its memory.
         if input.readableBytes == 0 { input = ByteBuffer() }

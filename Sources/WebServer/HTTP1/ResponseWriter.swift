@@ -2,53 +2,72 @@ internal import Glibc
 internal import HTTPCore
 internal import NIOCore
 
-/// Writes HTTP/1 responses to a channel, coalescing small ones into one buffer to save system calls.
+/// Writes HTTP/1 responses to a connection, coalescing small ones to save system calls.
 ///
 /// This is a class because the channel may call back reentrantly during a write.
-final class ResponseWriter {
-    /// Bodies up to this size are copied after their head, which is cheaper than another element in a vectored write.
+final class ResponseWriter: BatchFlushable {
+    /// Bodies up to this size are always copied after their head, which is cheaper than a vectored write.
+    private static let maxInlineBodySize = 2 << 10
+    /// Bodies up to this size are copied if more output follows, or if they are to share a TLS record with their head.
     private static let maxCopiedBodySize = 16 << 10
     /// The size at which the coalescing buffer is written to the channel.
     static let coalescingLimit = 32 << 10
 
     private let isEncrypted: Bool
-    private let reusableBuffer: ReusableBuffer
-    private var buffer = ByteBuffer()
-    /// The number of written bytes that have been flushed or are queued in a ``FlushBatch``.
-    private var bytesFlushed: UInt64 = 0
-    /// The number of bytes written to the channel.
+    private let pool: BufferPool
+    /// Nil over TLS, and until ``attach(_:)``.
+    private var socket: DirectSocket?
+    /// The pending output: the coalescing buffer, and then a body that isn't copied, with the owner of its memory.
+    private var buffer: ByteBuffer?
+    private var body: (bytes: ByteBuffer, owner: PreparedFile?)?
+    /// Set while the writer is in a ``FlushBatch``.
+    private var batchedContext: ChannelHandlerContext?
+    /// Whether the channel has output that hasn't been flushed.
+    private var needsChannelFlush = false
+    /// The number of bytes written to the channel or its socket.
     private(set) var bytesWritten: UInt64 = 0
     /// Whether a file or a streamed body is being sent. Only one is sent at a time, because a file holds a descriptor.
     private(set) var isSendingFile = false
+    /// Completes when the body that is being streamed has been written.
+    private var streamEnd: EventLoopFuture<Void>?
 
     /// `isEncrypted` means that the channel uses TLS, so it accepts only byte buffers and no file regions.
-    init(isEncrypted: Bool = false, reusableBuffer: ReusableBuffer) {
-        (self.isEncrypted, self.reusableBuffer) = (isEncrypted, reusableBuffer)
-    }
+    init(isEncrypted: Bool = false, pool: BufferPool) { (self.isEncrypted, self.pool) = (isEncrypted, pool) }
+
+    /// Lets the writer use the socket of a channel whose pipeline has no outbound handler.
+    func attach(_ channel: any Channel) { if !isEncrypted { socket = DirectSocket(channel) } }
+
+    /// Drops the references to a channel that has closed.
+    func detach() { (socket, batchedContext, buffer, body) = (nil, nil, nil, nil) }
 
     private func wrap(_ bytes: ByteBuffer) -> NIOAny { isEncrypted ? NIOAny(bytes) : NIOAny(IOData.byteBuffer(bytes)) }
 
+    // MARK: Appending
+
     /// Appends a `100 Continue` response.
-    func appendContinue() { buffer.writeStaticString("HTTP/1.1 100 Continue\r\n\r\n") }
+    func appendContinue(to context: ChannelHandlerContext) {
+        append(to: context) { $0.writeStaticString("HTTP/1.1 100 Continue\r\n\r\n") }
+    }
 
     /// Appends raw bytes.
     func append(_ bytes: ByteBuffer, to context: ChannelHandlerContext) {
-        if buffer.capacity == 0 { buffer = reusableBuffer.take() }
-        if bytes.readableBytes <= Self.maxCopiedBodySize {
-            buffer.writeImmutableBuffer(bytes)
-            if buffer.readableBytes >= Self.coalescingLimit { writeBuffered(to: context) }
-        } else {
-            writeBuffered(to: context)
-            bytesWritten += UInt64(bytes.readableBytes)
-            context.write(wrap(bytes), promise: nil)
+        guard bytes.readableBytes > Self.maxCopiedBodySize else {
+            return append(to: context) { $0.writeImmutableBuffer(bytes) }
         }
+        writePending(to: context)
+        write(bytes, to: context)
     }
 
     /// Appends the few bytes that `write` puts into the coalescing buffer.
     func append(to context: ChannelHandlerContext, _ write: (inout ByteBuffer) -> Void) {
-        if buffer.capacity == 0 { buffer = reusableBuffer.take() }
-        write(&buffer)
-        if buffer.readableBytes >= Self.coalescingLimit { self.writeBuffered(to: context) }
+        if body != nil { mergeBody(context) }
+        var bytes = buffer.take() ?? pool.take()
+        write(&bytes)
+        let isFull = bytes.readableBytes >= Self.coalescingLimit
+        buffer = consume bytes
+        if isFull { writePending(to: context) }
+        // The TLS handler holds writes until a flush, and the channel's writability doesn't count them.
+        if isEncrypted, needsChannelFlush { flushChannel(context) }
     }
 
     /// Appends a response. `connection` is the `Connection` header line, if one is needed.
@@ -58,30 +77,37 @@ final class ResponseWriter {
     func append(
         _ response: Response, commonHeaders: ByteBuffer, connection: StaticString?, to context: ChannelHandlerContext
     ) -> EventLoopFuture<Void>? {
-        if buffer.capacity == 0 { buffer = reusableBuffer.take() }
-        buffer.writeImmutableBuffer(response.head.bytes)
-        buffer.writeImmutableBuffer(commonHeaders)
-        if let connection { buffer.writeStaticString(connection) }
-        buffer.writeStaticString("\r\n")
-        switch response.body {
-        case .none: break
-        case .memory(let body) where body.readableBytes <= Self.maxCopiedBodySize: buffer.writeImmutableBuffer(body)
-        case .memory(let body) where isEncrypted && body.readableBytes > BodyStreamer.maxChunkSize:
-            return stream(0..<body.readableBytes, of: BodyStreamer.source(body), to: context)
-        case .memory(let body):
-            writeBuffered(to: context)
-            bytesWritten += UInt64(body.readableBytes)
-            let sent = response.bodyOwner.map { owner in
-                let sent = context.eventLoop.makePromise(of: Void.self)
-                sent.futureResult.whenComplete { _ in withExtendedLifetime(owner) {} }
-                return sent
+        append(to: context) { buffer in
+            buffer.writeImmutableBuffer(response.head.bytes)
+            buffer.writeImmutableBuffer(commonHeaders)
+            if let connection { buffer.writeStaticString(connection) }
+            buffer.writeStaticString("\r\n")
+            if case .memory(let bytes) = response.body, bytes.readableBytes <= Self.maxInlineBodySize {
+                buffer.writeImmutableBuffer(bytes)
             }
-            context.write(wrap(body), promise: sent)
-        case .file(let file, let range): return sendFile(file, range, to: context)
         }
-        if buffer.readableBytes >= Self.coalescingLimit { writeBuffered(to: context) }
+        switch response.body {
+        case .memory(let bytes) where isEncrypted && bytes.readableBytes > BodyStreamer.maxChunkSize:
+            return stream(0..<bytes.readableBytes, of: BodyStreamer.source(bytes), to: context)
+        case .memory(let bytes) where bytes.readableBytes > Self.maxInlineBodySize: body = (bytes, response.bodyOwner)
+        case .file(let file, let range): return sendFile(file, range, to: context)
+        case .none, .memory: break
+        }
         return nil
     }
+
+    /// Copies the pending body into the coalescing buffer, or writes both to the channel if it is large.
+    private func mergeBody(_ context: ChannelHandlerContext) {
+        guard let bytes = body?.bytes, bytes.readableBytes <= Self.maxCopiedBodySize else {
+            return writePending(to: context)
+        }
+        var merged = buffer.take() ?? pool.take()
+        merged.writeImmutableBuffer(bytes)
+        body = nil
+        buffer = consume merged
+    }
+
+    // MARK: Files
 
     /// Sends a file with `TCP_CORK` set until its last byte is written, so that head and body go out in full packets.
     private func sendFile(
@@ -90,8 +116,9 @@ final class ResponseWriter {
         if isEncrypted { return stream(range, of: { file.read($0, atMost: $1) }, to: context) }
         isSendingFile = true
         Self.setCorked(true, context.channel)
-        writeBuffered(to: context)
+        writePending(to: context)
         bytesWritten += UInt64(range.count)
+        socket?.recordChannelWrite()
         let promise = context.eventLoop.makePromise(of: Void.self)
         context.write(NIOAny(IOData.fileRegion(file.region(range))), promise: promise)
         // The closure keeps the file open until the write completes.
@@ -104,20 +131,21 @@ final class ResponseWriter {
     ) -> EventLoopFuture<Void> {
         isSendingFile = true
         Self.setCorked(true, context.channel)
-        writeBuffered(to: context)
+        writePending(to: context)
         let streamer = BodyStreamer(range, of: source, on: context.eventLoop) { chunk, sent in
             self.bytesWritten += UInt64(chunk.readableBytes)
             context.writeAndFlush(self.wrap(chunk), promise: sent)
         }
         // If the file can't be read to its end, closing the connection is the only way to tell the client.
         let sent = streamer.start()
+        streamEnd = sent
         sent.assumeIsolated().whenFailure { _ in context.close(promise: nil) }
         return sent
     }
 
     /// Uncorks the socket after a file has been sent.
     func finishFile(_ channel: any Channel) {
-        isSendingFile = false
+        (isSendingFile, streamEnd) = (false, nil)
         Self.setCorked(false, channel)
     }
 
@@ -128,35 +156,77 @@ final class ResponseWriter {
         try? channel.syncOptions?.setOption(option, value: isCorked ? 1 : 0)
     }
 
-    /// Writes the coalescing buffer to the channel.
-    private func writeBuffered(to context: ChannelHandlerContext) {
-        guard buffer.readableBytes > 0 else { return }
-        bytesWritten += UInt64(buffer.readableBytes)
-        context.write(wrap(buffer), promise: nil)
-        reusableBuffer.recycle(&buffer)
+    // MARK: Flushing
+
+    private func write(_ bytes: ByteBuffer, to context: ChannelHandlerContext, promise: EventLoopPromise<Void>? = nil) {
+        bytesWritten += UInt64(bytes.readableBytes)
+        needsChannelFlush = true
+        socket?.recordChannelWrite()
+        context.write(wrap(bytes), promise: promise)
     }
 
-    /// Writes and flushes all output. With a `batch`, the flush is combined with those of other connections.
-    func flush(_ context: ChannelHandlerContext, in batch: FlushBatch? = nil) {
-        if batch != nil {
-            // Copy, because the channel holds the bytes until the batch is flushed and the next connection needs the
-            // reusable buffer sooner.
-            let copy = buffer.withUnsafeReadableBytes { ByteBuffer(bytes: $0) }
-            reusableBuffer.recycle(&buffer)
-            buffer = copy
+    /// Writes the pending output to the channel.
+    private func writePending(to context: ChannelHandlerContext) {
+        if let size = body?.bytes.readableBytes, size <= Self.maxCopiedBodySize { mergeBody(context) }
+        // Take both first, because a write can call back.
+        let (bytes, body) = (buffer.take(), body.take())
+        if let bytes {
+            if bytes.readableBytes > 0 { write(bytes, to: context) }
+            pool.recycle(bytes)
         }
-        writeBuffered(to: context)
-        guard bytesFlushed != bytesWritten || isSendingFile else { return }
-        bytesFlushed = bytesWritten
-        if let batch { batch.flush(context) } else { context.flush() }
+        guard let body else { return }
+        let sent = body.owner.map { owner in
+            let sent = context.eventLoop.makePromise(of: Void.self)
+            sent.futureResult.whenComplete { _ in withExtendedLifetime(owner) {} }
+            return sent
+        }
+        write(body.bytes, to: context, promise: sent)
     }
+
+    /// Sends as much of the pending output as the socket takes at once. Returns whether that was all of it.
+    private func sendPendingDirectly() -> Bool {
+        guard socket != nil, !needsChannelFlush, !isSendingFile, var bytes = buffer.take() else { return false }
+        let count = socket?.send(bytes, body?.bytes) ?? 0
+        bytesWritten += UInt64(count)
+        guard count < bytes.readableBytes + (body?.bytes.readableBytes ?? 0) else {
+            pool.recycle(consume bytes)
+            body = nil
+            return true
+        }
+        body?.bytes.moveReaderIndex(forwardBy: max(0, count - bytes.readableBytes))
+        bytes.moveReaderIndex(forwardBy: min(count, bytes.readableBytes))
+        buffer = bytes
+        return false
+    }
+
+    /// Sends all output. With a `batch`, that happens at the end of this event loop iteration.
+    func flush(_ context: ChannelHandlerContext, in batch: FlushBatch? = nil) {
+        guard buffer != nil || body != nil || needsChannelFlush || isSendingFile else { return }
+        if let batch {
+            if batchedContext == nil { batch.add(self) }
+            batchedContext = context
+        } else if !sendPendingDirectly() {
+            writePending(to: context)
+            flushChannel(context)
+        }
+    }
+
+    private func flushChannel(_ context: ChannelHandlerContext) {
+        needsChannelFlush = false
+        context.flush()
+    }
+
+    func flushBatched() { if let context = batchedContext.take() { flush(context) } }
 
     /// Flushes the remaining output. The future completes when the kernel has accepted the last byte.
     func finish(_ context: ChannelHandlerContext) -> EventLoopFuture<Void> {
+        // A streamed body has only one chunk in the channel at a time.
+        if let streamEnd { return streamEnd }
+        if sendPendingDirectly() { return context.eventLoop.makeSucceededVoidFuture() }
         let promise = context.eventLoop.makePromise(of: Void.self)
-        bytesWritten += UInt64(buffer.readableBytes)
-        context.writeAndFlush(wrap(buffer), promise: promise)
-        reusableBuffer.recycle(&buffer)
+        if body != nil { mergeBody(context) }
+        write(buffer.take() ?? ByteBuffer(), to: context, promise: promise)
+        flushChannel(context)
         return promise.futureResult
     }
 }

@@ -123,7 +123,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         isProcessing = true
         defer { isProcessing = false }
         var needsInput = false
-        if session.output.capacity == 0 { session.output = loop.reusableBuffer.take() }
+        if session.output.capacity == 0 { session.output = loop.bufferPool.take() }
         let sliceEnd = NIODeadline.now() + TimeSlice.maxDuration
         while context.channel.isWritable, phase != .closing {
             while !needsInput, session.output.readableBytes < Self.flushThreshold, .now() < sliceEnd {
@@ -143,7 +143,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
                 return
             }
         }
-        if session.output.readableBytes == 0 { loop.reusableBuffer.recycle(&session.output) }
+        if session.output.readableBytes == 0 { loop.bufferPool.recycle(&session.output) }
         if input.readableBytes == 0 { input = ByteBuffer() }
         if session.hasFailed { return close(context) }
         closeIfDrained(context)
@@ -173,7 +173,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         guard session.output.readableBytes > 0 else { return }
         bytesWritten += UInt64(session.output.readableBytes)
         context.writeAndFlush(wrapOutboundOut(session.output), promise: nil)
-        loop.reusableBuffer.recycle(&session.output)
+        loop.bufferPool.recycle(&session.output)
     }
 
     private func handle(_ event: HTTP2Session.Event) {

@@ -103,7 +103,7 @@ extension HTTP1Connection: Downstream {
             return
         }
         if proxiedRequest?.needsContinue == true, input.readableBytes == 0 {
-            output.appendContinue()
+            output.appendContinue(to: context)
             output.flush(context)
         }
         proxiedRequest?.needsContinue = false
@@ -201,7 +201,7 @@ extension HTTP1Connection: Downstream {
         // Don't batch the flush if a pipelined request could close the connection, or a large response would make it
         // unwritable.
         let canBatchFlush = input.readableBytes == 0 && proxied.log.bodyBytes < ResponseWriter.coalescingLimit
-        output.flush(context, in: canBatchFlush ? loop.upstreamPool.flushBatch : nil)
+        output.flush(context, in: canBatchFlush ? loop.flushBatch : nil)
         guard isProcessingInput else { return processInput(context) }
         // The running call up the stack has already processed the input, so schedule another pass.
         context.eventLoop.assumeIsolated().execute { if self.isOpen { self.processInput(context) } }

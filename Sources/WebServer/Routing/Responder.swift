@@ -121,7 +121,7 @@ struct Responder: Sendable {
     ) {
         switch response.head.status {
         case .ok, .partialContent, .notModified:
-            // The right-hand side is evaluated only for a proxy rule.
+            guard response.proxyTarget != nil else { return }
             response.proxyTarget?.errorHeaders = siteHeaders(for: head, in: bytes, at: path)
         default: response.head.addMissing(siteHeaders(for: head, in: bytes, at: path))
         }

@@ -2,7 +2,9 @@ internal import NIOCore
 internal import Releases
 
 /// One representation of a file: uncompressed, or in one content coding.
-struct FileVariant: Sendable {
+///
+/// A class, because every request passes one around, and copying its fields would take a dozen retains.
+final class FileVariant: Sendable {
     /// The location of the variant's bytes.
     struct Source: Sendable {
         /// The file's path without a leading slash; empty for a part of a packed object (a file's compressed variants,

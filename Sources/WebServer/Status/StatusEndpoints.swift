@@ -3,11 +3,13 @@ internal import NIOCore
 internal import ReverseProxy
 
 /// Serves the endpoints under `/.bramble/` for load balancers, monitoring and operators.
-struct StatusEndpoints: Sendable {
+final class StatusEndpoints: Sendable {
     static let prefix = "/.bramble/"
 
     let node: NodeEndpoints
     let counters: ServerCounters
+
+    init(node: NodeEndpoints, counters: ServerCounters) { (self.node, self.counters) = (node, counters) }
 
     /// Whether a decoded path is reserved for these endpoints, and so is never looked up in the site.
     static func contains(_ path: String) -> Bool {
