@@ -230,7 +230,7 @@ bench-failover: setup-bench $(MEASURED) ## faults and planned moves beside keepa
 bench-failover-stress: setup-bench $(MEASURED) ## false take-overs on a saturated machine, beside keepalived (MINUTES=30)
 	@exec $(BENCH) Tests/Lab/bench_stress.py $(if $(MINUTES),--minutes $(MINUTES))
 
-bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd and Caddy, quarter of an hour (ROUNDS=2 ONLY=HTTPS)
+bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd, Caddy and h2o, 20 minutes (ROUNDS=2 ONLY=HTTPS)
 	@exec $(BENCH) Tests/Lab/bench_web.py $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only "$(ONLY)")
 
 bench-balance: setup-bench $(MEASURED) ## apps beside nginx and HAProxy, their failures, and three nodes at one address, ten minutes (ROUNDS=2)

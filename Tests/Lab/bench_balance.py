@@ -1,8 +1,9 @@
 """An app behind Bramble, beside the same app behind Debian's nginx and HAProxy.
 
 Each proxy has the first processor; the client and the app share the second one. The app is an nginx that says a few
-words, so that nearly all of the time is the proxy's. Rounds are interleaved. Prints a table with ratios to nginx, and
-writes .build/bench/balance.json. What is wanted stands beside each figure. To miss it is no failure of this program.
+words, so that nearly all of the time is the proxy's. Rounds are interleaved. Prints a table with ratios to the faster
+peer, and writes .build/bench/balance.json. What is wanted stands beside each figure. To miss it is no failure of this
+program.
 """
 
 import argparse
@@ -13,7 +14,7 @@ import sys
 import tempfile
 import time
 
-from bench import app_failures, quotas, sharing
+from bench import app_failures, handshake, quotas, sharing
 from bench.children import HarnessError
 from bench.demands import demand
 from bench.progress import say
@@ -25,9 +26,8 @@ from node import BRAMBLE_OLD, PROJECT
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "balance.json")
 APP = 8090
 APP_SETTINGS = f'[[app]]\nname = "bench"\npath = "/"\nport = {APP}\n'
-OF_HAPROXY = 0.9
 LOADS = [
-    Load("small answers", "/small", 1.0),
+    Load("small answers", "/small", 1.05),
     Load("100 KB", "/page.html", 1.0),
     Load("small answers, new connections", "/small", 1.0, closes=True),
     Load("small answers, HTTPS", "/small", 1.0, secure=True),
@@ -112,12 +112,6 @@ def added_latency(app: Server, proxies: list[Server], rounds: int, seconds: int)
     return added
 
 
-def beside_haproxy(row: dict) -> None:
-    """Says how one kind of request compares with HAProxy."""
-    ratio = row["bramble"]["rate"] / row["haproxy"]["rate"]
-    say(f"{row['load']}: {ratio:.2f} × HAProxy (wanted {OF_HAPROXY}: {'ok' if ratio >= OF_HAPROXY else 'MISSED'})")
-
-
 def main() -> int:
     """Measures all, and writes what came of it."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
@@ -142,6 +136,7 @@ def main() -> int:
         os.makedirs(f"{folder}/site")
         make_site(f"{folder}/site")
         make_certificate(folder)
+        handshake.prefer_as_browsers_do(folder)
         try:
             servers.append(App(folder, APP))
             servers += [BrambleProxy(folder, 8000), NginxProxy(folder, 8010), HAProxy(folder, 8020)]
@@ -150,8 +145,6 @@ def main() -> int:
             time.sleep(3)
             loads = [load for load in LOADS if options.only in load.name]
             rows = compare(servers[1:], loads, options.rounds, options.seconds)
-            for row in rows:
-                beside_haproxy(row)
             if options.only in "added latency":
                 latency = added_latency(servers[0], servers[1:], options.rounds, options.seconds)
         except HarnessError as error:

@@ -1,7 +1,8 @@
-"""The web server beside Debian's nginx, lighttpd and Caddy: the same files, and a processor for each side.
+"""The web server beside Debian's nginx, lighttpd, Caddy and h2o: the same files, and a processor for each side.
 
-Rounds are interleaved, so that what else the machine does hits all alike. Prints a table with ratios to nginx, and
-writes .build/bench/web.json. What is wanted stands beside each figure. To miss it is no failure of this program.
+Rounds are interleaved, so that what else the machine does hits all alike. Prints a table with ratios to the fastest
+peer, and writes .build/bench/web.json. What is wanted stands beside each figure. To miss it is no failure of this
+program.
 """
 
 import argparse
@@ -18,22 +19,25 @@ import tempfile
 import time
 from typing import NamedTuple
 
+from bench import handshake
 from bench.children import HarnessError
 from bench.demands import demand
 from bench.processes import cpu_seconds, tree
 from bench.progress import say
-from bench.web_servers import SERVERS, Server
+from bench.web_servers import SERVERS, Ceiling, Server
 from certificates import make_certificate
 from namespace import ip
 from node import BRAMBLE, PROJECT
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "web.json")
-# The servers that ratios are computed from.
+# The servers that must work, and those that are no peers.
 REQUIRED = ("bramble", "old", "nginx")
+NO_PEERS = ("bramble", "old", "ceiling")
+CEILING_PORT = 8099
 
 
 class Load(NamedTuple):
-    """One kind of request, and how many times nginx's requests a second are wanted."""
+    """One kind of request, and how many times the fastest peer's requests a second are wanted."""
 
     name: str
     path: str
@@ -44,19 +48,27 @@ class Load(NamedTuple):
     # New connections, each with one request.
     closes: bool = False
     connections: int = 64
+    # The file that the ceiling answers with; empty if it takes no part.
+    ceiling: str = ""
 
 
 BROWSER = ("Accept-Encoding: gzip, deflate, br, zstd",)
 LOADS = [
-    Load("1 KiB", "/1k.bin", 1.2),
-    Load("10 KiB", "/10k.bin", 1.2),
+    Load("1 KiB", "/1k.bin", 1.1, ceiling="/1k.bin"),
+    Load("10 KiB", "/10k.bin", 1.1, ceiling="/10k.bin"),
     Load("1 MiB", "/1m.bin", 1.0),
     Load("100 MiB", "/100m.bin", 0.95, connections=4),
-    Load("100 KB page, as browsers ask", "/page.html", 2.0, headers=BROWSER),
-    Load("the same page, compressed by its site", "/packed/page.html", 1.1, headers=BROWSER),
+    Load("100 KB page, as browsers ask", "/page.html", 1.1, headers=BROWSER),
+    Load(
+        "the same page, compressed by its site",
+        "/packed/page.html",
+        1.1,
+        headers=BROWSER,
+        ceiling="/packed/page.html.gz",
+    ),
     Load("HTTPS, 10 KiB", "/10k.bin", 1.0, secure=True),
     Load("HTTPS, new connections", "/1k.bin", 1.0, secure=True, closes=True),
-    Load("HTTP/2, 10 KiB", "/10k.bin", 1.0, secure=True, http2=True),
+    Load("HTTP/2, 10 KiB", "/10k.bin", 1.15, secure=True, http2=True),
 ]
 
 
@@ -134,42 +146,59 @@ def measure(server: Server, load: Load, seconds: int) -> Result:
     return Result(rate, slowest, 1e6 * (cpu_seconds(processes) - before) / max(1, count))
 
 
+def medians_of(servers: list[Server], load: Load, rounds: int, seconds: int) -> dict[str, Result]:
+    """The medians of all rounds, by the servers' names. One that can't serve this load is left out."""
+    results: dict[str, list[Result]] = {server.name: [] for server in servers}
+    for _ in range(rounds):
+        for server in servers:
+            try:
+                if server.name in results:
+                    results[server.name].append(measure(server, load, seconds))
+            except HarnessError as error:
+                if server.name in REQUIRED:
+                    raise
+                say(f"without {server.name}: {str(error).splitlines()[0]}")
+                del results[server.name]
+    return {
+        name: Result(*(statistics.median(column) for column in zip(*found, strict=True)))
+        for name, found in results.items()
+    }
+
+
 def compare(servers: list[Server], loads: list[Load], rounds: int, seconds: int) -> list[dict]:
-    """The medians of all rounds."""
+    """Measures and prints each load."""
     rows = []
     for load in loads:
-        results: dict[str, list[Result]] = {server.name: [] for server in servers}
-        for _ in range(rounds):
-            for server in servers:
-                try:
-                    results[server.name].append(measure(server, load, seconds))
-                except HarnessError as error:
-                    if server.name in REQUIRED:
-                        raise
-                    say(f"without {server.name}: {str(error).splitlines()[0]}")
-                    results[server.name].append(Result(math.nan, math.nan, math.nan))
-        medians = {
-            name: Result(*(statistics.median(column) for column in zip(*found, strict=True)))
-            for name, found in results.items()
-        }
-        ratio = medians["bramble"].rate / medians["nginx"].rate
+        ceilings = [Ceiling(servers[0].folder, CEILING_PORT, load.ceiling)] if load.ceiling else []
+        try:
+            medians = medians_of(servers + ceilings, load, rounds, seconds)
+        finally:
+            for ceiling in ceilings:
+                ceiling.end()
+        ours = medians["bramble"]
+        fastest = max((name for name in medians if name not in NO_PEERS), key=lambda name: medians[name].rate)
+        ratio = ours.rate / medians[fastest].rate
         rows.append(
             {
                 "load": load.name,
-                "ratio to nginx": round(ratio, 2),
+                "fastest peer": fastest,
+                "ratio": round(ratio, 2),
+                "ratio to nginx": round(ours.rate / medians["nginx"].rate, 2),
                 "wanted": load.wanted,
                 **{name: result._asdict() for name, result in medians.items()},
             }
         )
         texts = [
-            f"{name} {result.rate:.0f}/s, p99 {result.slowest:.1f} ms, {result.cost:.0f} µs"
+            f"{name} {result.rate:.0f}/s, p99 {result.slowest:.1f} ms, {result.cost:.1f} µs"
             for name, result in medians.items()
         ]
         if "old" in medians:
-            texts.append(f"{medians['bramble'].rate / medians['old'].rate:.2f} × the old version")
+            texts.append(f"{ours.rate / medians['old'].rate:.2f} × the old version")
+        if load.secure and not math.isnan(ours.slowest):
+            texts.append(f"p99: {ours.slowest / medians['nginx'].slowest:.2f} × nginx's (wanted 1.0 at most)")
         verdict = "ok" if ratio >= load.wanted else "MISSED"
         print(
-            f"{load.name}: {ratio:.2f} × nginx (wanted {load.wanted}: {verdict})\n    " + "\n    ".join(texts),
+            f"{load.name}: {ratio:.2f} × {fastest} (wanted {load.wanted}: {verdict})\n    " + "\n    ".join(texts),
             flush=True,
         )
     return rows
@@ -191,7 +220,7 @@ def main() -> int:
     parser.add_argument("--servers", default="", help="leave out others, such as nginx")
     parser.add_argument("--output", default=OUTPUT, help="where the JSON goes")
     options = parser.parse_args()
-    demand("bench-web", "wrk", "h2load", "nginx", "lighttpd", "caddy", "taskset")
+    demand("bench-web", "wrk", "h2load", "nginx", "lighttpd", "caddy", "h2o", "gcc", "taskset")
     enter_private_network()
     folder = tempfile.mkdtemp(prefix="bramble-web-")
     servers: list[Server] = []
@@ -200,12 +229,15 @@ def main() -> int:
         os.makedirs(f"{folder}/site")
         make_site(f"{folder}/site")
         make_certificate(folder)
+        handshake.prefer_as_browsers_do(folder)
         chosen = [kind for kind in SERVERS if kind.name in REQUIRED or not options.servers]
         servers = [kind(folder, 8000 + 10 * index) for index, kind in enumerate(chosen)]
         # Until each has given back what only its start needed.
         time.sleep(20)
         for server in servers:
             say(f"{server.name}: {server.version}, {server.memory / 1e6:.0f} MB")
+        agreed = handshake.check_same({server.name: server.port + 1 for server in servers}, folder)
+        say(f"all do the same handshake: {agreed}")
         loads = [load for load in LOADS if options.only in load.name]
         rows = compare(servers, loads, options.rounds, options.seconds)
         os.makedirs(os.path.dirname(options.output), exist_ok=True)

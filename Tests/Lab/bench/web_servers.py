@@ -20,6 +20,8 @@ class Server:
     question: tuple[str, ...] = ()
     settings = ""
     processor = 0
+    # The size of its answer for /1k.bin, by which one sees that it runs.
+    probed_size = 1024
 
     def __init__(self, folder: str, port: int) -> None:
         self.folder, self.port = folder, port
@@ -52,7 +54,7 @@ class Server:
         while time.monotonic() < end:
             try:
                 with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/1k.bin", timeout=2) as answer:
-                    if len(answer.read()) == 1024:
+                    if len(answer.read()) == self.probed_size:
                         return
             except (urllib.error.URLError, OSError):
                 time.sleep(0.2)
@@ -204,4 +206,49 @@ https://127.0.0.1:SECURE {
         return ["caddy", "run", "--config", self.file, "--adapter", "caddyfile"]
 
 
-SERVERS: list[type[Server]] = [Bramble, *([OldBramble] if BRAMBLE_OLD else []), Nginx, Lighttpd, Caddy]
+class H2O(Server):
+    """One thread, as for one processor."""
+
+    name = "h2o"
+    question = ("h2o", "--version")
+    settings = """num-threads: 1
+user: root
+listen: PORT
+listen:
+  port: SECURE
+  ssl:
+    certificate-file: FOLDER/cert.pem
+    key-file: FOLDER/key.pem
+    ocsp-update-interval: 0
+hosts:
+  default:
+    paths:
+      /:
+        file.dir: FOLDER/site
+        compress: [gzip]
+      /packed:
+        file.dir: FOLDER/site/packed
+        file.send-compressed: ON
+"""
+
+    def command(self) -> list[str]:
+        return ["h2o", "-c", self.file]
+
+
+class Ceiling(Server):
+    """No web server: `ceiling.c`, which answers every read with one file."""
+
+    name = "ceiling"
+
+    def __init__(self, folder: str, port: int, path: str) -> None:
+        self.path = f"{folder}/site{path}"
+        self.probed_size = os.path.getsize(self.path)
+        super().__init__(folder, port)
+
+    def command(self) -> list[str]:
+        source, program = os.path.join(os.path.dirname(__file__), "ceiling.c"), f"{self.place}/ceiling"
+        subprocess.run(["gcc", "-O2", "-Wall", "-Werror", "-o", program, source], check=True)
+        return [program, str(self.port), self.path]
+
+
+SERVERS: list[type[Server]] = [Bramble, *([OldBramble] if BRAMBLE_OLD else []), Nginx, Lighttpd, Caddy, H2O]
