@@ -1,14 +1,18 @@
-"""The floating address when its holder fails: ours beside keepalived's at 0.1 s and at 0.01 s, fault by fault in turn.
+"""What visitors feel when a node fails: ours beside keepalived at 0.1 s, at 0.01 s, and at 0.01 s with HAProxy.
 
 All contestants run at the same time, each in namespaces of its own, and are struck in turn, so that the machine's noise
-hits all of them. keepalived has real-time priority and a small web server beside it; ours has its defaults. A client
-asks for the page every 2 ms, by a new connection each.
+hits all of them. keepalived has real-time priority and nginx beside it; ours has its defaults. A visitor of the victim
+and one other ask for the page every millisecond, by a new connection each. The first also runs an ordinary client, which
+waits for each answer, and a download.
 
     none       no fault: the noise          link       its cable is pulled out of the switch
-    kill       SIGKILL                      partition  cut off silently, with a client, and healed
-    hang       SIGSTOP, past the lease      stop       a graceful stop while 500 clients a second connect
-    nap        SIGSTOP, briefly             drain      taken out of service, under the same load
-    idle       CPU and memory while nothing happens
+    kill       SIGKILL                      cut        cut off silently
+    hang       SIGSTOP, past the lease      partition  the same with a client, and healed
+    nap        SIGSTOP, briefly             stop       a graceful stop while 500 clients a second connect
+    idle       CPU and memory               drain      taken out of service, under the same load
+    browser    Chromium loads pages, and downloads a file, while its node is unplugged
+
+The victim is the holder of the address; in kill-other, hang-other, link-other and cut-other it is another node.
 
 Prints a table and writes .build/bench/failover.json. What is wanted stands beside each figure; a figure that misses it
 is no failure of this program.
@@ -21,10 +25,10 @@ import time
 from contextlib import ExitStack
 
 import leftovers
-from bench import idle, load, outage, processes, rows, table
+from bench import browsing, idle, load, outage, processes, rows, table
 from bench.children import HarnessError
 from bench.contestant import Contestant
-from bench.contestants import Bramble, Keepalived, OldBramble
+from bench.contestants import Balanced, Bramble, Keepalived, OldBramble
 from bench.demands import demand
 from bench.faults import FAULTS, PLANNED
 from bench.progress import Attempts, say
@@ -32,7 +36,7 @@ from bench.weather import Weather
 from node import BRAMBLE, BRAMBLE_OLD, PROJECT
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "failover.json")
-PARTS = ("idle", *FAULTS, *PLANNED)
+PARTS = ("idle", *FAULTS, "browser", *PLANNED)
 # Loads of 10,000 connections for each planned move and contestant, unless told otherwise.
 LOADS = 3
 IDLE_SECONDS = 30
@@ -54,6 +58,8 @@ class Benchmark:
         """Measures one part, adds its rows, and writes what there is."""
         if part == "idle":
             self.measure_idle()
+        elif part == "browser":
+            self.measure_browser()
         elif part in FAULTS:
             self.measure_outage(part)
         else:
@@ -86,9 +92,17 @@ class Benchmark:
         """One of the faults."""
         fault, runs = FAULTS[part], self.options.runs
         with Weather(self.contestants[0].network.switch) as weather:
-            found = self.in_turn(part, runs,
-                                 lambda contestant, run: outage.measure(contestant, fault, weather, run, runs))
+            found = self.in_turn(part, runs, lambda contestant, run: outage.measure(
+                contestant, fault, weather, run, runs, self.options.step))
         self.rows += rows.of_outage(part, fault.title, found)
+
+    def measure_browser(self) -> None:
+        """Chromium, with a quarter of the runs."""
+        for fault in (FAULTS["link"], FAULTS["link-other"]):
+            for kind, measure in (("slowest page load", browsing.load_pages), ("download stands", browsing.download)):
+                title = f"{fault.title}, Chromium, {kind}"
+                found = self.in_turn(title, -(-self.options.runs // 4), lambda contestant, _: measure(contestant, fault))
+                self.rows += browsing.rows_of(title, found)
 
     def measure_load(self, part: str) -> None:
         """One of the planned moves; before the first of them, the load alone."""
@@ -112,6 +126,8 @@ class Benchmark:
 
 def brief(outcome) -> str:
     """An outcome in a few words."""
+    if isinstance(outcome, browsing.Browsed):
+        return f"{outcome.wait:6.0f} ms, {outcome.failed:d} failed"
     if isinstance(outcome, load.Loaded):
         failed = ", ".join(f"{count} {what}" for what, count in outcome.failures.items()) or "none"
         return f"failed {failed}; gap {outcome.gap:.1f} ms, slowest {outcome.slowest:.1f} ms"
@@ -119,7 +135,8 @@ def brief(outcome) -> str:
     two = f", on two nodes {outcome.overlap:.0f} ms" if outcome.overlap else ""
     longest = max(outcome.away, outcome.heal_away)
     away = f", a processor away for {longest:.0f} ms" if longest else ""
-    return f"{outcome.outage:6.1f} ms, {outcome.holder} -> {outcome.successor or 'none'}{two}{heal}{away}"
+    felt = f", client {outcome.felt.slowest:.0f} ms, download {outcome.felt.silence:.0f} ms" if outcome.felt else ""
+    return f"{outcome.outage:6.1f} ms, {outcome.victim} -> {outcome.successor or 'none'}{felt}{two}{heal}{away}"
 
 
 def options_of(arguments: list[str]) -> argparse.Namespace:
@@ -127,6 +144,7 @@ def options_of(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--runs", type=int, default=20, help="faults of each kind (20)")
     parser.add_argument("--faults", default=" ".join(PARTS), help="which, with blanks between them (all)")
+    parser.add_argument("--step", type=float, default=outage.STEP, help="milliseconds between a visitor's requests (1)")
     parser.add_argument("--loads", type=int, default=LOADS, help=f"loads for each planned move ({LOADS})")
     parser.add_argument("--connections", type=int, default=10_000, help="of each load (10000)")
     parser.add_argument("--idle", type=float, default=IDLE_SECONDS,
@@ -144,12 +162,13 @@ def options_of(arguments: list[str]) -> argparse.Namespace:
 
 def main() -> int:
     options = options_of(sys.argv[1:])
-    demand("bench-failover", "/usr/sbin/keepalived")
+    demand("bench-failover", "/usr/sbin/keepalived", "nginx", "haproxy")
     leftovers.sweep()
     with ExitStack() as stack:
         try:
             ours = [Bramble(), OldBramble()] if BRAMBLE_OLD else [Bramble()]
-            contestants = [stack.enter_context(made) for made in (*ours, Keepalived(0.1), Keepalived(0.01))]
+            peers = [Keepalived(0.1), Keepalived(0.01), Balanced()]
+            contestants = [stack.enter_context(made) for made in (*ours, *peers)]
             benchmark = Benchmark(contestants, options)
             for part in options.parts:
                 benchmark.run(part)

@@ -42,6 +42,7 @@ def rows_of(found: list[stress.Stressed]) -> list[table.Row]:
         return table.Row(name, unit, [table.Figure(getattr(stressed, field)) for stressed in found], wanted)
     return [
         row("false take-overs", "", "take_overs", 0),
+        row("false resets", "", "resets", 0),
         row("address lost and taken back", "", "lapses", 0),
         row("of both, just after a processor was away", "", "after_gaps"),
         row("address on two nodes, max", "ms", "overlap", 1300),
@@ -57,7 +58,7 @@ def main() -> int:
     options = parser.parse_args()
     if not 0.1 <= options.minutes <= 24 * 60:
         parser.error("the minutes are 0.1 to 1440")
-    demand("bench-failover-stress", "/usr/sbin/keepalived", "stress-ng", "wrk")
+    demand("bench-failover-stress", "/usr/sbin/keepalived", "nginx", "stress-ng", "wrk")
     leftovers.sweep()
     began = time.strftime("%Y-%m-%dT%H:%M:%S%z")
     try:

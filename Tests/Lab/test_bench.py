@@ -251,10 +251,10 @@ def outcome(taken: float, overlap: float = 0, ended: bool = True, after: float =
 
 
 def test_the_rows_of_a_fault_hold_the_median_the_most_and_the_time_on_two_nodes():
-    ours = [outcome(taken, overlap) for taken, overlap in ((5, 900), (9, 100), (40, 200))]
+    ours = [outcome(taken, overlap) for taken, overlap in ((3, 900), (4, 100), (40, 200))]
     peer = [outcome(300, 2000, False), outcome(320, 2100, False)]
     found = {row.name: row for row in rows.of_outage("kill", FAULTS["kill"].title, [ours, peer, []])}
-    assert found["process killed, outage, median"].figures[:2] == [Figure(9), Figure(310)]
+    assert found["process killed, outage, median"].figures[:2] == [Figure(4), Figure(310)]
     assert found["process killed, outage, median"].verdict == "ok"
     assert found["process killed, outage, max"].verdict == "MISSED"
     assert found["process killed, address on two nodes, max"].figures[:2] == [Figure(900), Figure(2100, True)]
@@ -327,11 +327,12 @@ def test_the_result_of_wrk_is_read_with_its_errors():
 # The whole
 
 
+@pytest.mark.alone
 def test_the_benchmark_runs_and_writes_its_rows(tmp_path):
     output = tmp_path / "failover.json"
     done = subprocess.run(
-        [sys.executable, os.path.join(HERE, "bench_failover.py"), "--runs", "1", "--faults", "kill", "--output",
-         output], capture_output=True, text=True, check=False, timeout=400)
+        [sys.executable, os.path.join(HERE, "bench_failover.py"), "--runs", "1", "--faults", "kill", "--step", "5",
+         "--output", output], capture_output=True, text=True, check=False, timeout=400)
     assert done.returncode == 0, done.stdout + done.stderr
     result = json.loads(output.read_text())
     # A run in which a processor was away leaves nothing for the rows of those in which none was.

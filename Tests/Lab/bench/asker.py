@@ -23,6 +23,7 @@ SERVED_BY = re.compile(rb"\r\nx-served-by: *([^\r\n]+)", re.IGNORECASE)
 LENGTH = re.compile(rb"\r\ncontent-length: *(\d+)", re.IGNORECASE)
 # After so many nanoseconds Linux connects anew.
 RETRY = 1_000_000_000
+IP_BIND_ADDRESS_NO_PORT = 24
 PENDING, GOOD = "pending", "good"
 
 
@@ -51,7 +52,8 @@ def failure(error: OSError) -> str:
 class _Asking:
     """The process itself; `count` is 0 for one that asks until it is told to end."""
 
-    def __init__(self, address: str, port: int, step: int, patience: int, count: int):
+    def __init__(self, address: str, port: int, step: int, patience: int, count: int, source: str):
+        self.source = source
         self.target, self.step, self.patience, self.count = (address, port), step, patience, count
         self.planned, self.started, self.ended = array.array("q"), array.array("q"), array.array("q")
         self.outcomes: list[str] = []
@@ -106,6 +108,8 @@ class _Asking:
         wire = socket.socket(socket.AF_INET, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
         # Closed by a reset: what was answered whole needs no more, and no port is kept waiting.
         wire.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        wire.setsockopt(socket.IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1)
+        wire.bind((self.source, 0))
         wire.connect_ex(self.target)
         self.open[wire.fileno()] = [wire, number, False, b""]
         self.poll.register(wire, select.EPOLLOUT)
@@ -192,8 +196,8 @@ class Asker(Child):
     """The asking process, seen from the harness."""
 
     def __init__(self, namespace: str, address: str, port: int, step_ms: float = 2, patience: float = 0.3,
-                 count: int = 0):
-        super().__init__(namespace, "asker", address, port, int(step_ms * 1e6), int(patience * 1e9), count)
+                 count: int = 0, source: str = "0.0.0.0"):
+        super().__init__(namespace, "asker", address, port, int(step_ms * 1e6), int(patience * 1e9), count, source)
 
     def last(self) -> tuple[float, str]:
         """How long ago, in seconds, the last good answer came, and from which node ("" if none ever came)."""
@@ -210,6 +214,6 @@ class Asker(Child):
 
 
 if __name__ == "__main__":
-    asking = _Asking(sys.argv[1], *map(int, sys.argv[2:6]))
+    asking = _Asking(sys.argv[1], *map(int, sys.argv[2:6]), sys.argv[6])
     take_priority()
     asking.run()

@@ -54,15 +54,20 @@ class Cluster:
 
     # The daemon: its life
 
+    def fill_in(self, template: str, name: str) -> str:
+        """Writes a configuration into a node's folder, and answers its path."""
+        with open(os.path.join(HERE, template), encoding="utf-8") as file:
+            text = file.read()
+        values, path = self.values(name), os.path.join(self.directory(name), template)
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(re.sub(r"\{(\w+)\}", lambda found: str(values[found.group(1)]), text))
+        return path
+
     def start(self, name: str) -> None:
         """Writes a node's configuration and starts its daemon."""
         directory = self.directory(name)
         if self.template:
-            with open(os.path.join(HERE, self.template), encoding="utf-8") as file:
-                text = file.read()
-            values = self.values(name)
-            with open(os.path.join(directory, self.template), "w", encoding="utf-8") as file:
-                file.write(re.sub(r"\{(\w+)\}", lambda found: str(values[found.group(1)]), text))
+            self.fill_in(self.template, name)
         with open(os.path.join(directory, self.output), "ab") as output:
             self.daemons[name] = subprocess.Popen(
                 children.inside(self.network.namespace(name), *self.command(name)), stdin=subprocess.DEVNULL,

@@ -1,18 +1,23 @@
 """One contestant: three nodes on a wire of their own, with a daemon on each that keeps a floating address."""
 
+import contextlib
 import os
 import re
 import subprocess
 import time
 
 from bench.cluster import PATIENCE, Cluster
+from bench.network import VISITORS
+from bench.visitors import connect, get
 from bench.watcher import Watcher
+from namespace import within
 
 FLOATING = "10.77.0.250"
 PORT = 80
 NAMES = ["n1", "n2", "n3"]
 # Seconds that a contestant is left alone once it is whole.
 CALM = 1.0
+LARGE_SIZE = 60 << 20
 
 
 class Contestant(Cluster):
@@ -70,6 +75,15 @@ class Contestant(Cluster):
         super().restart(name)
 
     # What is seen of it
+
+    def visitors(self, victim: str) -> list[str]:
+        """The addresses of a visitor of this node, if it has any, and of a visitor of another node, if there is one."""
+        def server_of(source: str) -> str:
+            with contextlib.closing(connect(FLOATING, source)) as connection:
+                return get(connection)
+
+        found = within(self.network.namespace("c"), lambda: {server_of(source) == victim: source for source in VISITORS})
+        return [found[is_victims] for is_victims in (True, False) if is_victims in found]
 
     def moves_said(self) -> list[str]:
         """What the nodes' logs say of each change of their parts, with the reasons that they give."""

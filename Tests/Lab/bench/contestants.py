@@ -1,17 +1,36 @@
-"""Who takes part: bramble with its defaults; keepalived with real-time priority and a small web server beside it."""
+"""Who takes part: bramble with its defaults; keepalived with real-time priority and nginx, with or without HAProxy."""
 
 import json
 import os
+import random
 import socket
 import subprocess
 
-from bench import children, processes
-from bench.contestant import FLOATING, NAMES, PORT, Contestant
+from bench import children
+from bench.contestant import FLOATING, LARGE_SIZE, NAMES, PORT, Contestant
 from lab import new_key
 from node import BRAMBLE, BRAMBLE_OLD, Status
 
 # What is served: small, and of a length by which a page cut short shows.
 PAGE = "<!doctype html><title>The page</title>" + "<p>It stays when a plug is pulled.</p>" * 30
+
+
+def write_site(folder: str, large: bool) -> None:
+    """Writes the page; with `large` also a page with pictures, and a file that doesn't compress."""
+    if os.path.exists(folder):
+        return
+    files = {"index.html": PAGE.encode()}
+    if large:
+        pictures = [f"{number}.svg" for number in range(6)]
+        files |= dict.fromkeys(pictures, b'<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>')
+        files["gallery.html"] = ("<!doctype html>" + "".join(f'<img src="{name}">' for name in pictures)).encode()
+        files["large.bin"] = random.Random(1).randbytes(LARGE_SIZE)
+    os.makedirs(folder)
+    for name, content in files.items():
+        with open(os.path.join(folder, name), "wb") as file:
+            file.write(content)
+        # nginx makes its ETags of this, and a download only resumes at the same one.
+        os.utime(os.path.join(folder, name), (1e9, 1e9))
 
 
 class Ours:
@@ -27,10 +46,7 @@ class Ours:
         super().__init__(*arguments)
 
     def start(self, name: str) -> None:
-        site = os.path.join(self.directory(name), "site")
-        os.makedirs(site, exist_ok=True)
-        with open(os.path.join(site, "index.html"), "w", encoding="utf-8") as file:
-            file.write(PAGE)
+        write_site(os.path.join(self.directory(name), "site"), large=bool(self.floating))
         super().start(name)
 
     def command(self, name: str) -> list[str]:
@@ -69,6 +85,9 @@ class Bramble(Ours, Contestant):
             status = Status(said["status"])
             if status.alive != NAMES or set(status.states.values()) != {"active" if name in holders else "backup"}:
                 return False
+            sharing = status.report.get("sharing") or {"nodes": []}
+            if sorted(entry["name"] for entry in sharing["nodes"] if entry["share"] > 0) != NAMES:
+                return False
         return True
 
     def can_drain(self) -> bool:
@@ -94,34 +113,41 @@ class OldBramble(Bramble):
 
 
 class Keepalived(Contestant):
-    """keepalived, with this advertisement interval in seconds."""
+    """keepalived, with this advertisement interval in seconds, and nginx on each node."""
 
     template = "keepalived.conf"
     move = "Entering|timed out|rlimit"
     stale = ("keepalived.pid", "vrrp.pid", "check.pid", "bfd.pid")
+    nginx_port = PORT
 
     def __init__(self, interval: float):
         self.title = f"keepalived {interval:g} s"
         self.interval = interval
-        self.servers: dict[str, subprocess.Popen] = {}
+        self.servers: dict[str, list[subprocess.Popen]] = {}
         super().__init__()
 
     def __exit__(self, *_: object) -> None:
         super().__exit__()
-        for server in self.servers.values():
-            server.wait()
+        for servers in self.servers.values():
+            for server in servers:
+                server.wait()
 
     def start(self, name: str) -> None:
         directory = self.directory(name)
         for file_name in self.stale:
             if os.path.exists(os.path.join(directory, file_name)):
                 os.unlink(os.path.join(directory, file_name))
-        page = os.path.join(directory, "index.html")
-        with open(page, "w", encoding="utf-8") as file:
-            file.write(PAGE)
-        if name not in self.servers or self.servers[name].poll() is not None:
-            self.servers[name] = children.start(self.network.namespace(name), "responder", name, PORT, page)
+        write_site(os.path.join(directory, "site"), large=True)
+        if name not in self.servers or any(server.poll() is not None for server in self.servers[name]):
+            self.servers[name] = [
+                subprocess.Popen(children.inside(self.network.namespace(name), *command), stdin=subprocess.DEVNULL,
+                                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                for command in self.server_commands(name)]
         super().start(name)
+
+    def server_commands(self, name: str) -> list[list[str]]:
+        """The command lines of what answers on a node."""
+        return [["nginx", "-p", self.directory(name), "-c", self.fill_in("nginx.conf", name)]]
 
     def command(self, name: str) -> list[str]:
         def file(file_name: str) -> str:
@@ -131,12 +157,25 @@ class Keepalived(Contestant):
         return ["/usr/sbin/keepalived", "-n", "-P", "-l", "-G", "-D", "-f", file(self.template), *pids]
 
     def values(self, name: str) -> dict[str, object]:
-        return {**super().values(name), "interval": f"{self.interval:g}"}
+        return {**super().values(name), "interval": f"{self.interval:g}", "port": self.nginx_port}
 
     def appliance(self, name: str) -> list[int]:
-        return [*processes.tree(self.servers[name].pid), *self.daemon(name)]
+        return [*(server.pid for server in self.servers[name]), *self.daemon(name)]
 
     def whole(self) -> bool:
         """The node with the highest priority always takes the address back."""
         return self.watcher.holders() == {NAMES[0]} and all(
             self.daemons[name].poll() is None and len(self.daemon(name)) > 1 for name in NAMES)
+
+
+class Balanced(Keepalived):
+    """keepalived at 0.01 s, and on each node HAProxy in front of all three nginx."""
+
+    nginx_port = 8080
+
+    def __init__(self):
+        super().__init__(0.01)
+        self.title = "with HAProxy"
+
+    def server_commands(self, name: str) -> list[list[str]]:
+        return [*super().server_commands(name), ["haproxy", "-db", "-f", self.fill_in("haproxy.cfg", name)]]

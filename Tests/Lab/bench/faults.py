@@ -1,11 +1,11 @@
-"""What can befall the holder of the floating address, and how it is undone."""
+"""What can befall a node, and how it is undone."""
 
 import signal
 from collections.abc import Callable
 from typing import NamedTuple
 
 from bench import processes
-from bench.contestant import Contestant
+from bench.contestant import NAMES, Contestant
 
 # Longer than a lease lasts: what has not gone by then was left behind.
 BEYOND_THE_LEASE = 1.6
@@ -28,7 +28,7 @@ def wake(contestant: Contestant, name: str) -> None:
 
 
 class Fault(NamedTuple):
-    """`strike` lets the holder fail; `mend` brings it back, `hold` seconds after another one has become steady."""
+    """`strike` lets a node fail; `mend` brings it back, `hold` seconds after the others have become steady."""
 
     title: str
     strike: Callable[[Contestant, str], None]
@@ -36,6 +36,12 @@ class Fault(NamedTuple):
     hold: float = 0.0
     # Whether the holder is alone with a client, at the far switch, and serves it on.
     splits: bool = False
+    # Whether it strikes the holder, or another node.
+    of_holder: bool = True
+
+    def victim(self, holder: str) -> str:
+        """The node that it strikes."""
+        return holder if self.of_holder else next(name for name in NAMES if name != holder)
 
     def holds(self, run: int, runs: int) -> float:
         """For how long it lasts in this run, counted from 0: the same for each contestant."""
@@ -54,7 +60,11 @@ FAULTS = {
                   lambda contestant, name: contestant.network.plug(name, True), BEYOND_THE_LEASE),
     "partition": Fault("silent partition", lambda contestant, _: contestant.network.join(False),
                        lambda contestant, _: contestant.network.join(True), splits=True),
+    "cut": Fault("cut off", lambda contestant, name: contestant.network.silence(name, True),
+                 lambda contestant, name: contestant.network.silence(name, False), BEYOND_THE_LEASE),
 }
+FAULTS |= {f"{name}-other": FAULTS[name]._replace(title=f"another node: {FAULTS[name].title}", of_holder=False)
+           for name in ("kill", "hang", "link", "cut")}
 
 # Those that are planned: they are asked for under load.
 PLANNED = {

@@ -2,18 +2,21 @@
 
     <prefix>-sw     the switches: the bridges `near` and `far`, and the cable `trunk` between them
     <prefix>-n1…    the nodes: eth0 is 10.77.0.11, …; at the near switch, until they are moved
-    <prefix>-c      the client at the near switch: 10.77.0.200
+    <prefix>-c      the client at the near switch: 10.77.0.200, and the visitors' addresses
     <prefix>-other  the client at the far switch: 10.77.0.201
 """
 
 import itertools
 import os
+import subprocess
 import tempfile
 
 import leftovers
 from namespace import bridge, ip
 
 _count = itertools.count(1)
+# So many that each of three nodes gets some.
+VISITORS = [f"10.77.0.{number}" for number in range(100, 130)]
 
 
 class Network:
@@ -30,6 +33,8 @@ class Network:
             for number, name in enumerate(nodes, 1):
                 self._cable(name, "near", self.address_of(number))
             self._cable("c", "near", "10.77.0.200")
+            subprocess.run(["ip", "-n", self.namespace("c"), "-batch", "-"], check=True, text=True,
+                           input="".join(f"address add {address}/24 dev eth0\n" for address in VISITORS))
             self._cable("other", "far", "10.77.0.201")
         except BaseException:
             self.close()

@@ -12,6 +12,7 @@ from bench.asker import Asker
 from bench.children import HarnessError
 from bench.contestant import FLOATING, PORT, Contestant
 from bench.faults import Fault
+from bench.visitors import Felt, Visitor
 from bench.weather import Weather, away_in
 
 # A node serves when it has answered for so many seconds without a break, none between two answers longer than that.
@@ -27,14 +28,16 @@ AFTER_A_SPLIT = 3.0
 HEALING = 250 * MILLISECOND
 # Before the fault so many nanoseconds belong to it, so that the last answer before it counts.
 BEFORE = 50 * MILLISECOND
+# Milliseconds between two requests of a visitor: no outage is known better than by that.
+STEP = 1
 
 
 class Outcome(NamedTuple):
     """What one fault cost, in milliseconds."""
 
-    holder: str
+    victim: str
     successor: str
-    # The longest time without an answer, from the fault until another node served.
+    # The unluckiest visitor's longest time without an answer, from the fault until another node served.
     outage: float
     # From the fault until another node's kernel had the address.
     claimed: float | None
@@ -53,54 +56,63 @@ class Outcome(NamedTuple):
     later: float = 0
     heal_ended: bool = True
     settled: float | None = None
+    # What a visitor of the victim went through with ordinary clients.
+    felt: Felt | None = None
 
 
 def wait_steady(askers: list[Asker], good: Callable[[str], bool], patience: float) -> str:
-    """Waits until one node that is good has answered all of them for a while; answers which, or "" if none did."""
-    end, since, steady = time.monotonic() + patience, time.monotonic(), ""
+    """Waits until nodes that are good have answered all of them for a while; answers the first one's, or "" if not."""
+    end, since = time.monotonic() + patience, time.monotonic()
     while time.monotonic() < end:
         heard = [asker.last() for asker in askers]
-        names = {name if ago < BREAK and good(name) else "" for ago, name in heard}
-        name = names.pop() if len(names) == 1 else ""
-        if not name or name != steady:
-            since, steady = time.monotonic(), name
+        if not all(ago < BREAK and good(name) for ago, name in heard):
+            since = time.monotonic()
         elif time.monotonic() - since > STEADY:
-            return name
+            return heard[0][1]
         time.sleep(0.02)
     return ""
 
 
-def measure(contestant: Contestant, fault: Fault, weather: Weather, run: int = 0, runs: int = 1) -> Outcome:
-    """Lets the holder fail and come back, and waits until all is well again."""
+def measure(contestant: Contestant, fault: Fault, weather: Weather, run: int = 0, runs: int = 1,
+            step: float = STEP) -> Outcome:
+    """Lets a node fail and come back, and waits until all is well again."""
     for _ in range(ATTEMPTS):
-        outcome = _strike(contestant, fault, weather, run, runs)
+        outcome = _strike(contestant, fault, weather, run, runs, step)
         if outcome:
             return outcome
     raise HarnessError(f"{contestant.title}: the address does not stay where it is for long enough to be measured\n"
                        + contestant.logs())
 
 
-def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, runs: int) -> Outcome | None:
+def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, runs: int, step: float) -> Outcome | None:
     """One attempt; None if the address went elsewhere before the fault."""
     holder = contestant.wait_whole()
+    victim, client = fault.victim(holder), contestant.network.namespace("c")
+    # The visitors of one node fare alike, so one of the victim's and one other stand for all.
+    sources = contestant.visitors(victim)
     if fault.splits:
         contestant.network.move(holder, "far")
     with ExitStack() as stack:
-        askers = [stack.enter_context(Asker(contestant.network.namespace(client), FLOATING, PORT))
-                  for client in (("c", "other") if fault.splits else ("c",))]
-        if wait_steady(askers, bool, TAKEN_OVER) != holder:
+        visitor = None if fault.splits else stack.enter_context(Visitor(client, FLOATING, sources[0]))
+        askers = [stack.enter_context(Asker(client, FLOATING, PORT, step, source=source)) for source in sources]
+        if fault.splits:
+            askers.append(stack.enter_context(Asker(contestant.network.namespace("other"), FLOATING, PORT)))
+        # The download is a second old by then.
+        time.sleep(STEADY)
+        if not wait_steady(askers, bool, TAKEN_OVER) or contestant.watcher.holders() != {holder}:
             contestant.network.mend([holder])
             return None
         # A random phase of its advertisements; the same for each contestant, in parts of its interval.
         time.sleep(random.Random(f"{fault.title} {run}").uniform(0, 1) * contestant.interval)
         struck = time.monotonic_ns()
-        fault.strike(contestant, holder)
-        wanted = (lambda name: name == holder) if fault.title == "no fault" else (lambda name: name != holder)
-        successor = wait_steady(askers[:1], wanted, TAKEN_OVER)
+        fault.strike(contestant, victim)
+        wanted = bool if fault.title == "no fault" else (lambda name: name != victim)
+        successor = wait_steady(askers[:len(sources)], wanted, TAKEN_OVER)
         served = time.monotonic_ns()
         time.sleep(fault.holds(run, runs))
+        felt = visitor and visitor.finish()
         mended = time.monotonic_ns()
-        fault.mend(contestant, holder)
+        fault.mend(contestant, victim)
         healed = ""
         if fault.splits:
             time.sleep(AFTER_A_SPLIT)
@@ -115,11 +127,11 @@ def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, ru
     except HarnessError:  # what was seen stands, also that all did not become well again
         contestant.reset()
     overlap = longest_overlap(changes, struck, mended)
-    outage = longest_gap(answers[0].good, struck - BEFORE, served)
+    outage = max(longest_gap(client.good, struck - BEFORE, served) for client in answers[:len(sources)])
     outcome = Outcome(
-        holder, successor, outage, claimed_after(changes, struck, holder), overlap.length, overlap.ended,
+        victim, successor, outage, claimed_after(changes, struck, holder), overlap.length, overlap.ended,
         longest_overlap(contestant.watcher.changes(), mended, time.monotonic_ns()).length,
-        away_in(gaps, struck, struck + int(outage * MILLISECOND)))
+        away_in(gaps, struck, struck + int(outage * MILLISECOND)), felt=felt)
     if not fault.splits:
         return outcome
     healed_by = mended + HEALING

@@ -6,9 +6,13 @@ from bench.idle import Idle
 from bench.load import RATE, Loaded
 from bench.outage import Outcome
 from bench.table import NONE, Figure, Row, median_and_max
+from bench.visitors import Felt
 
 # What is wanted of ours, in milliseconds: the median and the most of an outage.
-OUTAGES = {"kill": (10, 30), "hang": (100, None), "link": (50, 100), "partition": (50, 100)}
+OUTAGES = {"kill": (5, 30), "hang": (100, None), "link": (35, 100), "cut": (35, 100), "partition": (35, 100)}
+OUTAGES |= {f"{name}-other": wanted for name, wanted in OUTAGES.items()}
+# Until a client that only listens knows that its node is gone, median.
+TOLD = 300
 # How long two nodes may have the address: a lease; and after a hung one woke up, not at all.
 LEASE = 1300
 AWAKE = {"hang": 0}
@@ -40,8 +44,23 @@ def of_outage(name: str, title: str, columns: list[list[Outcome]]) -> list[Row]:
         return rows + of_heal(columns)
     return [
         *rows,
+        *(of_visitor(title, columns) if not name.startswith(("hang", "nap")) else []),
         Row(f"{title}, address on two nodes, max", "ms", each(columns, longest_at), LEASE),
         Row(f"{title}, the same once it was back, max", "ms", each(columns, longest_after), AWAKE.get(name, LEASE)),
+    ]
+
+
+def of_visitor(title: str, columns: list[list[Outcome]]) -> list[Row]:
+    """The rows of the ordinary client and the download."""
+    felt = [[outcome.felt for outcome in column if outcome.felt] for column in columns]
+
+    def silence(column: list[Felt]) -> Figure:
+        middle = sorted(column, key=lambda each: each.silence)[len(column) // 2]
+        return Figure(middle.silence, middle.still_silent)
+    return [
+        *median_and_max(f"{title}, ordinary client", [[each.slowest for each in column] for column in felt]),
+        Row(f"{title}, ordinary client, failed", "", each(felt, lambda column: sum(each.failed for each in column))),
+        Row(f"{title}, a download waits, median", "ms", each(felt, silence), TOLD),
     ]
 
 

@@ -10,6 +10,8 @@ from typing import NamedTuple
 from bench import children, processes
 from bench.arithmetic import MILLISECOND, Change, Moves, longest_overlap, moves, preceded
 from bench.contestant import FLOATING, PORT, Contestant
+from bench.network import VISITORS
+from bench.visitors import Regulars
 from bench.weather import Gap, Weather
 
 # Connections that stay open to each address, each asking again once it is answered.
@@ -28,6 +30,8 @@ class Stressed(NamedTuple):
     # Answers a second, and what wrk counted as errors.
     rate: float
     errors: int
+    # How often the long-lived connection of a visitor broke.
+    resets: int
 
 
 class Machine(NamedTuple):
@@ -79,6 +83,8 @@ def measure(contestants: list[Contestant], minutes: float,
         stress = run(stack, home, "stress-ng", "--cpu", "2", "--timeout", f"{seconds + 60}s", "--quiet")
         clients = [run(stack, contestant.network.namespace("c"), "wrk", "-t1", f"-c{CONNECTIONS}", f"-d{seconds}s",
                        f"http://{FLOATING}:{PORT}/") for contestant in contestants]
+        regulars = [stack.enter_context(Regulars(contestant.network.namespace("c"), FLOATING, VISITORS))
+                    for contestant in contestants]
         end = time.monotonic() + seconds
         while (left := end - time.monotonic()) > 0:
             time.sleep(min(60, left))
@@ -90,12 +96,13 @@ def measure(contestants: list[Contestant], minutes: float,
         if stress.poll() is not None:
             raise children.HarnessError(f"stress-ng ended early, with status {stress.returncode}")
         answers = [wrk_result(client.communicate(timeout=60)[0]) for client in clients]
+        resets = [visitors.finish() for visitors in regulars]
     found = {}
-    for contestant, (rate, errors) in zip(contestants, answers):
+    for contestant, (rate, errors), broken in zip(contestants, answers, resets):
         changes = [change for change in contestant.watcher.changes() if change.at <= until]
         found[contestant.title] = Stressed(
             *moves(changes, start, until), after_gaps(changes, machine.gaps, start, contestant.interval),
-            longest_overlap(changes, start, until).length, rate, errors)
+            longest_overlap(changes, start, until).length, rate, errors, broken)
     return found, machine
 
 

@@ -7,8 +7,8 @@ import statistics
 from collections.abc import Callable
 from typing import NamedTuple
 
-# The columns after ours: another program; keepalived at the interval that people choose, and at its shortest.
-PEERS = ("peer", "peer_fast")
+# The columns after ours: another program; keepalived at the interval that people choose, at its shortest, and with HAProxy.
+PEERS = ("peer", "peer_fast", "peer_balanced")
 
 
 class Figure(NamedTuple):
