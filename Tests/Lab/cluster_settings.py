@@ -17,7 +17,7 @@ from test_releases import write
 from test_sharing import wait_shared
 
 # All nodes answer, as by default. The lab has one client, whose connections would otherwise all get to one node.
-SHARED = {"floating": {"share": None, "share_by": "connection"}}
+SHARED = {"floating": {"share_by": "connection"}}
 # The hashes of the passwords "plum" and "pear".
 PLUM = "$2b$10$h/KT9Z9PHPSA0XHWj7Lmb.ZnwrASFlQkdgNt2wnsvkAfJQ4XGx9Sy"
 PEAR = "$2b$10$kZWRVe30bEYQTP4hdFM2b.DgZmei6myx3pdlKFMNi1VJtHYTczPSu"

@@ -30,7 +30,7 @@ def visit(lab: Lab, minute: int) -> None:
 
 
 def main() -> None:
-    with Lab(3, {"floating": {"share": None}}) as lab:
+    with Lab(3) as lab:
         for node, name, temperature in zip(lab.nodes, NAMES, (47200, 51900, 45600), strict=True):
             node.configuration["node"]["name"] = name
             hardware = Hardware(node)

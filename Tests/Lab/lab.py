@@ -126,11 +126,10 @@ class Lab:
         """Adds a node, cabled and not started. A setting that is None is left to its default.
 
         Advertisements are five times as far apart as by default: where the making and removing of namespaces holds up a
-        whole processor, a tenth of a second is often lost to all that run there. And the leader alone
-        answers at the floating address, so that a test can tell who leads.
+        whole processor, a tenth of a second is often lost to all that run there.
         """
         index = len(self.nodes) + 1
-        settings = {"cluster": {"key": self.key}, "floating": {"addresses": [FLOATING], "interval": "100ms", "share": False},
+        settings = {"cluster": {"key": self.key}, "floating": {"addresses": [FLOATING], "interval": "100ms"},
                     "lights": {"output": "off"}}
         for table, values in (configuration or {}).items():
             merged = {**settings.get(table, {}), **values}
@@ -193,6 +192,14 @@ class Lab:
             connection.close()
             wire.close()
 
+    def is_served_through(self, holder: Node, address: str = FLOATING) -> bool:
+        """Whether the page at a floating address comes from its holder, or from a node that the holder shares it with."""
+        answer = self.http("/", address=address)
+        if answer.status != 200 or answer.served_by == holder.name:
+            return answer.status == 200
+        sharing = holder.status().report.get("sharing") or {"nodes": []}
+        return any(entry["name"] == answer.served_by and entry["share"] > 0 for entry in sharing["nodes"])
+
     # Waiting
 
     def wait_until(self, predicate: Callable[[], Result], what: str, timeout: float = 60) -> Result:
@@ -244,11 +251,7 @@ class Lab:
             holders = self.holders()
             if len(holders) != 1 or holders[0] not in expected:
                 return None
-            answer = self.http("/")
-            # With load sharing, the client's address decides which node answers.
-            sharing = holders[0].status().report.get("sharing") or {"nodes": []}
-            servers = {holders[0].name} | {entry["name"] for entry in sharing["nodes"] if entry["share"] > 0}
-            return holders[0] if answer.status == 200 and answer.served_by in servers else None
+            return holders[0] if self.is_served_through(holders[0]) else None
 
         return self.wait_until(formed, f"{', '.join(names)} are one cluster that serves the page", timeout)
 

@@ -37,7 +37,8 @@ def smoke(lab: Lab) -> str:
 def main() -> int:
     demand("smoke")
     try:
-        with Lab(3, {"floating": {"interval": None}}, site=SITE) as lab:
+        # With sharing, the one client might not be a visitor of the leader.
+        with Lab(3, {"floating": {"interval": None, "share": False}}, site=SITE) as lab:
             line = smoke(lab)
     except AssertionError as error:
         print(f"smoke: failed: {error}", file=sys.stderr)

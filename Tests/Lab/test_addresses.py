@@ -11,7 +11,7 @@ FLOATING6 = "fd77::250"
 def serves(lab, address):
     """Whether one node, alone, has the address, and serves the page with it."""
     holders = lab.holders(address)
-    return len(holders) == 1 and lab.http("/", address=address).served_by == holders[0].name
+    return len(holders) == 1 and lab.is_served_through(holders[0], address)
 
 
 def test_an_ipv6_address_moves_as_an_ipv4_address_does():
@@ -33,7 +33,7 @@ def test_an_ipv6_address_alone():
         first.hang()
         other = lab.backups(first)[0]
         lab.wait_until(lambda: lab.holders(FLOATING6) == [other], "the hung node has lost the address to the other")
-        lab.wait_until(lambda: lab.http("/", address=FLOATING6).served_by == other.name, "the other serves")
+        lab.wait_until(lambda: lab.is_served_through(other, FLOATING6), "the other serves")
 
 
 @pytest.mark.parametrize("preempt", [True, False], ids=["preempting", "not-preempting"])

@@ -26,7 +26,9 @@ class Crowd:
 
 
 @contextlib.contextmanager
-def crowd(lab: Lab, path: str = "/guestbook/?wait=0.005", visitors: int = 6, method: str = "GET") -> Iterator[Crowd]:
+def crowd(
+    lab: Lab, path: str = "/guestbook/?wait=0.005", visitors: int = 6, method: str = "GET", address: str = FLOATING
+) -> Iterator[Crowd]:
     """Has visitors ask for as long as the block lasts."""
     stop, seen = threading.Event(), Crowd()
 
@@ -34,7 +36,7 @@ def crowd(lab: Lab, path: str = "/guestbook/?wait=0.005", visitors: int = 6, met
         while not stop.is_set():
             began = time.monotonic()
             try:
-                seen.apps.append(ask(lab, path, method=method, timeout=30)["app"])
+                seen.apps.append(ask(lab, path, method=method, address=address, timeout=30)["app"])
             except (NoAnswer, AssertionError) as error:
                 seen.failures.append(f"{error}")
             seen.times.append(time.monotonic() - began)
@@ -57,7 +59,7 @@ def test_a_node_that_is_cut_off_is_not_missed(lab):
     """Its cable is fine, and nothing comes through: only silence tells."""
     with running(lab, TURNS) as (leader, _):
         gone = lab.backups(leader)[0]
-        with crowd(lab) as seen:
+        with crowd(lab, address=leader.address) as seen:
             lab.wait_until(lambda: seen.apps.count(gone.name) > 10, "its copy answers")
             lab.blackhole(gone)
             time.sleep(3)
@@ -69,7 +71,7 @@ def test_a_node_that_is_cut_off_is_not_missed(lab):
 
 def test_a_copy_that_dies_between_head_and_body_is_not_missed(lab):
     with running(lab) as (leader, programs):
-        assert ask(lab, f"/guestbook/?dies={leader.name}", timeout=30)["app"] != leader.name
+        assert ask(lab, f"/guestbook/?dies={leader.name}", address=leader.address, timeout=30)["app"] != leader.name
         assert programs[leader.name].process.wait(30) == 1
 
 

@@ -149,7 +149,7 @@ def test_status_points_to_check_host_for_a_name_that_only_the_app_knows(single):
 
 @pytest.mark.parametrize("host", ["bramble.local", "localhost"])
 def test_django_accepts_the_check_of_a_service(host):
-    with Lab(1, {"floating": {"share": None}}) as lab:
+    with Lab(1) as lab:
         node = lab.nodes[0]
         with process(node, sys.executable, "-c", DJANGO, "0.0.0.0:8000", host):
             node.write_configuration(toml(node.configuration) + '[[service]]\nport = 8000\ncheck = "http://:8000/up"\n')

@@ -24,7 +24,7 @@ def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):
         }
         assert lab.http("/").body != b"" and lab.http("/guestbookshop").status == 404
 
-        with crowd(lab) as seen:
+        with crowd(lab, address=leader.address) as seen:
             lab.wait_until(lambda: seen.apps, "visitors ask")
             programs[leader.name].kill()
             lab.wait_until(lambda: len(set(seen.apps)) == 3, "the others take turns")
@@ -43,7 +43,7 @@ def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):
 
 def test_one_request_does_not_bring_all_copies_down(lab):
     with running(lab, LONG_CONNECT_TIMEOUT) as (leader, _):
-        assert lab.http("/guestbook/crash").status == 502
+        assert lab.http("/guestbook/crash", address=leader.address).status == 502
         assert ask(lab)["app"]
         assert well(leader) >= 1
         lab.wait_until(lambda: "wasn't answered" in leader.log(), "the log says why")

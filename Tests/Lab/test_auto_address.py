@@ -33,7 +33,7 @@ def leased(lab, *nodes) -> str | None:
     holders = lab.holders(address)
     if len(holders) != 1 or holders[0] not in nodes:
         return None
-    return address if lab.http("/", address=address).served_by == holders[0].name else None
+    return address if lab.is_served_through(holders[0], address) else None
 
 
 def wait_leased(lab, *nodes) -> str:

@@ -4,6 +4,7 @@ import pytest
 from chromium import Chromium, PageError
 from hugo_site import build
 from lab import FLOATING, Lab
+from node import Node
 from test_https import authority
 
 pytestmark = pytest.mark.xdist_group("busy")
@@ -66,30 +67,31 @@ def test_a_browser_that_does_not_know_the_cluster_warns(cluster):
             browser.open("https://bramble.local/")
 
 
-def served_by(browser: Chromium) -> str:
-    return browser.run("return (await fetch('/', {cache: 'no-store'})).headers.get('x-served-by')")
+def server_of(lab: Lab, browser: Chromium) -> Node:
+    name = browser.run("return (await fetch('/', {cache: 'no-store'})).headers.get('x-served-by')")
+    return next(node for node in lab.nodes if node.name == name)
 
 
-def test_a_film_goes_on_when_the_leader_is_killed(cluster):
+def test_a_film_goes_on_when_its_node_is_killed(cluster):
     leader = cluster.wait_formed()
     trusted = authority(cluster, leader)
     with Chromium(cluster.client, f"{cluster.directory}/browser", NAMES, trusted) as browser:
         browser.open("https://bramble.local/posts/first/")
         browser.run("await document.querySelector('video').play()")
-        assert served_by(browser) == leader.name
-        leader.kill()
+        victim = server_of(cluster, browser)
+        victim.kill()
         assert browser.run(SEEK.replace("SECOND", "50"))
         assert browser.run("return document.querySelector('video').paused") is False
-        assert served_by(browser) != leader.name
+        assert server_of(cluster, browser) is not victim
 
 
-def test_a_reader_goes_on_when_the_leader_is_unplugged(cluster):
+def test_a_reader_goes_on_when_its_node_is_unplugged(cluster):
     leader = cluster.wait_formed()
     trusted = authority(cluster, leader)
     with Chromium(cluster.client, f"{cluster.directory}/browser", NAMES, trusted) as browser:
         open_site(browser)
-        assert served_by(browser) == leader.name
-        cluster.pull(leader)
+        victim = server_of(cluster, browser)
+        cluster.pull(victim)
         browser.open("https://bramble.local/posts/second/")
         assert browser.run("return document.querySelector('img').naturalWidth") == 64
-        assert served_by(browser) != leader.name
+        assert server_of(cluster, browser) is not victim

@@ -22,7 +22,7 @@ def one_holds(lab: Lab, address: str):
     """Waits until one node has the address and serves the page with it; answers that node."""
     def holder():
         holders = lab.holders(address)
-        return holders[0] if len(holders) == 1 and lab.http("/", address=address).served_by == holders[0].name else None
+        return holders[0] if len(holders) == 1 and lab.is_served_through(holders[0], address) else None
 
     return lab.wait_until(holder, "one node has the address and serves the page")
 
@@ -84,7 +84,7 @@ def test_a_single_word_of_a_stranger_costs_nothing(address):
         Stranger(lab).announce(address)
         lab.wait_until(lambda: "has announced the address again" in leader.log(), "the leader contradicts it")
         lab.stays_true(lambda: lab.holders(address) == [leader], "the leader stays", 3)
-        lab.wait_until(lambda: lab.http("/", address=address).served_by == leader.name, "and serves")
+        lab.wait_until(lambda: lab.is_served_through(leader, address), "and serves")
 
 
 @BOTH

@@ -84,7 +84,7 @@ def test_the_stream_has_changes_and_ends_with_the_session(formed):
 
 
 def test_an_open_dashboard_moves_with_the_address_and_holds_up_no_drain():
-    with Lab(2, {"floating": {"share": None}, "http": {"drain_timeout": "600s"}}) as lab:
+    with Lab(2, {"http": {"drain_timeout": "600s"}}) as lab:
         lab.start()
         leader = lab.wait_settled()
         set_password(leader)

@@ -101,7 +101,7 @@ def test_undervoltage_shows_everywhere_and_a_missing_sensor_is_unknown():
         assert n1["card_errors"] == 0 and n1["problems"] == [] and n1["version"] == n2["version"]
         assert (n2["undervoltage"], n2["throttling"]) == ("unknown", "unknown")
         assert not {"temperature_celsius", "memory", "card_errors"} & n2.keys()
-        assert sorted((node["role"], node["share"]) for node in (n1, n2)) == [("leader", 1), ("member", 0)]
+        assert sorted(node["role"] for node in (n1, n2)) == ["leader", "member"]
 
         hardware.set(voltage_alarm=1)
         wait_warning(other, "n1 gets too little power. It may crash or damage its card.")

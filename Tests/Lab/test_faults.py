@@ -30,8 +30,7 @@ def settled_without(lab, lost):
         holders = [node for node in lab.holders() if node is not lost]
         if len(holders) != 1:
             return None
-        answer = lab.http("/")
-        return holders[0] if answer.status == 200 and answer.served_by == holders[0].name else None
+        return holders[0] if lab.is_served_through(holders[0]) else None
 
     return lab.wait_until(settled, f"{' and '.join(names)} go on without {lost.name}")
 

@@ -101,7 +101,7 @@ class Watched:
         """Looks while the flood goes on: the address is where it was, the page is served, and the node answers."""
         assert [holder.name for holder in self.lab.holders()] == [self.leader.name], self.lab.describe()
         page = self.lab.http("/", timeout=30)
-        assert (page.status, page.served_by) == (200, self.leader.name)
+        assert page.status == 200
         self.last = self.node.status(timeout=30)
         self.most = max(self.most, resident(self.node))
         self.rate = sum(self.into_and_lost) / (time.monotonic() - self.begun)

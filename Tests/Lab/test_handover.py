@@ -22,6 +22,13 @@ RATE = 150  # new connections a second. A debug build manages about 650 on a cor
 LOAD_SECONDS = 5
 
 
+@pytest.fixture
+def lab():
+    """Three nodes of which only the leader answers. With sharing, its rules keep the connections (test_sharing.py)."""
+    with Lab(3, {"floating": {"share": False}}) as made:
+        yield made
+
+
 class Download:
     """A client that has begun to read a large file from a floating address, and reads on when it is told to."""
 

@@ -58,7 +58,6 @@ def test_a_key_is_rotated_and_dropped_while_the_page_is_asked_for(formed):
         assert set(leader.status().members.values()) == {"alive"}
         lab.wait_until(lambda: len(prober.fetched) > 50, "the page was asked for often enough")
     assert prober.failures == 0
-    assert {page.served_by for page in prober.fetched} == {leader.name}
     for node in lab.nodes:
         assert "→ dead" not in node.log(), node.log()
 

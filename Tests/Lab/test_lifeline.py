@@ -76,12 +76,13 @@ def successor(lab: Lab, lost: Node) -> Node:
                           f"another node than {lost.name} has the address")
 
 
-def test_the_others_hold_lifelines_to_the_leader_and_to_no_one_else(formed):
+def test_lifelines_run_between_the_leader_and_each_other_node(formed):
     lab, leader = formed
     wait_held(lab, leader)
-    assert of(leader)["listening"] and of(leader)["to_others"] == []
-    assert holders_of(leader) == sorted(node.name for node in lab.backups(leader))
-    assert all(holders_of(node) == [] for node in lab.backups(leader))
+    others = sorted(node.name for node in lab.backups(leader))
+    assert of(leader)["listening"] and holders_of(leader) == others
+    lab.wait_until(lambda: sorted(held_by(leader)) == others, "the leader holds one to each")
+    lab.wait_until(lambda: all(holders_of(node) == [leader.name] for node in lab.backups(leader)), "and nobody else")
     metrics = lab.http("/.bramble/metrics", address=leader.address).body.decode()
     assert 'bramble_lifelines{direction="from_others"} 2' in metrics
 

@@ -44,7 +44,7 @@ def drained(lab, node, others):
     """Whether a node holds nothing and says so, and another one serves the page."""
     holders = lab.holders()
     return (node.status().report["node"]["draining"] and len(holders) == 1 and holders[0] in others
-            and lab.http("/").served_by == holders[0].name)
+            and lab.is_served_through(holders[0]))
 
 
 class Slow:

@@ -111,7 +111,7 @@ def test_a_stranger_keeps_the_name_and_the_site_is_served(unstarted):
     # An answer may come late on a busy machine; another one may not come at all.
     lab.stays_true(lambda: made.names.addresses() <= {"10.77.0.99"}, "the stranger keeps it", seconds=3)
     assert not its.was_renamed
-    assert lab.http("/").served_by == leader.name
+    assert lab.is_served_through(leader)
     assert leader.log().count("is already called bramble.local") == 1
     its.daemon.terminate()
     its.daemon.wait()
@@ -156,7 +156,7 @@ def test_avahi_and_the_bus_come_late_end_and_come_again():
         leader = lab.wait_formed()
         its = made.avahi[leader.name]
         assert mdns(leader)["state"] == "unavailable" and "bus" in mdns(leader)["problem"]
-        assert leader.status().report["warnings"] == [] and lab.http("/").served_by == leader.name
+        assert leader.status().report["warnings"] == [] and lab.is_served_through(leader)
         its.start_bus()
         lab.wait_until(lambda: "avahi-daemon isn't running" in mdns(leader).get("problem", ""), "the bus alone is not enough")
         its.start_daemon()
@@ -264,11 +264,11 @@ def test_an_interface_with_a_virtual_mac_address_says_nothing(address):
         lab.start()
         leader = lab.wait_until(lambda: active(lab.nodes, address), "somebody leads")
         made.says_only(leader, address, kind=kind)
-        lab.wait_until(lambda: lab.http("/", address=address).served_by == leader.name, "it serves there")
+        lab.wait_until(lambda: lab.is_served_through(leader, address), "it serves there")
         leader.kill()
         new = lab.wait_until(lambda: active(lab.backups(leader), address), "another leads")
         made.says_only(new, address, kind=kind)
-        lab.wait_until(lambda: lab.http("/", address=address).served_by == new.name, "it serves there")
+        lab.wait_until(lambda: lab.is_served_through(new, address), "it serves there")
         made.nobody_was_renamed()
 
 

@@ -47,7 +47,7 @@ def test_three_without_a_key_become_a_cluster_and_stay_one(keyless):
     lab.start()
     lab.wait_until(lambda: one_cluster(lab, *lab.nodes), "they have one key and know each other", timeout=30)
     leader = lab.wait_formed()
-    assert lab.http("/", address=FLOATING).served_by == leader.name
+    assert lab.is_served_through(leader)
     lab.wait_until(lambda: all(pairing(node)["found"] == 3 for node in lab.nodes), "each has found three")
     assert {node.status().signal for node in lab.nodes} == {"pairing"}
     shown = ask(leader, "status").stdout

@@ -62,7 +62,7 @@ def who(place: str, port: int = 5000, address: str = FLOATING) -> str:
 
 
 def test_connections_go_where_the_service_is():
-    with Lab(3, {"floating": {"share": None, "addresses": [FLOATING, FLOATING6]}}) as lab:
+    with Lab(3, {"floating": {"addresses": [FLOATING, FLOATING6]}}) as lab:
         first, second, third = lab.nodes
         for node in lab.nodes:
             node.write_configuration(toml(node.configuration) + SETTINGS)
@@ -141,7 +141,10 @@ def assert_reset(lab, wire: socket.socket, place: str) -> None:
     def has_lost_its_source() -> bool:
         return wire.getsockname()[0] == FLOATING and place not in [node.namespace for node in lab.holders()]
 
-    wire.sendall(b"anybody there?")
+    try:
+        wire.sendall(b"anybody there?")
+    except ConnectionResetError:
+        return
     lab.wait_until(
         lambda: wire.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET or has_lost_its_source(),
         f"the connection from {place} is reset",

@@ -16,7 +16,7 @@ from test_maintenance import command, large_file
 
 # The lab has one client, whose connections would all get to one node.
 SHARED = {
-    "floating": {"share": None, "share_by": "connection"},
+    "floating": {"share_by": "connection"},
     "http": {"drain_timeout": "60s", "answer_timeout": "300s"},
 }
 
@@ -213,7 +213,7 @@ def test_a_node_that_joins_or_is_drained_breaks_no_connection():
 
 
 def test_a_visitor_always_gets_to_the_same_node():
-    with Lab(3, {"floating": {"share": None}}) as lab:
+    with Lab(3) as lab:
         lab.start()
         wait_shared(lab)
         addresses = [f"10.77.0.{number}" for number in range(100, 130)]

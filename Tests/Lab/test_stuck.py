@@ -14,7 +14,7 @@ def test_a_leader_whose_thread_is_stuck_loses_the_address_to_another(formed, thr
     with StandingStill(leader, thread):
         # Nobody but the node thread has leases renewed, and what can't renew them does not lead.
         lab.wait_until(lambda: len(lab.holders()) == 1 and lab.holders() != [leader], "another has the address, alone")
-        lab.wait_until(lambda: lab.http("/").served_by == lab.holders()[0].name, "it serves the page")
+        lab.wait_until(lambda: lab.is_served_through(lab.holders()[0]), "it serves the page")
     lab.wait_settled()
 
 
