@@ -22,7 +22,7 @@ HOST = "floating.test"
 # The client's link, on which the large file takes about five seconds.
 RATE = "100mbit"
 # Seconds before the fault, of page loads after it, and that a download may stand still.
-BEFORE, AFTER, PATIENCE = 2, 1.5, 10
+BEFORE, AFTER, PATIENCE = 2, 1.5, 5
 
 
 class Browsed(NamedTuple):
@@ -78,8 +78,15 @@ def received(folder: str) -> int:
             return sum(os.path.getsize(path) for path in glob.glob(f"{folder}/*"))
 
 
+def is_interrupted(chromium: Chromium) -> bool:
+    """Whether Chromium waits for somebody to click Resume."""
+    # Its events come with the next answer.
+    chromium.run("")
+    return any(event["state"] == "canceled" for event in chromium.told("Page.downloadProgress"))
+
+
 def download(contestant: Contestant, fault: Fault) -> Browsed:
-    """Downloads the large file, which Chromium resumes by itself if the connection breaks."""
+    """Downloads the large file. It waits until bytes come again, or until Chromium shows it as interrupted."""
     with browser(contestant, fault) as (chromium, victim, home):
         folder = f"{home}/downloads"
         chromium.ask("Page.setDownloadBehavior", behavior="allow", downloadPath=folder)
@@ -88,8 +95,8 @@ def download(contestant: Contestant, fault: Fault) -> Browsed:
         time.sleep(BEFORE)
         fault.strike(contestant, victim)
         size, since, longest = received(folder), time.monotonic(), 0.0
-        while size != LARGE_SIZE and longest < PATIENCE:
-            time.sleep(0.005)
+        while size != LARGE_SIZE and longest < PATIENCE and not is_interrupted(chromium):
+            time.sleep(0.01)
             longest = max(longest, time.monotonic() - since)
             if (latest := received(folder)) != size:
                 size, since = latest, time.monotonic()
@@ -101,5 +108,5 @@ def rows_of(title: str, columns: list[list[Browsed]]) -> list[Row]:
     failed = [Figure(sum(browsed.failed for browsed in column)) for column in columns]
     return [
         *median_and_max(title, [[browsed.wait for browsed in column] for column in columns]),
-        Row(f"{title}, failed", "", failed, 0),
+        Row(f"{title}, not finished", "", failed, 0),
     ]

@@ -97,8 +97,8 @@ def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, ru
         askers = [stack.enter_context(Asker(client, FLOATING, PORT, step, source=source)) for source in sources]
         if fault.splits:
             askers.append(stack.enter_context(Asker(contestant.network.namespace("other"), FLOATING, PORT)))
-        # The download is a second old by then.
-        time.sleep(STEADY)
+        # A download is only listed once it is a second old.
+        time.sleep(1)
         if not wait_steady(askers, bool, TAKEN_OVER) or contestant.watcher.holders() != {holder}:
             contestant.network.mend([holder])
             return None
