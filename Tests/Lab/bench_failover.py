@@ -2,7 +2,7 @@
 
 All contestants run at the same time, each in namespaces of its own, and are struck in turn, so that the machine's noise
 hits all of them. keepalived has real-time priority and nginx beside it; ours has its defaults. A visitor of the victim
-and one other ask for the page every millisecond, by a new connection each. The first also runs an ordinary client, which
+asks for the page every 2 ms, by a new connection each. It also runs an ordinary client, which
 waits for each answer, and a download.
 
     none       no fault: the noise          link       its cable is pulled out of the switch
@@ -144,7 +144,7 @@ def options_of(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--runs", type=int, default=20, help="faults of each kind (20)")
     parser.add_argument("--faults", default=" ".join(PARTS), help="which, with blanks between them (all)")
-    parser.add_argument("--step", type=float, default=outage.STEP, help="milliseconds between a visitor's requests (1)")
+    parser.add_argument("--step", type=float, default=outage.STEP, help="milliseconds between a visitor's requests (2)")
     parser.add_argument("--loads", type=int, default=LOADS, help=f"loads for each planned move ({LOADS})")
     parser.add_argument("--connections", type=int, default=10_000, help="of each load (10000)")
     parser.add_argument("--idle", type=float, default=IDLE_SECONDS,

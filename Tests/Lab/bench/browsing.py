@@ -37,7 +37,7 @@ def browser(contestant: Contestant, fault: Fault) -> Iterator[tuple[Chromium, st
     """Chromium at the address of one of the victim's visitors; the victim; and a folder."""
     victim = fault.victim(contestant.wait_whole())
     client, switch = contestant.network.namespace("c"), contestant.network.switch
-    ip("route", "replace", FLOATING, "dev", "eth0", "src", contestant.visitors(victim)[0], inside=client)
+    ip("route", "replace", FLOATING, "dev", "eth0", "src", contestant.visitor_of(victim), inside=client)
     limit = ["root", "tbf", "rate", RATE, "burst", "128kb", "latency", "20ms"]
     subprocess.run(inside(switch, "tc", "qdisc", "replace", "dev", "c", *limit), check=True)
     try:

@@ -76,14 +76,14 @@ class Contestant(Cluster):
 
     # What is seen of it
 
-    def visitors(self, victim: str) -> list[str]:
-        """The addresses of a visitor of this node, if it has any, and of a visitor of another node, if there is one."""
+    def visitor_of(self, victim: str) -> str:
+        """The address of a visitor of this node; of any visitor, if it has none."""
         def server_of(source: str) -> str:
             with contextlib.closing(connect(FLOATING, source)) as connection:
                 return get(connection)
 
-        found = within(self.network.namespace("c"), lambda: {server_of(source) == victim: source for source in VISITORS})
-        return [found[is_victims] for is_victims in (True, False) if is_victims in found]
+        return within(self.network.namespace("c"),
+                      lambda: next((source for source in VISITORS if server_of(source) == victim), VISITORS[0]))
 
     def moves_said(self) -> list[str]:
         """What the nodes' logs say of each change of their parts, with the reasons that they give."""

@@ -29,7 +29,7 @@ HEALING = 250 * MILLISECOND
 # Before the fault so many nanoseconds belong to it, so that the last answer before it counts.
 BEFORE = 50 * MILLISECOND
 # Milliseconds between two requests of a visitor: no outage is known better than by that.
-STEP = 1
+STEP = 2
 
 
 class Outcome(NamedTuple):
@@ -88,13 +88,13 @@ def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, ru
     """One attempt; None if the address went elsewhere before the fault."""
     holder = contestant.wait_whole()
     victim, client = fault.victim(holder), contestant.network.namespace("c")
-    # The visitors of one node fare alike, so one of the victim's and one other stand for all.
-    sources = contestant.visitors(victim)
+    # The visitors of one node fare alike, and the victim's worst. More of them would only saturate the machine.
+    source = contestant.visitor_of(victim)
     if fault.splits:
         contestant.network.move(holder, "far")
     with ExitStack() as stack:
-        visitor = None if fault.splits else stack.enter_context(Visitor(client, FLOATING, sources[0]))
-        askers = [stack.enter_context(Asker(client, FLOATING, PORT, step, source=source)) for source in sources]
+        visitor = None if fault.splits else stack.enter_context(Visitor(client, FLOATING, source))
+        askers = [stack.enter_context(Asker(client, FLOATING, PORT, step, source=source))]
         if fault.splits:
             askers.append(stack.enter_context(Asker(contestant.network.namespace("other"), FLOATING, PORT)))
         # A download is only listed once it is a second old.
@@ -107,7 +107,7 @@ def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, ru
         struck = time.monotonic_ns()
         fault.strike(contestant, victim)
         wanted = bool if fault.title == "no fault" else (lambda name: name != victim)
-        successor = wait_steady(askers[:len(sources)], wanted, TAKEN_OVER)
+        successor = wait_steady(askers[:1], wanted, TAKEN_OVER)
         served = time.monotonic_ns()
         time.sleep(fault.holds(run, runs))
         felt = visitor and visitor.finish()
@@ -127,7 +127,7 @@ def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, ru
     except HarnessError:  # what was seen stands, also that all did not become well again
         contestant.reset()
     overlap = longest_overlap(changes, struck, mended)
-    outage = max(longest_gap(client.good, struck - BEFORE, served) for client in answers[:len(sources)])
+    outage = longest_gap(answers[0].good, struck - BEFORE, served)
     outcome = Outcome(
         victim, successor, outage, claimed_after(changes, struck, holder), overlap.length, overlap.ended,
         longest_overlap(contestant.watcher.changes(), mended, time.monotonic_ns()).length,

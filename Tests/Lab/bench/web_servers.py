@@ -188,6 +188,7 @@ class Caddy(Server):
     settings = """{
   admin off
   auto_https off
+  default_sni 127.0.0.1
 }
 http://127.0.0.1:PORT {
   root * FOLDER/site
