@@ -80,10 +80,10 @@ struct NodeLifelineTests {
         bench.call { node, now in node.livenessProbeSucceeded(NodeID(high: 77, low: 7), at: now) }
         bench.run(for: .milliseconds(30))
         #expect(bench.state == (answers ? .backup : .active))
+        #expect(bench.take().asked.isEmpty == answers, "who has answered is not asked again")
         bench.run(for: .milliseconds(50))
         #expect(bench.state == .active)
         #expect(bench.history.last?.reason == (answers ? .activeHung : .activeSilent))
-        #expect(bench.take().asked.isEmpty == answers, "who has answered is not asked again")
     }
 
     @Test("a holder whose machine can't be asked is waited for an interval longer", arguments: [false, true])
