@@ -8,8 +8,7 @@ package protocol BatchFlushable: AnyObject {
 
 /// Defers the writes of one event loop's connections until the loop has handled all pending reads.
 ///
-/// A write runs much of the kernel's TCP stack, which evicts the server's code from the processor's caches. So handling
-/// all requests first, and then sending all responses, is much faster under load than alternating.
+/// Under load, handling all requests first and then sending all responses is faster than alternating between the two.
 package final class FlushBatch {
     private let eventLoop: any EventLoop
     private var pending: [any BatchFlushable] = []

@@ -233,7 +233,7 @@ struct PeerMonitor: Sendable {
     private var mayBeIsolated: Bool { peers.count > 1 && peers.allSatisfy(\.isUnheard) }
 
     /// What gossip and the peer's announcements say about a peer.
-    enum Standing: Hashable, Sendable {
+    enum GossipState: Hashable, Sendable {
         case alive(sendsHeartbeats: Bool)
         case suspect
         case dead
@@ -241,13 +241,13 @@ struct PeerMonitor: Sendable {
     }
 
     /// Applies gossip's verdicts, and forgets the peers that need no more monitoring.
-    mutating func reconcile(at now: Instant, standing: (NodeID) -> Standing) {
+    mutating func reconcile(at now: Instant, gossipState: (NodeID) -> GossipState) {
         for index in peers.indices.reversed() {
-            let (peer, standing) = (peers[index], standing(peers[index].lifeline.node))
-            peers[index].isDoubted = standing == .suspect || standing == .dead
+            let (peer, gossipState) = (peers[index], gossipState(peers[index].lifeline.node))
+            peers[index].isDoubted = gossipState == .suspect || gossipState == .dead
             if let end = peer.recoveryEndsAt, end <= now { peers[index].recoveryEndsAt = nil }
             var isKept = true
-            switch (standing, peer.state) {
+            switch (gossipState, peer.state) {
             case (.alive(let sendsHeartbeats), .responsive):
                 // A former holder that sends none is monitored until it has been heard.
                 isKept = sendsHeartbeats || peer.wait != nil && peer.lastHeartbeatAt == nil

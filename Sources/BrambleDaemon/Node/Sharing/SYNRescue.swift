@@ -28,7 +28,7 @@ final class SYNRescue {
         (log, injector, self.logger) = (try ForwardedSYNLog(group: group), try TCPInjector(), logger)
     }
 
-    /// Waits until `event` is signalled, the log is to be read, or the deadline has passed.
+    /// Waits for `event`, new log entries or the deadline, whichever comes first.
     func wait(for event: EventFD, until deadline: Instant) -> Bool {
         guard pausedUntil <= MonotonicClock.now() else { return event.wait(until: min(deadline, pausedUntil)) }
         return event.wait(until: deadline, orReadable: log.descriptor)
