@@ -224,7 +224,7 @@ system-test: setup-system setup-qemu build ## the package on machines with syste
 BENCH     = $(LAB) BRAMBLE="$(abspath $(or $(BRAMBLE),$(RELEASE)))" BRAMBLE_OLD="$(abspath $(OLD))" $(PYTHON)
 MEASURED  = $(if $(BRAMBLE),,release)
 
-bench-failover: setup-bench $(MEASURED) ## faults and planned moves beside keepalived and HAProxy, three hours (RUNS=20 FAULTS="kill hang")
+bench-failover: setup-bench $(MEASURED) ## faults and planned moves beside keepalived and HAProxy, hours (RUNS=20 FAULTS="kill hang")
 	@exec $(BENCH) Tests/Lab/bench_failover.py $(if $(RUNS),--runs $(RUNS)) $(if $(FAULTS),--faults "$(FAULTS)")
 
 bench-failover-stress: setup-bench $(MEASURED) ## false take-overs on a saturated machine, beside keepalived (MINUTES=30)
