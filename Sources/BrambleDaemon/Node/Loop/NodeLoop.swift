@@ -40,7 +40,7 @@ final class NodeLoop {
     let controlSocket: ControlSocketHandler
     var watchdog: Watchdog
     let lifelines: Lifelines
-    private var ticketKeySender = TicketKeySender()
+    private var ticketKeySchedule = TicketKeySchedule()
 
     // The components. Each uses only those above it.
     let commands: CommandDispatcher
@@ -247,9 +247,10 @@ final class NodeLoop {
         drain.reportCounts(at: now)
         let isPublishDue =
             previousPublish == publisher.publishedAt && previousPublish.advanced(by: Self.minPublishInterval) <= now
-        guard isPublishDue || publisher.areMembersStale else { return }
-        publishState(at: now)
-        if let key = ticketKeySender.takeDueKey(membershipRevision: driver.node.membershipRevision, at: now) {
+        if isPublishDue || publisher.areMembersStale { publishState(at: now) }
+        if publisher.publishedAt != previousPublish, let key = SessionTicketKeys.shared.ownKey(),
+            ticketKeySchedule.takeIfDue(key, membershipRevision: driver.node.membershipRevision, at: now)
+        {
             driver.perform(driver.node.reportTicketKey(key))
         }
     }

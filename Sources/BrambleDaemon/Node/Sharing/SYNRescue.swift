@@ -6,23 +6,14 @@ internal import Wire
 /// Keeps the SYNs that the holder has forwarded until they are answered. If their node fails, it delivers them to the
 /// local web server, so that their clients don't wait a second to retransmit. Confined to the rule worker's thread.
 final class SYNRescue {
-    private struct Pending {
-        let syn: TCPSegment
-        let node: IPAddress
-        let readAt: Instant
-    }
-
     private let log: ForwardedSYNLog
     private let injector: TCPInjector
     private let logger: Logger
-    /// By the client's address and port.
-    private var pending: [SocketAddress: Pending] = [:]
+    private var pending = PendingSYNs()
     /// Until when new reports don't wake the thread, so that they are read in batches.
     private var pausedUntil = Instant.zero
 
     private static let batchInterval = Duration.milliseconds(20)
-    /// An older SYN may already have been retransmitted, and been accepted by another node.
-    private static let maxAge = Duration.milliseconds(750)
 
     init(group: UInt16, logger: Logger) throws(SystemError) {
         (log, injector, self.logger) = (try ForwardedSYNLog(group: group), try TCPInjector(), logger)
@@ -36,35 +27,22 @@ final class SYNRescue {
 
     /// Reads the kernel's reports, and forgets the old SYNs.
     func readLog(at now: Instant) {
-        pending = pending.filter { now < $0.value.readAt.advanced(by: Self.maxAge) }
         let events = log.read()
         if !events.isEmpty { pausedUntil = now.advanced(by: Self.batchInterval) }
-        var isComplete = true
-        for event in events {
-            switch event {
-            case .forwarded(let syn, let node): pending[syn.source] = Pending(syn: syn, node: node, readAt: now)
-            case .answered(let segment): pending[segment.source] = nil
-            case .overflow: isComplete = false
-            }
-        }
-        // The kernel reports an overflow before the messages that preceded it.
-        if !isComplete { pending = [:] }
+        pending.record(events, at: now)
     }
 
     /// Forgets all SYNs, because new rules don't know them and won't report their answers.
     func reset() {
         _ = log.read()
-        pending = [:]
+        pending = PendingSYNs()
     }
 
     /// Delivers the unanswered SYNs of a failed node locally.
     func replay(forwardedTo node: ShareAddress, at now: Instant) {
         readLog(at: now)
-        let lost = pending.filter { $0.value.node == node.ipv4 || $0.value.node == node.ipv6 }
-        for (client, entry) in lost {
-            pending[client] = nil
-            injector.send(entry.syn)
-        }
+        let lost = pending.take(forwardedTo: [node.ipv4, node.ipv6].compactMap(\.self))
+        for syn in lost { injector.send(syn) }
         if !lost.isEmpty { logger.debug("replayed the SYNs for a failed node: \(lost.count)") }
     }
 }
