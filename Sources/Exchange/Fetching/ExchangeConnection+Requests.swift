@@ -33,7 +33,7 @@ extension ExchangeConnection {
     private static func applyDelta(_ payload: [UInt8], known: [ReleaseID], store: ObjectStore) -> Manifest? {
         guard let base = ReleaseID(bytes: Array(payload.prefix(32))), known.contains(base) else { return nil }
         let delta = ManifestDelta(bytes: Array(payload.dropFirst(32)))
-        return (try? store.manifestSkippingValidation(base)).flatMap(delta.applied)
+        return (try? store.manifest(base)).flatMap(delta.applied)
     }
 
     /// Requests chunks. Call ``readChunkHeader(of:)`` once for each of them afterwards.

@@ -56,11 +56,11 @@ struct ExchangeServer: Sendable {
         Frames.ResponseKind, [UInt8]
     ) {
         let incoming = store.incomingManifest(request.release)
-        guard let manifest = incoming ?? (try? store.manifestSkippingValidation(request.release)) else {
+        guard let manifest = incoming ?? (try? store.manifest(request.release)) else {
             return (.absent, [])
         }
         for known in request.known {
-            guard let base = try? store.manifestSkippingValidation(known) else { continue }
+            guard let base = try? store.manifest(known) else { continue }
             let delta = ManifestDelta(from: base, to: manifest).bytes
             if delta.count < manifest.encoded.count { return (.delta, known.bytes + delta) }
         }

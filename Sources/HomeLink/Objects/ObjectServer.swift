@@ -46,7 +46,7 @@ public final class ObjectServer: Sendable {
         }
         guard isShared else { throw .releaseMissing(release) }
         if let cached { return cached }
-        let manifest = try store.manifestSkippingValidation(release)
+        let manifest = try store.manifest(release)
         state.withLock { $0.manifests = $0.manifests.suffix(Self.maxCachedManifests - 1) + [manifest] }
         return manifest
     }
@@ -63,7 +63,7 @@ public final class ObjectServer: Sendable {
         let (isAllowed, cached) = state.withLock { ($0.bases.contains(base), $0.delta) }
         guard isAllowed else { throw .releaseMissing(base) }
         if let cached, cached.release == manifest.id, cached.base == base { return cached.bytes }
-        let bytes = ManifestDelta(from: try store.manifestSkippingValidation(base), to: manifest).bytes
+        let bytes = ManifestDelta(from: try store.manifest(base), to: manifest).bytes
         state.withLock { $0.delta = (manifest.id, base, bytes) }
         return bytes
     }

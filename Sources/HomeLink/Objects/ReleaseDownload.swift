@@ -63,7 +63,7 @@ public struct ReleaseDownload: Sendable {
     }
 
     private func fetchManifest() async throws(DownloadError) -> Manifest {
-        if let stored = try await DownloadError.onDisk({ try? store.manifestSkippingValidation(release) }) {
+        if let stored = try await DownloadError.onDisk({ try? store.manifest(release) }) {
             return stored
         }
         let result = await withTaskGroup(of: Result<Manifest, DownloadError>.self) { group in
@@ -92,7 +92,7 @@ public struct ReleaseDownload: Sendable {
     private func fetchManifest(from channel: ObjectChannel) async throws(DownloadError) -> Manifest {
         if let base, let delta = try await fetch(base: base, from: channel) {
             let manifest = try await DownloadError.onDisk {
-                (try? store.manifestSkippingValidation(base)).flatMap(ManifestDelta(bytes: delta).applied)
+                (try? store.manifest(base)).flatMap(ManifestDelta(bytes: delta).applied)
             }
             if let manifest, manifest.id == release { return manifest }
         }

@@ -87,12 +87,17 @@ struct Digest256: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     init?(hexadecimal digits: some Collection<UInt8>) {
         guard digits.count == 64 else { return nil }
-        var words: [UInt64] = [0, 0, 0, 0]
-        for (index, digit) in digits.enumerated() {
-            guard let value = hexadecimalValue(digit) else { return nil }
-            words[index / 16] = words[index / 16] << 4 | UInt64(value)
+        var (iterator, allValues) = (digits.makeIterator(), UInt8(0))
+        func word() -> UInt64 {
+            var word: UInt64 = 0
+            for _ in 0..<16 {
+                let value = hexadecimalValues[Int(iterator.next() ?? 0)]
+                (word, allValues) = (word << 4 | UInt64(value), allValues | value)
+            }
+            return word
         }
-        self.words = (words[0], words[1], words[2], words[3])
+        words = (word(), word(), word(), word())
+        guard allValues < 16 else { return nil }
     }
 
     var bytes: [UInt8] {
@@ -103,13 +108,18 @@ struct Digest256: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     /// The 64 digits as ASCII.
     var hexadecimal: [UInt8] {
-        var digits: [UInt8] = []
-        digits.reserveCapacity(64)
-        for byte in bytes {
-            digits.append(hexadecimalDigit(byte >> 4))
-            digits.append(hexadecimalDigit(byte & 0xF))
+        [UInt8](unsafeUninitializedCapacity: 64) { digits, count in
+            func write(_ word: UInt64, at start: Int) {
+                for index in 0..<16 {
+                    digits[start + index] = hexadecimalDigit(UInt8(truncatingIfNeeded: word >> (60 - 4 * index)) & 0xF)
+                }
+            }
+            write(words.0, at: 0)
+            write(words.1, at: 16)
+            write(words.2, at: 32)
+            write(words.3, at: 48)
+            count = 64
         }
-        return digits
     }
 
     var description: String { String(decoding: hexadecimal, as: UTF8.self) }
@@ -147,7 +157,10 @@ func hexadecimalValue(_ digit: UInt8) -> UInt8? {
     }
 }
 
+/// ``hexadecimalValue(_:)`` for every byte, with 255 for nil. The digits of a hash are random, so a branch would be mispredicted.
+private let hexadecimalValues = (UInt8.min ... .max).map { hexadecimalValue($0) ?? .max }
+
 /// The lower-case hexadecimal digit of a value below 16.
 func hexadecimalDigit(_ value: UInt8) -> UInt8 {
-    value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
+    value &+ (value < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10)
 }

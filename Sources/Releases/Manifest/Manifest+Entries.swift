@@ -87,11 +87,8 @@ struct ManifestLine {
     }
 
     var object: ObjectID {
-        func word(_ index: Int) -> UInt64 {
-            let start = text.startIndex + index * 16
-            return text[start..<(start + 16)].reduce(0) { $0 << 4 | UInt64(hexadecimalValue($1) ?? 0) }
-        }
-        return ObjectID(Digest256(words: (word(0), word(1), word(2), word(3))))
+        let digest = text.withUnsafeBufferPointer { Digest256(hexadecimal: $0.prefix(Self.hashDigits)) }
+        return ObjectID(digest ?? Digest256(words: (0, 0, 0, 0)))
     }
 
     /// Appends an entry's line, including the newline, to a manifest's text.

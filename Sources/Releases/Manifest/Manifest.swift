@@ -83,13 +83,19 @@ public struct Manifest: Sendable, Equatable {
 extension Manifest {
     /// Returns the reason why `path` is not a valid entry path, or nil if it is valid.
     static func validationError(forPath path: String) -> ManifestError.Reason? {
-        let bytes = path.utf8
+        var path = path
+        return path.withUTF8 { validationError(forPath: $0) }
+    }
+
+    static func validationError(forPath bytes: UnsafeBufferPointer<UInt8>) -> ManifestError.Reason? {
         if bytes.count > maximumPathBytes { return .pathTooLong }
         if bytes.first == UInt8(ascii: "/") { return .absolutePath }
         if bytes.contains(0) { return .nulByte }
-        for component in bytes.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false) {
-            if component.isEmpty { return .emptyComponent }
-            if component.elementsEqual(".".utf8) || component.elementsEqual("..".utf8) { return .dotComponent }
+        var start = 0
+        for end in 0...bytes.count where end == bytes.count || bytes[end] == UInt8(ascii: "/") {
+            if start == end { return .emptyComponent }
+            if end - start <= 2, bytes[start..<end].allSatisfy({ $0 == UInt8(ascii: ".") }) { return .dotComponent }
+            start = end + 1
         }
         return nil
     }

@@ -1,3 +1,5 @@
+internal import Glibc
+
 /// Strictly validates an encoded manifest and locates its entries. See ``Manifest`` for the format.
 struct ManifestDecoder {
     static let magic = "bramble-manifest"
@@ -44,21 +46,26 @@ struct ManifestDecoder {
 
     /// Validates the next entry line and returns its path, still escaped.
     private mutating func decodeEntryLine() throws(ManifestError) -> ArraySlice<UInt8> {
-        let fields = try nextLine().split(
-            separator: UInt8(ascii: " "), maxSplits: 2, omittingEmptySubsequences: false)
-        guard fields.count == 3 else { throw error(.badLine) }
-        guard Digest256(hexadecimal: fields[0]) != nil else { throw error(.badHash) }
-        guard let size = parseDecimal(fields[1]), size <= UInt64(Int64.max) else { throw error(.badSize) }
-        switch EscapedPath.unescape(fields[2]) {
+        let line = try nextLine()
+        guard let hashEnd = line.firstIndex(ofByte: " "), let sizeEnd = line[(hashEnd + 1)...].firstIndex(ofByte: " ")
+        else { throw error(.badLine) }
+        guard line[..<hashEnd].withUnsafeBufferPointer({ Digest256(hexadecimal: $0) }) != nil else {
+            throw error(.badHash)
+        }
+        guard let size = parseDecimal(line[(hashEnd + 1)..<sizeEnd]), size <= UInt64(Int64.max) else {
+            throw error(.badSize)
+        }
+        let escaped = line[(sizeEnd + 1)...]
+        switch EscapedPath.unescape(escaped) {
         case .success(let path): if let reason = Manifest.validationError(forPath: path) { throw error(reason) }
         case .failure(let problem): throw error(problem.reason)
         }
-        return fields[2]
+        return escaped
     }
 
     private mutating func nextLine() throws(ManifestError) -> ArraySlice<UInt8> {
         lineNumber += 1
-        guard let end = remaining.firstIndex(of: UInt8(ascii: "\n")) else {
+        guard let end = remaining.firstIndex(ofByte: "\n") else {
             throw error(lineNumber == 1 ? .badHeader : .missingFinalNewline)
         }
         defer { remaining = remaining[(end + 1)...] }
@@ -74,5 +81,17 @@ struct ManifestDecoder {
 
     private func error(_ reason: ManifestError.Reason) -> ManifestError {
         ManifestError(line: lineNumber, reason: reason)
+    }
+}
+
+extension ArraySlice<UInt8> {
+    /// Like `firstIndex(of:)` for an ASCII character, but several times faster.
+    func firstIndex(ofByte character: Unicode.Scalar) -> Int? {
+        withUnsafeBytes { bytes in
+            guard let start = bytes.baseAddress, let found = memchr(start, Int32(character.value), bytes.count) else {
+                return nil
+            }
+            return startIndex + (UnsafeRawPointer(found) - start)
+        }
     }
 }

@@ -66,7 +66,7 @@ public struct ManifestDelta: Sendable, Equatable {
     private static func endOffset(of count: UInt32, linesFrom start: Int, in text: [UInt8]) throws(DecodeError) -> Int {
         var offset = start
         for _ in 0..<count {
-            guard let end = text[offset...].firstIndex(of: newline) else { throw .truncated }
+            guard let end = text[offset...].firstIndex(ofByte: "\n") else { throw .truncated }
             offset = end + 1
         }
         return offset
@@ -100,24 +100,5 @@ public struct ManifestDelta: Sendable, Equatable {
             (copiedLines, skippedLines) = (0, 0)
             insertedBytes.removeAll(keepingCapacity: true)
         }
-    }
-}
-
-extension ObjectStore {
-    /// Loads a manifest without validating each line, for use in comparisons.
-    ///
-    /// The text is still checked against the release ID, so it is the text that was validated before it was saved. This
-    /// is about ten times faster than ``manifest(_:)``.
-    public func manifestSkippingValidation(_ id: ReleaseID) throws(StoreError) -> Manifest {
-        guard let text = try directory.read("releases/\(id)", limit: UInt64(Manifest.maximumEncodedBytes)) else {
-            throw .releaseMissing(id)
-        }
-        guard Digest256(hashing: text) == id.digest else { throw .releaseCorrupt(id) }
-        var lineOffsets: [UInt32] = []
-        text.withUnsafeBufferPointer { text in
-            for index in text.indices where text[index] == UInt8(ascii: "\n") { lineOffsets.append(UInt32(index + 1)) }
-        }
-        // Drop the offset after the last newline, where no entry starts.
-        return Manifest(Manifest.Entries(text: text, lineOffsets: Array(lineOffsets.dropLast())))
     }
 }
