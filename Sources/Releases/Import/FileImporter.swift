@@ -86,7 +86,7 @@ struct FileImporter: SiteWalkerDelegate {
         // Hash first, and copy only content that is new and stable: reads don't wear out the SD card.
         guard FileStamp(try status(of: file, at: path)) == before else { return false }
         let wasStored = try isStored(id, size: before.size)
-        if !wasStored { id = try copy(file, limit: before.size + 1, at: path) }
+        if !wasStored { id = try copy(file, hashedAs: id, size: before.size, at: path) }
         guard FileStamp(try status(of: file, at: path)) == before, try isStored(id, size: before.size) else {
             return false
         }
@@ -106,13 +106,14 @@ struct FileImporter: SiteWalkerDelegate {
     }
 
     private mutating func copy(
-        _ file: borrowing OwnedFile, limit: UInt64, at path: String
+        _ file: borrowing OwnedFile, hashedAs id: ObjectID, size: UInt64, at path: String
     ) throws(ImportError) -> ObjectID {
+        do throws(StoreError) { if try batch.addJustHashed(id, size: size) { return id } } catch { throw .store(error) }
         do { try FileDescriptor(rawValue: file.fd).seek(offset: 0, from: .start) } catch {
             throw unreadableError(path, Errno(error))
         }
         do throws(StoreError) {
-            return try batch.add(contentsOf: file.fd, limit: limit).id
+            return try batch.add(contentsOf: file.fd, limit: size + 1).id
         } catch {
             if case .sourceUnreadable(let code) = error { throw unreadableError(path, Errno(rawValue: code)) }
             throw .store(error)

@@ -44,6 +44,15 @@ struct ObjectBatch {
     /// Stages a temporary file that is complete and verified.
     mutating func add(_ temporary: String, as id: ObjectID) { staged.append((temporary, id)) }
 
+    /// Stages the file that ``hash(_:limit:)`` has just read, if all its `size` bytes are still in the buffer. That saves
+    /// reading and hashing it again. Returns whether they were.
+    mutating func addJustHashed(_ id: ObjectID, size: UInt64) throws(StoreError) -> Bool {
+        guard let content = buffer.content, content == (id, size) else { return false }
+        if staged.count >= Self.maxStagedFiles { try commit() }
+        try add(UnsafeRawBufferPointer(buffer.bytes(atMost: size)), as: id)
+        return true
+    }
+
     /// Stages up to `limit` bytes read from `descriptor`.
     mutating func add(contentsOf descriptor: Int32, limit: UInt64) throws(StoreError) -> (id: ObjectID, size: UInt64) {
         if staged.count >= Self.maxStagedFiles { try commit() }
@@ -143,10 +152,12 @@ struct ObjectBatch {
             let chunk = buffer.bytes(atMost: limit - offset)
             let count = try FileDescriptor(rawValue: file).fill(chunk, from: offset)
             hash.update(UnsafeRawBufferPointer(rebasing: chunk[..<count]))
-            if count < chunk.count { break }
             offset += UInt64(count)
+            if count < chunk.count { break }
         }
-        return ObjectID(hash.finish())
+        let id = ObjectID(hash.finish())
+        if offset < chunkBytes { buffer.content = (id, offset) }
+        return id
     }
 
     private func copy(
@@ -203,11 +214,14 @@ struct ObjectBatch {
 /// A reusable buffer for one chunk of a file.
 private final class ChunkBuffer {
     private let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkBytes, alignment: 16)
+    /// The whole file that the buffer holds, until its next use.
+    var content: (id: ObjectID, size: UInt64)?
 
     deinit { bytes.deallocate() }
 
     /// Returns the buffer, truncated to `limit` bytes.
     func bytes(atMost limit: UInt64) -> UnsafeMutableRawBufferPointer {
-        UnsafeMutableRawBufferPointer(rebasing: bytes.prefix(Int(min(limit, UInt64(chunkBytes)))))
+        content = nil
+        return UnsafeMutableRawBufferPointer(rebasing: bytes.prefix(Int(min(limit, UInt64(chunkBytes)))))
     }
 }
