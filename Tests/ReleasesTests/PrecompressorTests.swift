@@ -91,6 +91,38 @@ struct PrecompressorTests {
         }
     }
 
+    @Test("the number of threads doesn't change the release")
+    func parallel() throws {
+        // More files and bytes than one batch takes, and paths on both sides of the variants' folder.
+        for number in 0..<300 { directory.write("site/\(number).html", page + Array("\(number % 280)".utf8)) }
+        for name in ["+first.txt", "large.txt"] { directory.write("site/\(name)", (0..<150).flatMap { _ in page }) }
+        let releases = try [1, 3].map { threads in
+            let store = try ObjectStore(directory: directory["store\(threads)"])
+            let files = try store.importAndActivate(directory["site"], compressing: false).manifest
+            var precompressor = Precompressor(for: store, pin: nil, pool: BackgroundWorkers(count: threads)) { true }
+            let site = try precompressor.precompress(files)
+            #expect(try store.firstMissingObject(of: site) == nil)
+            return try Manifest(decoding: site.encoded)
+        }
+        #expect(releases[0] == releases[1] && releases[0].entries.count == 2 * 302)
+    }
+
+    @Test("a file that doesn't compress is tried only once")
+    func incompressible() throws {
+        let noise = (0..<20_000).map { _ in UInt8.random(in: 0...255) }
+        directory.write("site/noise.bin", noise)
+        let object = ObjectStore.relativePath(of: ObjectID(hashing: noise))
+        let reads = Mutex(0)
+        let store = try ObjectStore(
+            directory: directory["store"],
+            faultInjector: { step, path in
+                if step == .read, path == object { reads.withLock { $0 += 1 } }
+                return nil
+            })
+        for _ in 0..<3 { #expect(try publish(store).entries.count == 1) }
+        #expect(reads.withLock { $0 } == 1)
+    }
+
     @Test("a disk that is full has the site without them")
     func fullDisk() throws {
         directory.write("site/index.html", page)

@@ -1,3 +1,5 @@
+internal import Synchronization
+
 /// Adds compressed variants of its files to a release before the release is served.
 ///
 /// Variants are reused from earlier releases, so an unchanged site keeps its release ID and only changed files are
@@ -7,8 +9,9 @@ struct Precompressor {
     private let shouldContinue: @Sendable () -> Bool
     private var batch: ObjectBatch
     private var effort = Compression.Effort.quick
-    /// The variants generated so far, by content, because a site may have the same content at several paths.
-    private var variantsByContent: [ObjectID: StoredFile?] = [:]
+    private var pool: BackgroundWorkers
+    /// The variants generated so far, because a site may have the same content at several paths.
+    private var newVariants: [CompressionJob: StoredFile] = [:]
 
     /// Smaller files fit into one packet anyway.
     private static let minFileSize: UInt64 = 1024
@@ -16,11 +19,14 @@ struct Precompressor {
     private static let maxFileSize: UInt64 = 16 << 20
     /// Sites within these limits are compressed with the `thorough` effort.
     static let smallSiteLimits = (files: 1000, bytes: UInt64(8 << 20))
-    /// The number of leading bytes that are compressed to test whether a file is compressible.
-    private static let sampleSize = 16 << 10
+    /// How many files are handled between two checks for cancellation.
+    private static let maxBatchFiles = 256
 
-    init(for store: ObjectStore, pin: ObjectPin?, while shouldContinue: @escaping @Sendable () -> Bool) {
-        self.store = store
+    init(
+        for store: ObjectStore, pin: ObjectPin?, pool: BackgroundWorkers = BackgroundWorkers(),
+        while shouldContinue: @escaping @Sendable () -> Bool
+    ) {
+        (self.store, self.pool) = (store, pool)
         self.shouldContinue = shouldContinue
         batch = ObjectBatch(store.directory, pin: pin)
     }
@@ -32,7 +38,7 @@ struct Precompressor {
             let variants = try makeVariantEntries(for: site)
             do throws(StoreError) { try batch.commit() } catch { throw .store(error) }
             // If the variants would exceed the manifest's limits, publish without them.
-            return variants.isEmpty ? site : (try? Manifest(entries: variants + site.files)) ?? site
+            return variants.isEmpty ? site : (try? Self.merge(variants, into: site)) ?? site
         } catch {
             batch.discard()
             guard case .store(.noSpace) = error else { throw error }
@@ -40,28 +46,56 @@ struct Precompressor {
         }
     }
 
-    /// Returns a manifest entry for each file that gets variants, whether reused or newly compressed.
+    /// Returns a manifest entry for each file that gets variants, whether reused or newly compressed, in path order.
     private mutating func makeVariantEntries(for site: Manifest) throws(ImportError) -> [Manifest.Entry] {
-        let earlier = Self.earlierReleases(in: store)
-        let candidates = candidates(in: site)
+        let earlier = Self.earlierReleases(in: store).map(SidecarIndex.init)
+        let (candidates, sidecars) = (candidates(in: site), SidecarIndex(site))
         let bytes = candidates.reduce(0) { $0 + site.files.line(at: $1).size }
         if candidates.count <= Self.smallSiteLimits.files, bytes <= Self.smallSiteLimits.bytes { effort = .thorough }
-        var variants: [Manifest.Entry] = []
-        for position in candidates {
+        // Each thorough brotli encoder takes 32 MB.
+        if effort == .thorough { pool.count = min(pool.count, 2) }
+        let wereIncompressible = store.directory.incompressibleObjects.withLock { [effort] in $0[effort] ?? [] }
+        var (variants, incompressible) = ([Manifest.Entry](), Set<UInt64>())
+        var rest = candidates[...]
+        while !rest.isEmpty {
             guard shouldContinue() else { throw .cancelled }
-            let file = site.files[position]
-            let path = CompressedVariants.path(for: file.path)
-            guard path.utf8.count <= Manifest.maximumPathBytes else { continue }
             do throws(StoreError) {
-                var packed = try findReusableVariants(file, in: earlier, site: site)
-                if packed == nil { packed = try makeVariants(file, in: site) }
-                guard let packed else { continue }
-                variants.append(Manifest.Entry(path: path, object: packed.object, size: packed.size))
+                var (files, jobs) = ([(path: String, job: CompressionJob, reused: StoredFile?)](), JobBatch())
+                while files.count < Self.maxBatchFiles, let position = rest.first {
+                    let file = site.files[position]
+                    let job = CompressionJob(file, sidecars: sidecars[file.path])
+                    let reused = try findReusableVariants(for: job, at: file.path, in: earlier)
+                    let isKnown =
+                        reused != nil || newVariants[job] != nil
+                        || job.sidecars.isEmpty && wereIncompressible.contains(file.object.prefix)
+                    guard isKnown || jobs.add(job) else { break }
+                    files.append((CompressedVariants.path(for: file.path), job, reused))
+                    rest.removeFirst()
+                }
+                try compress(jobs.all)
+                for (path, job, reused) in files {
+                    if let packed = reused ?? newVariants[job] {
+                        variants.append(Manifest.Entry(path: path, object: packed.object, size: packed.size))
+                    } else if job.sidecars.isEmpty {
+                        incompressible.insert(job.file.object.prefix)
+                    }
+                }
             } catch {
                 throw .store(error)
             }
         }
-        return variants
+        store.directory.incompressibleObjects.withLock { [effort] in $0 = [effort: incompressible] }
+        return variants.filter { $0.path.utf8.count <= Manifest.maximumPathBytes }
+    }
+
+    /// Returns the manifest with the variants inserted where they sort.
+    private static func merge(_ variants: [Manifest.Entry], into site: Manifest) throws(ManifestError) -> Manifest {
+        let position = CompressedVariants.entryRange(in: site.files).lowerBound
+        var builder = ManifestBuilder()
+        for file in site.files[..<position] { try builder.append(file) }
+        for variant in variants { try builder.append(variant) }
+        for file in site.files[position...] { try builder.append(file) }
+        return try builder.finish()
     }
 
     /// Returns the sorted positions of the files to compress. If the manifest can't hold variants for all, the largest
@@ -74,6 +108,8 @@ struct Precompressor {
         var (remainingEntries, remainingBytes) = (
             Manifest.maximumEntries - site.files.count, Manifest.maximumEncodedBytes - site.encoded.count - 64
         )
+        let neededBytes = all.reduce(0) { $0 + site.files.line(at: $1).text.count + Self.variantLineOverhead }
+        if all.count <= remainingEntries, neededBytes <= remainingBytes { return all }
         let fitting = all.sorted { site.files.line(at: $0).size > site.files.line(at: $1).size }.prefix { position in
             remainingEntries -= 1
             remainingBytes -= site.files.line(at: position).text.count + Self.variantLineOverhead
@@ -99,15 +135,12 @@ struct Precompressor {
     private static let maxOtherReleases = 4
 
     /// Returns an earlier release's variants for the same path, content and sidecars (such as `app.js.br`), or nil.
-    private mutating func findReusableVariants(
-        _ file: Manifest.Entry, in earlier: [Manifest], site: Manifest
+    private func findReusableVariants(
+        for job: CompressionJob, at path: String, in earlier: [SidecarIndex]
     ) throws(StoreError) -> StoredFile? {
-        for release in earlier where release.files[file.path]?.object == file.object {
-            let hasSameSidecars = CompressedVariants.Coding.allCases.allSatisfy { coding in
-                let path = file.path + coding.sidecarExtension
-                return release.files[path]?.object == site.files[path]?.object
-            }
-            guard hasSameSidecars, let packed = release.compressedVariants(of: file.path),
+        for release in earlier {
+            guard let packed = release.manifest.compressedVariants(of: path),
+                release.manifest.files[path]?.object == job.file.object, release[path] == job.sidecars,
                 try batch.pinAndCheckExists(packed.object, size: packed.size)
             else { continue }
             return StoredFile(object: packed.object, size: packed.size)
@@ -115,76 +148,78 @@ struct Precompressor {
         return nil
     }
 
-    /// Compresses a file and returns its variants object; nil if the file has no useful variant.
-    private mutating func makeVariants(_ file: Manifest.Entry, in site: Manifest) throws(StoreError) -> StoredFile? {
-        let sidecars = CompressedVariants.Coding.allCases.map { site.files[file.path + $0.sidecarExtension] }
-        let hasNoSidecars = sidecars.allSatisfy { $0 == nil }
-        if hasNoSidecars, let cached = variantsByContent[file.object] { return cached }
-        // Test a sample first, to avoid reading a large incompressible file.
-        let shouldCompress = Self.isCompressible(try store.readPrefix(of: file.object, count: Self.sampleSize))
-        let packed =
-            !shouldCompress && hasNoSidecars
-            ? nil : try compressAndStore(try store.read(file.object), sidecars, shouldCompress)
-        if hasNoSidecars { variantsByContent[file.object] = .some(packed) }
-        return packed
-    }
-
-    /// Whether a quick zstd pass shrinks the sample by at least 10%.
-    private static func isCompressible(_ sample: [UInt8]) -> Bool {
-        sample.withUnsafeBytes {
-            Compression.compress($0, .zstd, .quick, limit: sample.count - sample.count / 10) != nil
+    /// Compresses files in parallel, and stages their variants.
+    private mutating func compress(_ jobs: [CompressionJob]) throws(StoreError) {
+        let results = pool.map(jobs) { [store, effort] job in
+            Result { () throws(StoreError) in try job.run(in: store, effort) }
         }
-    }
-
-    /// Stages the variants object; nil if it would be empty. `sidecars` has the site's own precompressed file for each
-    /// coding, which is used if it decompresses to `content`.
-    private mutating func compressAndStore(
-        _ content: [UInt8], _ sidecars: [Manifest.Entry?], _ shouldCompress: Bool
-    ) throws(StoreError) -> StoredFile? {
-        let limit = Self.maxVariantSize(content.count)
-        var (lengths, packed): ([UInt32], [UInt8]) = ([], [])
-        for (coding, sidecar) in zip(CompressedVariants.Coding.allCases, sidecars) {
-            if let sidecar, sidecar.size < UInt64(content.count) {
-                let sidecarBytes = try store.read(sidecar.object)
-                if content.withUnsafeBytes({ Compression.verify(sidecarBytes, coding, decompressesTo: $0) }) {
-                    lengths.append(CompressedVariants.sidecarMarker)
-                    continue
+        for (job, result) in zip(jobs, results) {
+            guard let (id, bytes) = try result.get() else { continue }
+            let isStored = try batch.pinAndCheckExists(id, size: UInt64(bytes.count))
+            if !isStored {
+                try bytes.withUnsafeBufferPointer { bytes throws(StoreError) in
+                    try batch.add(UnsafeRawBufferPointer(bytes), as: id)
                 }
             }
-            let variant =
-                !shouldCompress
-                ? nil
-                : content.withUnsafeBytes {
-                    Compression.compress($0, coding, effort, limit: limit)
-                }
-            lengths.append(UInt32(variant?.count ?? 0))
-            packed += variant ?? []
+            newVariants[job] = StoredFile(object: id, size: UInt64(bytes.count))
         }
-        guard lengths.contains(where: { $0 > 0 }) else { return nil }
-        let object = CompressedVariants(lengths: lengths).header + packed
-        let id = ObjectID(hashing: object)
-        let isStored = try batch.pinAndCheckExists(id, size: UInt64(object.count))
-        if !isStored {
-            try object.withUnsafeBufferPointer { bytes throws(StoreError) in
-                try batch.add(UnsafeRawBufferPointer(bytes), as: id)
-            }
-        }
-        return StoredFile(object: id, size: UInt64(object.count))
     }
-
-    /// A variant must save at least 10%.
-    static func maxVariantSize(_ fileSize: Int) -> Int { fileSize - fileSize / 10 }
 
     /// Whether the file's media type is an already compressed format.
     private static func isCompressed(_ path: ArraySlice<UInt8>) -> Bool {
         let type = MediaTypes.type(of: String(decoding: path, as: UTF8.self))
-        return compressedTypes.contains(type)
-            || ["audio/", "video/", "application/vnd.openxml", "application/vnd.oasis"].contains(where: type.hasPrefix)
+        return compressedTypes.contains(type) || compressedTypePrefixes.contains { type.utf8.starts(with: $0.utf8) }
     }
+
+    private static let compressedTypePrefixes = [
+        "audio/", "video/", "application/vnd.openxml", "application/vnd.oasis",
+    ]
 
     private static let compressedTypes: Set<String> = [
         "application/epub+zip", "application/gzip", "application/pdf", "application/x-7z-compressed",
         "application/x-bzip2", "application/x-xz", "application/zip", "application/zstd", "font/woff", "font/woff2",
         "image/apng", "image/avif", "image/gif", "image/heic", "image/jpeg", "image/jxl", "image/png", "image/webp",
     ]
+}
+
+/// The jobs that run together. Their files and results are in memory at once, so a large file runs alone.
+private struct JobBatch {
+    private(set) var all: [CompressionJob] = []
+    private var bytes: UInt64 = 0
+
+    private static let maxBytes: UInt64 = 2 << 20
+
+    /// Adds a job unless the batch has it. Returns false if it doesn't fit.
+    mutating func add(_ job: CompressionJob) -> Bool {
+        if all.contains(job) { return true }
+        guard all.isEmpty || bytes + job.file.size <= Self.maxBytes else { return false }
+        all.append(job)
+        bytes += job.file.size
+        return true
+    }
+}
+
+/// Finds the files that a site has compressed itself, such as `app.js.br` next to `app.js`.
+private struct SidecarIndex {
+    let manifest: Manifest
+    /// Most sites have none, which saves three searches per file.
+    private let hasSidecars: Bool
+
+    init(_ manifest: Manifest) {
+        let extensions = CompressedVariants.Coding.allCases.map { ArraySlice($0.sidecarExtension.utf8) }
+        self.manifest = manifest
+        hasSidecars = manifest.files.indices.contains { position in
+            let path = manifest.files.line(at: position).path
+            return extensions.contains { path.suffix($0.count) == $0 }
+        }
+    }
+
+    subscript(path: String) -> [CompressedVariants.Coding: StoredFile] {
+        guard hasSidecars else { return [:] }
+        return CompressedVariants.Coding.allCases.reduce(into: [:]) { sidecars, coding in
+            sidecars[coding] = manifest.files[path + coding.sidecarExtension].map {
+                StoredFile(object: $0.object, size: $0.size)
+            }
+        }
+    }
 }

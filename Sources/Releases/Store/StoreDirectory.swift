@@ -29,6 +29,10 @@ final class StoreDirectory: Sendable {
     let heldReleases = Mutex<[ObjectIdentifier: Set<ReleaseID>]>([:])
     /// Objects that garbage collection must keep although no release references them yet.
     let pinnedObjects = PinnedObjects()
+    /// The hash prefixes of the last import's files that turned out not to compress. The next import doesn't try them again.
+    let incompressibleObjects = Mutex<[Compression.Effort: Set<UInt64>]>([:])
+    /// Whether a corrupt object has been removed since the store was opened.
+    let hasDiscardedObjects = Atomic(false)
     /// The inbound transfers from other nodes.
     let transfers = Mutex(TransferRegistry())
 

@@ -86,11 +86,11 @@ public struct TransferLayout: Sendable {
         return nil
     }
 
-    /// Compresses a file as `Precompressor` does for a file without sidecars.
+    /// Compresses a file as `CompressionJob` does for a file without sidecars.
     private static func variants(of content: [UInt8], _ effort: Compression.Effort) -> [UInt8] {
         let variants = CompressedVariants.Coding.allCases.map { coding in
             content.withUnsafeBytes {
-                Compression.compress($0, coding, effort, limit: Precompressor.maxVariantSize(content.count)) ?? []
+                Compression.compress($0, coding, effort, limit: CompressionJob.maxVariantSize(content.count)) ?? []
             }
         }
         return variants.reduce(CompressedVariants(lengths: variants.map { UInt32($0.count) }).header, +)
