@@ -16,8 +16,8 @@ struct ClusterPublisher: Sendable {
     let mailbox: Mailbox
     let daemonState: DaemonState
 
-    /// The interval at which a release's progress is polled.
-    private static let pollInterval = Duration.milliseconds(50)
+    /// A release's progress is polled after a tenth of the time that has passed, within these limits.
+    private static let pollIntervals = Duration.milliseconds(5)...Duration.milliseconds(100)
     /// How long `publish` waits for slow nodes once the release is live, and before it gives up on a release that is no
     /// longer the target.
     private static let gracePeriod = Duration.seconds(3)
@@ -73,7 +73,7 @@ struct ClusterPublisher: Sendable {
             if !options.isForced, let reason = rejectionReason(for: manifest, isFolder: options.isSiteFolder) {
                 return reject(manifest.id, reason.prefix(1).uppercased() + reason.dropFirst())
             }
-            if options.isDraft != true { try releaseManager.stage(manifest) }
+            if options.isDraft != true { try releaseManager.stage(manifest, isVerified: true) }
         } catch {
             return reject(manifest.id, error)
         }
@@ -173,8 +173,13 @@ struct ClusterPublisher: Sendable {
 
     /// Calls `poll` periodically and reports its progress, until it has an outcome or the client has disconnected.
     func waitForOutcome(reportProgress: (PublishProgress) -> Bool, poll: () -> PollResult) -> PublishOutcome {
+        let start = MonotonicClock.now()
         while true {
-            usleep(UInt32(Self.pollInterval.wholeNanoseconds / 1000))
+            let tenth = start.duration(to: MonotonicClock.now()) / 10
+            // A peer's progress causes no action, so the snapshot would show it only with the next routine update.
+            mailbox.post(.publishState)
+            let interval = min(max(tenth, Self.pollIntervals.lowerBound), Self.pollIntervals.upperBound)
+            usleep(UInt32(interval.wholeNanoseconds / 1000))
             let result = poll()
             switch result {
             case .waiting(let progress), .finished(let progress, _):

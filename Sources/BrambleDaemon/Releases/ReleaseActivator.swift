@@ -111,7 +111,7 @@ final class ReleaseActivator: ThreadService {
 
     private func performStaging(_ manifest: Manifest) {
         do throws(StoreError) {
-            try releaseManager.stage(manifest)
+            try releaseManager.stage(manifest, isVerified: true)
             mailbox.post(.updateSite { $0.fetchCompleted(manifest.id, at: $1) })
         } catch {
             logger.error("release \(manifest.id.short) can't be served: \(error)")

@@ -81,8 +81,8 @@ final class ReleaseManager: Sendable {
     }
 
     /// Does all the work that can fail before a release is activated.
-    func load(_ manifest: Manifest) throws(StoreError) -> LoadedRelease {
-        LoadedRelease(manifest: manifest, site: try site.prepare(manifest, from: store))
+    func load(_ manifest: Manifest, isVerified: Bool = false) throws(StoreError) -> LoadedRelease {
+        LoadedRelease(manifest: manifest, site: try site.prepare(manifest, from: store, isVerified: isVerified))
     }
 
     /// Serves a release from the site folder, unless something has been published in the meantime. Returns whether it
@@ -134,8 +134,9 @@ final class ReleaseManager: Sendable {
     }
 
     /// Does the slow part of activation in advance, so that all nodes can switch at the same moment.
-    func stage(_ manifest: Manifest) throws(StoreError) {
-        let next = try load(manifest)
+    /// `isVerified` means that an import or a transfer has just found all its objects.
+    func stage(_ manifest: Manifest, isVerified: Bool = false) throws(StoreError) {
+        let next = try load(manifest, isVerified: isVerified)
         markRepaired(by: manifest.id)
         site.stage(next.site)
         state.withLock { $0.staged = next }

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Synchronization
 internal import SystemPackage
 
 // Detecting corruption (scrubbing).
@@ -37,7 +38,13 @@ extension ObjectStore {
     }
 
     /// Removes a corrupt or unreadable object, so that the next transfer or import restores it.
-    public func discard(_ id: ObjectID) throws(StoreError) { try directory.remove(Self.relativePath(of: id)) }
+    public func discard(_ id: ObjectID) throws(StoreError) {
+        directory.hasDiscardedObjects.store(true, ordering: .sequentiallyConsistent)
+        try directory.remove(Self.relativePath(of: id))
+    }
+
+    /// Whether an object has been discarded since the store was opened. No pin or transfer protects against that.
+    public var hasDiscardedObjects: Bool { directory.hasDiscardedObjects.load(ordering: .sequentiallyConsistent) }
 
     private func verifyOnce(_ id: ObjectID, while shouldContinue: (Int) -> Bool) throws(StoreError)
         -> VerificationResult
@@ -56,10 +63,15 @@ extension ObjectStore {
         }
     }
 
+    /// Returns an object of the release that is missing or has the wrong size, or nil if the release is complete.
+    public func firstMissingObject(of manifest: Manifest) throws(StoreError) -> ObjectID? {
+        try missingObjects(of: manifest).first?.id
+    }
+
     /// Returns the path of a file of the release whose object is missing, or nil if the release is complete.
     public func firstMissingPath(in release: ReleaseID) throws(StoreError) -> String? {
         let manifest = try manifest(release)
-        guard let object = try missingObjects(of: manifest).first?.id else { return nil }
+        guard let object = try firstMissingObject(of: manifest) else { return nil }
         return manifest.entries.first { $0.object == object }?.path
     }
 }

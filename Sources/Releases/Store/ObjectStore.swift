@@ -132,7 +132,7 @@ extension ObjectStore {
             }
             if ObjectID(hashing: bytes) == id { return bytes }
         }
-        try? directory.remove(file)
+        try? discard(id)
         throw .objectCorrupt(id)
     }
 
@@ -140,8 +140,14 @@ extension ObjectStore {
     static func shardPath(of id: ObjectID) -> String { "objects/" + id.description.prefix(2) }
 
     static func relativePath(of id: ObjectID) -> String {
-        let digits = id.description
-        return "objects/\(digits.prefix(2))/\(digits.dropFirst(2))"
+        let digits = id.digest.hexadecimal
+        var path: [UInt8] = []
+        path.reserveCapacity(80)
+        path += "objects/".utf8
+        path += digits[..<2]
+        path.append(UInt8(ascii: "/"))
+        path += digits[2...]
+        return String(decoding: path, as: UTF8.self)
     }
 }
 

@@ -89,8 +89,13 @@ public final class ServedSite: Sendable {
     }
 
     /// Does the slow work needed before a release can be served, without activating it.
-    public func prepare(_ manifest: Manifest, from store: ObjectStore) throws(StoreError) -> PreparedRelease {
-        try SiteContent.checkComplete(manifest, in: store)
+    ///
+    /// `isVerified` means that an import or a transfer has just found all objects. They are then checked again only if
+    /// the store may have discarded one meanwhile.
+    public func prepare(
+        _ manifest: Manifest, from store: ObjectStore, isVerified: Bool = false
+    ) throws(StoreError) -> PreparedRelease {
+        if !isVerified || store.hasDiscardedObjects { try SiteContent.checkComplete(manifest, in: store) }
         if case .active(let content) = state, content.isLoaded(from: manifest, in: store) {
             return PreparedRelease(content: content)
         }

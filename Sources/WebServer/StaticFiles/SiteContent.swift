@@ -54,7 +54,7 @@ final class SiteContent: Sendable {
             corruptionReporter: allowsMissingObjects ? corruptionReporter : nil)
         memoryQuota = MemoryQuota(budget.onDemandBytes)
         maxCachedFileSize = UInt64(max(0, budget.maxFileSize))
-        if allowsMissingObjects, let missing = try Self.firstMissingObject(in: manifest, of: store) {
+        if allowsMissingObjects, let missing = try store.firstMissingObject(of: manifest) {
             corruptionReporter.report(missing, isBroken: true)
         }
         self.store = store
@@ -76,13 +76,7 @@ final class SiteContent: Sendable {
 
     /// Throws unless the store has every object of the release, which must never be served in part.
     static func checkComplete(_ manifest: Manifest, in store: ObjectStore) throws(StoreError) {
-        if let missing = try firstMissingObject(in: manifest, of: store) { throw .objectMissing(missing) }
-    }
-
-    private static func firstMissingObject(in manifest: Manifest, of store: ObjectStore) throws(StoreError) -> ObjectID?
-    {
-        for entry in manifest.entries where try store.size(of: entry.object) != entry.size { return entry.object }
-        return nil
+        if let missing = try store.firstMissingObject(of: manifest) { throw .objectMissing(missing) }
     }
 
     /// Whether this content was loaded from `manifest` and `store`.

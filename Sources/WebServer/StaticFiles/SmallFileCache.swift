@@ -73,7 +73,7 @@ struct SmallFileCache: Sendable {
             let packed = manifest.compressedVariants(of: file.path)
             let entry = packed ?? file
             guard entry.size <= maxSize else { continue }
-            let hashPrefix = entry.object.bytes.prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
+            let hashPrefix = UInt32(entry.object.prefix >> 32)
             candidates.append(
                 Candidate(
                     size: UInt32(entry.size), hashPrefix: hashPrefix, position: UInt32(position),

@@ -18,6 +18,20 @@ struct DamageTests {
         close(file)
     }
 
+    @Test("a release isn't prepared if an object was discarded after its transfer")
+    func discarded() async throws {
+        let large = [UInt8](repeating: 2, count: 300_000)
+        try await TestServer.with(files: ["index.html": [1]]) { server in
+            let object = try server.store.put(large)
+            let manifest = try Manifest(entries: [.init(path: "large.bin", object: object, size: UInt64(large.count))])
+            _ = try server.site.prepare(manifest, from: server.store, isVerified: true)
+            try server.store.discard(object)
+            #expect(throws: StoreError.objectMissing(object)) {
+                try server.site.prepare(manifest, from: server.store, isVerified: true)
+            }
+        }
+    }
+
     @Test("a small file that is damaged is not sent, and a large one is looked at once it was")
     func sending() async throws {
         let small = [UInt8](repeating: 1, count: 60_000)

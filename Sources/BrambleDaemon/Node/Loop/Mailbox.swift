@@ -54,6 +54,8 @@ final class Mailbox: Sendable {
         case updateSite(@Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action])
         /// An event or a change to apply to the settings replica.
         case updateSettings(@Sendable (inout SettingsReplica, Instant) -> Void)
+        /// A request to update the node's snapshot in `DaemonState` now.
+        case publishState
         /// A change to the shared records.
         case updateRecords(@Sendable (inout RecordReplica) -> Void)
         /// The DHCP identity of a restored cluster.

@@ -47,6 +47,7 @@ extension NodeLoop {
             health.update(at: now)
             driver.perform(driver.node.updateSettings(at: now) { change(&$0, now) })
             publishState(at: now)
+        case .publishState: publishState(at: now)
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
         case .adoptLeaseIdentity(let identity): driver.perform(driver.node.adoptLeaseIdentity(identity, at: now))
         case .setPrivatePagesFingerprint(let fingerprint):
