@@ -51,4 +51,14 @@ package struct DirectSocket {
         }
         return max(0, count)
     }
+
+    /// Sends as much as possible of `head` and then a range of a file, which the kernel doesn't copy. Returns the number of
+    /// bytes.
+    package mutating func send(_ head: ByteBuffer, file: CInt, _ range: Range<Int>) -> Int {
+        let count = send(head, hasMore: !range.isEmpty)
+        guard count == head.readableBytes, !range.isEmpty, isUsable() else { return count }
+        var offset = off_t(range.lowerBound)
+        // There is no MSG_NOSIGNAL here, but NIO has the process ignore SIGPIPE.
+        return count + max(0, sendfile(descriptor, file, &offset, range.count))
+    }
 }

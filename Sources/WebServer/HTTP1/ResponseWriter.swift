@@ -12,6 +12,8 @@ final class ResponseWriter: BatchFlushable {
     private static let maxCopiedBodySize = 16 << 10
     /// The size at which the coalescing buffer is written to the channel.
     static let coalescingLimit = 32 << 10
+    /// Larger files always go through the channel, because one system call for them would hold up the event loop.
+    private static let maxDirectFileSize = 2 << 20
 
     private let isEncrypted: Bool
     private let pool: BufferPool
@@ -109,11 +111,15 @@ final class ResponseWriter: BatchFlushable {
 
     // MARK: Files
 
-    /// Sends a file with `TCP_CORK` set until its last byte is written, so that head and body go out in full packets.
+    /// Sends a file, and returns nil if the socket has taken all of it at once. Otherwise `TCP_CORK` is set until its last
+    /// byte is written, so that it goes out in full packets.
     private func sendFile(
         _ file: OpenFile, _ range: Range<Int>, to context: ChannelHandlerContext
-    ) -> EventLoopFuture<Void> {
+    ) -> EventLoopFuture<Void>? {
         if isEncrypted { return stream(range, of: { file.read($0, atMost: $1) }, to: context) }
+        let sentCount = range.count <= Self.maxDirectFileSize ? sendDirectly(file, range) : 0
+        guard sentCount < range.count || buffer != nil else { return nil }
+        let range = range.dropFirst(sentCount)
         isSendingFile = true
         Self.setCorked(true, context.channel)
         writePending(to: context)
@@ -123,6 +129,17 @@ final class ResponseWriter: BatchFlushable {
         context.write(NIOAny(IOData.fileRegion(file.region(range))), promise: promise)
         // The closure keeps the file open until the write completes.
         return promise.futureResult.always { _ in withExtendedLifetime(file) {} }
+    }
+
+    /// Sends as much of the coalescing buffer and then the file as the socket takes at once. Returns the file's part of that.
+    private func sendDirectly(_ file: OpenFile, _ range: Range<Int>) -> Int {
+        guard socket != nil, !needsChannelFlush, var head = buffer.take() else { return 0 }
+        let headSize = head.readableBytes
+        let count = file.withDescriptor { socket?.send(head, file: $0, range) ?? 0 }
+        bytesWritten += UInt64(count)
+        head.moveReaderIndex(forwardBy: min(count, headSize))
+        if count < headSize { buffer = head } else { pool.recycle(consume head) }
+        return max(0, count - headSize)
     }
 
     /// Sends a body in chunks, for TLS. The future completes when the last chunk is written.
