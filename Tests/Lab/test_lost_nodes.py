@@ -77,6 +77,29 @@ def test_a_client_that_only_listens_is_reset_and_the_others_are_not(role, addres
         assert any(f"{victim.name} is gone, so its clients are told" in node.log() for node in wires)
 
 
+@pytest.mark.alone
+@pytest.mark.max_stall(40)
+def test_with_default_settings_only_the_lost_nodes_visitors_are_reset():
+    with Lab(3, {"floating": {"interval": None}}) as lab, contextlib.ExitStack() as stack:
+        lab.start()
+        victim = lab.backups(wait_shared(lab))[0]
+        wires = []
+        for number in range(100, 140):
+            ip("address", "add", f"10.77.0.{number}/24", "dev", "eth0", inside=lab.client)
+            wire = stack.enter_context(socket_in(lab.client, socket.AF_INET, socket.SOCK_STREAM))
+            wire.settimeout(30)
+            wire.bind((f"10.77.0.{number}", 0))
+            wire.connect((FLOATING, 80))
+            wires.append((wire, ask(wire)))
+        assert victim.name in {name for _, name in wires}
+        time.sleep(LISTED)
+        lab.pull(victim)
+        for wire, name in wires:
+            if name == victim.name:
+                wait_reset(lab, wire)
+        assert all(ask(wire) == name for wire, name in wires if name != victim.name)
+
+
 def test_a_stream_of_an_app_is_reset():
     with Lab(3, SHARED) as lab, running(lab):
         victim = lab.backups(wait_shared(lab))[0]
