@@ -7,12 +7,15 @@ wanted stands beside each figure; a figure that misses it is no failure of this 
 import argparse
 import math
 import os
+import random
 import shutil
+import statistics
 import subprocess
 import sys
 import time
 
 from bench import table
+from bench.asker import Asker
 from bench.browsers import Browsers
 from bench.children import HarnessError, inside
 from bench.demands import demand
@@ -85,6 +88,8 @@ def compare(files: int, size: int) -> list[Row]:
         lab.wait_formed()
         folder, total = f"{lab.directory}/public", files * size
         make_site(folder, files, size)
+        # Files that have just been written are read again by the next publication.
+        time.sleep(3)
         rsync = Rsync(lab)
         try:
             say(f"{files} files, {total / MEGABYTE:.0f} MB")
@@ -93,13 +98,16 @@ def compare(files: int, size: int) -> list[Row]:
             rows += [Row("first publication", "s", [Figure(first), Figure(theirs)], theirs / 2),
                      Row("sent by the publisher, in copies", "", [Figure(traffic["n1"][0] / total), NONE], 1.1)]
             say(f"first: {first:.1f} s, rsync {theirs:.1f} s")
-            times, most = [], 0
+            times, copies, most = [], [], 0
             for number in range(2, 7):
                 took, traffic = timed(lab, folder, str(number))
                 times.append(took)
                 most = max(most, *(max(both) for both in traffic.values()))
-            write_version(folder, "7")
-            rows += [Row("one changed file, longest of 5", "s", [Figure(max(times)), Figure(rsync.copy(folder))], 1),
+                # rsync overlooks a change that keeps the size within one second.
+                write_version(folder, "." * number)
+                copies.append(1000 * rsync.copy(folder))
+            rows += [*table.median_and_max("one changed file", [[1000 * took for took in times], copies],
+                                           statistics.median(copies), 1000),
                      Row("one changed file, most on any link", "KB", [Figure(most / 1000), NONE], 64)]
             say(f"one changed file: {', '.join(f'{took:.2f}' for took in times)} s, {most / 1000:.0f} KB")
             rows.append(Row("rollback, longest of 5", "ms", [Figure(1000 * max(rollbacks(lab))), NONE], 300))
@@ -139,6 +147,32 @@ def changes_under_load(changes: int) -> list[Row]:
     return [Row(f"failed of {requests} requests, {changes} changes", "", [Figure(len(problems)), NONE], 0)]
 
 
+def visitors_while_compressing(files: int) -> list[Row]:
+    """How long a node takes to answer 200 requests a second while it publishes a text site, and while it is idle."""
+    with Links(1) as lab:
+        lab.start()
+        lab.wait_formed()
+        folder, noise = f"{lab.directory}/public", random.Random(1)
+        make_site(folder, 2, 0)
+        words = [noise.randbytes(noise.randrange(1, 5)).hex() for _ in range(2000)]
+        for number in range(files):
+            with open(f"{folder}/{number}.html", "w", encoding="ascii") as file:
+                file.write(" ".join(noise.choices(words, k=5000)))
+        os.sync()
+        rows = []
+        for title, work in ("idle", lambda: time.sleep(10)), ("publishing", lambda: publish(lab.nodes[0], folder)):
+            with Asker(lab.client, FLOATING, 80, 5, patience=10) as asker:
+                lab.wait_until(lambda asker=asker: asker.last()[1], "the first request is answered")
+                work()
+                answers = asker.drain()
+            if answers.failures:
+                raise HarnessError(f"requests failed while {title}: {answers.failures}")
+            taken = [(end - start) / 1000 for start, end in zip(answers.started, answers.ended)]
+            percentiles = statistics.quantiles(taken, n=100)
+            rows += [Row(f"a request, {title}, p{rank}", "µs", [Figure(percentiles[rank - 1]), NONE]) for rank in (50, 99)]
+        return rows
+
+
 def first_on(nodes: int, files: int, size: int) -> float:
     """The seconds of a first publication on so many nodes."""
     with Links(nodes) as lab:
@@ -173,6 +207,7 @@ def main() -> int:
     try:
         rows = compare(options.files, options.size)
         rows += changes_under_load(100)
+        rows += visitors_while_compressing(options.files // 5)
         if not options.short:
             three, ten = (first_on(nodes, options.files, options.size) for nodes in (3, 10))
             rows.append(Row("ten nodes instead of three", "times", [Figure(ten / three if three else math.nan), NONE], 1.2))
