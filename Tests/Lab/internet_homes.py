@@ -5,10 +5,10 @@ import os
 import subprocess
 from typing import TYPE_CHECKING
 
-from internet_lines import Line, ip_batch
+from internet_lines import Line
 from internet_router import Router
 from lab import FLOATING, Lab, new_key
-from namespace import ip
+from namespace import ip, ip_batch
 from node import Node, toml
 
 if TYPE_CHECKING:

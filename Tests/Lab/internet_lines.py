@@ -9,7 +9,7 @@ import os
 import subprocess
 import sys
 
-from namespace import ip, within
+from namespace import ip, ip_batch, within
 
 DELAYER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "internet_delay.py")
 
@@ -21,11 +21,6 @@ def inside(namespace: str, *command: str, typed: str = "") -> str:
     if done.returncode != 0:
         raise RuntimeError(f"{' '.join(command)}: {done.stderr or done.stdout}{typed}")
     return done.stdout
-
-
-def ip_batch(namespace: str, *commands: str) -> None:
-    """Runs several `ip` commands in one process."""
-    inside(namespace, "ip", "-batch", "-", typed="\n".join(commands) + "\n")
 
 
 def nft(namespace: str, rules: str) -> None:

@@ -6,9 +6,9 @@ import subprocess
 import uuid
 from typing import TYPE_CHECKING
 
-from internet_lines import inside, ip_batch, make_router, nft
+from internet_lines import inside, make_router, nft
 from lab import FLOATING
-from namespace import ip
+from namespace import ip, ip_batch
 
 if TYPE_CHECKING:
     from internet_homes import Home

@@ -11,7 +11,6 @@ left of labs whose owners are no more.
 import functools
 import http.client
 import itertools
-import json
 import os
 import shutil
 import socket
@@ -23,7 +22,8 @@ from collections.abc import Callable
 from typing import NamedTuple, TypeVar
 
 import leftovers
-from namespace import bridge, ip, socket_in
+from namespace import bridge, ip, ip_batch, socket_in
+from netlink import addresses_of
 from node import BRAMBLE, NoAnswer, Node
 
 FLOATING = "10.77.0.250"
@@ -115,12 +115,9 @@ class Lab:
 
     def _cable(self, namespace: str, port: str, number: int) -> None:
         ip("netns", "add", namespace)
-        ip("link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", namespace, inside=self.switch)
-        ip("link", "set", port, "master", "br0", "up", inside=self.switch)
-        ip("link", "set", "lo", "up", inside=namespace)
-        ip("address", "add", f"10.77.0.{number}/24", "broadcast", "+", "dev", "eth0", inside=namespace)
-        ip("address", "add", f"fd77::{number}/64", "dev", "eth0", "nodad", inside=namespace)
-        ip("link", "set", "eth0", "up", inside=namespace)
+        ip_batch(self.switch, f"link add {port} type veth peer name eth0 netns {namespace}", f"link set {port} master br0 up")
+        ip_batch(namespace, "link set lo up", f"address add 10.77.0.{number}/24 broadcast + dev eth0",
+                 f"address add fd77::{number}/64 dev eth0 nodad", "link set eth0 up")
 
     def add_node(self, configuration: dict | None = None, site: str | None = None) -> Node:
         """Adds a node, cabled and not started. A setting that is None is left to its default.
@@ -162,9 +159,7 @@ class Lab:
 
     def addresses_on(self, node: Node) -> list[str]:
         """The addresses that a node's kernel has now, but for link-local ones."""
-        links = json.loads(ip("-j", "address", "show", "dev", "eth0", inside=node.namespace))
-        addresses = [entry["local"] for link in links for entry in link.get("addr_info", [])]
-        return [address for address in addresses if not address.startswith("fe80:")]
+        return [address for address in addresses_of(node.namespace, "eth0") if not address.startswith("fe80:")]
 
     def holders(self, address: str = FLOATING) -> list[Node]:
         """The nodes whose kernels have the floating address now."""

@@ -22,14 +22,19 @@ def ip(*arguments: str, inside: str | None = None) -> str:
     return _run("ip", *(["-n", inside] if inside else []), *arguments)
 
 
+def ip_batch(namespace: str, *commands: str) -> None:
+    """Runs several `ip` commands in one process."""
+    _run("ip", "-n", namespace, "-batch", "-", typed="\n".join(commands) + "\n")
+
+
 def bridge(*arguments: str, inside: str) -> str:
     """Runs iproute2's `bridge`."""
     return _run("bridge", "-n", inside, *arguments)
 
 
-def _run(*command: str) -> str:
+def _run(*command: str, typed: str | None = None) -> str:
     # In a session of its own: a Ctrl-C at the terminal is for the program that uses the lab, and would end `ip` half-way.
-    done = subprocess.run(command, capture_output=True, text=True, check=False, start_new_session=True)
+    done = subprocess.run(command, input=typed, capture_output=True, text=True, check=False, start_new_session=True)
     if done.returncode != 0:
         raise RuntimeError(f"{' '.join(command)}: {(done.stderr or done.stdout).strip()}")
     return done.stdout

@@ -4,8 +4,8 @@ import os
 
 import pytest
 
-from internet_lines import ip_batch
 from lab import FLOATING
+from namespace import ip_batch
 from node import NoAnswer
 from spinning import can_spin, running_time, spin, thread_called
 
