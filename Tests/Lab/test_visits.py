@@ -18,8 +18,12 @@ def counts(entries: list[dict]) -> dict[str, int]:
     return {entry["name"]: entry["count"] for entry in entries}
 
 
-def test_each_node_shows_the_visits_of_all(formed):
-    lab, leader = formed
+def test_each_node_shows_the_visits_of_all(lab):
+    # The lab's own requests must not count at the node that hangs later.
+    for node in lab.nodes:
+        node.configuration["floating"]["share"] = False
+    lab.start()
+    leader = lab.wait_settled()
     one, other = lab.backups(leader)
     # What the lab has asked for until now.
     before = lab.wait_until(lambda: visits(other)["opened"], "they count")
