@@ -153,7 +153,7 @@ def visitors_while_compressing(files: int) -> list[Row]:
         lab.start()
         lab.wait_formed()
         folder, noise = f"{lab.directory}/public", random.Random(1)
-        make_site(folder, 2, 0)
+        make_site(folder, 3, 0)
         words = [noise.randbytes(noise.randrange(1, 5)).hex() for _ in range(2000)]
         for number in range(files):
             with open(f"{folder}/{number}.html", "w", encoding="ascii") as file:
