@@ -1,0 +1,50 @@
+"""What a node uses, and whether that stays flat."""
+
+import contextlib
+import os
+import statistics
+from typing import NamedTuple
+
+from bench.processes import resident_megabytes
+from node import Node
+
+
+class Usage(NamedTuple):
+    """Memory and the data folder are in MB."""
+
+    memory: float
+    descriptors: float
+    threads: float
+    data: float
+    files: float
+
+
+# How much the last quarter of a run may be above the second. The event log grows to half a megabyte.
+TOLERANCE = Usage(memory=3, descriptors=8, threads=2, data=0.6, files=10)
+
+
+def usage(node: Node) -> Usage:
+    """What the node uses now."""
+    sizes = []
+    for folder, _, names in os.walk(node.data_path):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):
+                sizes.append(os.lstat(f"{folder}/{name}").st_size)
+    descriptors, threads = (len(os.listdir(f"/proc/{node.pid}/{name}")) for name in ("fd", "task"))
+    return Usage(resident_megabytes([node.pid]), descriptors, threads, sum(sizes) / 1e6, len(sizes))
+
+
+def quarters(samples: list[Usage]) -> list[Usage]:
+    """The medians of each quarter of at least four samples."""
+    parts = [samples[index * len(samples) // 4 : (index + 1) * len(samples) // 4] for index in range(4)]
+    return [Usage(*map(statistics.median, zip(*part, strict=True))) for part in parts]
+
+
+def growth(samples: list[Usage]) -> list[str]:
+    """What has grown by more than the tolerance. The first quarter, in which caches fill, doesn't count."""
+    _, early, _, late = quarters(samples)
+    return [
+        f"{name} grew from {before:.1f} to {after:.1f}"
+        for name, before, after, allowed in zip(Usage._fields, early, late, TOLERANCE, strict=True)
+        if after > before + allowed
+    ]
