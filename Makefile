@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-instructions bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -123,6 +123,10 @@ test-deploy: setup-lab ## sources, webhooks, mirrors, backups and restores, with
 
 test-update: setup-lab ## updates of a cluster, with stand-ins for the cards
 	@SWIFT="$(SWIFT)" Tests/run build lab-update
+
+test-soak: setup-lab $(if $(BRAMBLE),,release) ## everything at once for two hours, with a fault each minute (ROUNDS=120 SEED=7)
+	@.ci/setup-tools browser
+	@exec $(BENCH) Tests/Lab/soak.py $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(SEED),--seed $(SEED))
 
 # The oldest version that today's must work with. It is built once.
 OLD_COMMIT := 9aff1511
@@ -232,6 +236,10 @@ bench-failover-stress: setup-bench $(MEASURED) ## false take-overs on a saturate
 
 bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd, Caddy and h2o, 20 minutes (ROUNDS=2 ONLY=HTTPS)
 	@exec $(BENCH) Tests/Lab/bench_web.py $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only "$(ONLY)")
+
+bench-instructions: setup-bench ## instructions per request of the build for a Pi, and its choice of cipher, by emulation
+	@$(MAKE) --no-print-directory cross ARCH=arm64
+	@exec $(LAB) PATH="$(TOOLCHAIN):$$PATH" ARCH=arm64 BRAMBLE="$(abspath image/cross/run)" $(PYTHON) Tests/Lab/bench_instructions.py
 
 bench-balance: setup-bench $(MEASURED) ## apps beside nginx and HAProxy, their failures, and three nodes at one address, ten minutes (ROUNDS=2)
 	@exec $(BENCH) Tests/Lab/bench_balance.py $(if $(ROUNDS),--rounds $(ROUNDS))

@@ -22,6 +22,7 @@ class Server:
     processor = 0
     # The size of its answer for /1k.bin, by which one sees that it runs.
     probed_size = 1024
+    start_timeout = 60
 
     def __init__(self, folder: str, port: int) -> None:
         self.folder, self.port = folder, port
@@ -50,7 +51,7 @@ class Server:
         raise NotImplementedError
 
     def _wait(self) -> None:
-        end = time.monotonic() + 60
+        end = time.monotonic() + self.start_timeout
         while time.monotonic() < end:
             try:
                 with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/1k.bin", timeout=2) as answer:
