@@ -1,9 +1,11 @@
 """Counts the instructions that each thread of a program executes, from qemu-user's log of translated blocks."""
 
 import collections
+import fcntl
 import os
 import re
 import threading
+import time
 
 # `in_asm` lists a block when it is translated, and `exec` has a line each time it runs. Chained blocks would have none.
 LOG_ITEMS = "in_asm,exec,nochain"
@@ -25,8 +27,11 @@ class InstructionCounter:
     def _read(self, path: str) -> None:
         rest = b""
         with open(path, "rb", buffering=0) as log:
+            fcntl.fcntl(log, fcntl.F_SETPIPE_SZ, 1 << 20)
             while chunk := log.read(1 << 20):
                 rest = self.feed(rest + chunk)
+                # QEMU writes each line by itself, and waking this thread for each would slow it down.
+                time.sleep(0.002)
 
     def feed(self, text: bytes) -> bytes:
         """Takes in the log up to its last run, because a block's listing may be incomplete. Returns the rest."""
