@@ -52,7 +52,7 @@ struct Precompressor {
         let (candidates, sidecars) = (candidates(in: site), SidecarIndex(site))
         let bytes = candidates.reduce(0) { $0 + site.files.line(at: $1).size }
         if candidates.count <= Self.smallSiteLimits.files, bytes <= Self.smallSiteLimits.bytes { effort = .thorough }
-        // Each thorough brotli encoder takes 32 MB.
+        // Each thorough brotli encoder can take an estimated 32 MB.
         if effort == .thorough { pool.count = min(pool.count, 2) }
         let wereIncompressible = store.directory.incompressibleObjects.withLock { [effort] in $0[effort] ?? [] }
         var (variants, incompressible) = ([Manifest.Entry](), Set<UInt64>())

@@ -85,7 +85,7 @@ struct ManifestDecoder {
 }
 
 extension ArraySlice<UInt8> {
-    /// Like `firstIndex(of:)` for an ASCII character, but several times faster.
+    /// Like `firstIndex(of:)` for an ASCII character, using `memchr`.
     func firstIndex(ofByte character: Unicode.Scalar) -> Int? {
         withUnsafeBytes { bytes in
             guard let start = bytes.baseAddress, let found = memchr(start, Int32(character.value), bytes.count) else {

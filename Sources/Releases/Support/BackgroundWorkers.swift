@@ -2,8 +2,7 @@ internal import CLinux
 internal import Glibc
 internal import Synchronization
 
-/// Runs CPU-bound work on short-lived threads, without slowing the web server: they leave one core free, and have a lower
-/// priority.
+/// Runs CPU-bound work on short-lived threads with a lower priority. They leave one core to the web server.
 ///
 /// Dispatch has no priorities on Linux, and an unprivileged thread can't raise its own again. So the threads aren't shared.
 struct BackgroundWorkers {
