@@ -106,3 +106,18 @@ def test_a_node_without_descriptors_stays_in_its_cluster_and_recovers(formed):
         lambda: "New HTTP connections are accepted again" in node.log(),
         "it is told that this is over",
     )
+
+
+def test_a_node_without_descriptors_can_change_its_packet_filter(lab):
+    """libnftables exits if it can't open a socket."""
+    lab.start()
+    leader = lab.wait_settled()
+    node, other = lab.backups(leader)
+    soft, hard = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)
+    # The table may have gaps, but none this low.
+    resource.prlimit(node.pid, resource.RLIMIT_NOFILE, (8, hard))
+    other.stop()
+    lab.stays_true(lambda: node.running, "it runs", 3)
+    resource.prlimit(node.pid, resource.RLIMIT_NOFILE, (soft, hard))
+    other.start()
+    lab.wait_settled()

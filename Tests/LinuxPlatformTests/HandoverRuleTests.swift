@@ -31,7 +31,7 @@ struct HandoverRuleTests {
     @Test("every step is accepted by the kernel, and nothing is left at the end")
     func steps() async throws {
         let none = none
-        try await onCable(withFilter: true) { _ in
+        try await onCable { _ in
             let link = try #require(HandoverRules.Link(try interfaceA(), floating: []))
             let filter = try Nftables()
             try filter.run(none.createTableCommand)
@@ -71,7 +71,7 @@ struct HandoverRuleTests {
     @Test("a refused change changes nothing, and the next one goes through")
     func refused() async throws {
         let none = none
-        try await onCable(withFilter: true) { _ in
+        try await onCable { _ in
             let filter = try Nftables()
             try filter.run(none.createTableCommand)
             let half = "add chain netdev bramble-7373 here\nadd rule netdev bramble-7373 nowhere drop\n"
@@ -89,7 +89,7 @@ struct HandoverRuleTests {
     @Test("an interface that goes takes what concerns it along, and nothing else")
     func vanished() async throws {
         let none = none
-        try await onCable(withFilter: true) { _ in
+        try await onCable { _ in
             let filter = try Nftables()
             try filter.run(none.createTableCommand)
             try shell("ip link add gone type veth peer name far; ip link set gone up")
@@ -121,7 +121,7 @@ struct HandoverRuleTests {
     @Test("the table goes with its owner, and nobody else can change it")
     func owner() async throws {
         let none = none
-        try await inNewNamespace(withFilter: true) {
+        try await inNewNamespace {
             func hold() throws {
                 let filter = try Nftables()
                 try withExtendedLifetime(filter) {
@@ -131,20 +131,18 @@ struct HandoverRuleTests {
                 }
             }
             try hold()
-            // A program that another test has just started may have the library's socket for a moment, too.
-            for _ in 0..<1000 where try !Nftables().run("list tables\n").isEmpty { usleep(10_000) }
             #expect(try Nftables().run("list tables\n").isEmpty)
         }
     }
 
-    @Test("with more files open than the library can bear, it is left alone and the process lives")
+    @Test("with more files open than the library can bear, it works all the same")
     func manyFiles() async throws {
-        try await inNewNamespace(withFilter: true) {
-            let files = (0..<1000).map { _ in open("/dev/null", O_RDONLY | O_CLOEXEC) }
-            let failure = #expect(throws: Nftables.Failure.self) { try Nftables() }
-            #expect(failure?.advice.contains("restart bramble") == true)
-            for file in files { close(file) }
-            _ = try Nftables()
+        try await inNewNamespace {
+            // Other tests must not run out of descriptors.
+            try #require(bramble_unshare_descriptors(0, 0) == 0)
+            let files = (0..<1100).map { _ in open("/dev/null", O_RDONLY | O_CLOEXEC) }
+            defer { for file in files { close(file) } }
+            #expect(try Nftables().run("add table ip many\n").isEmpty)
         }
     }
 
@@ -154,7 +152,7 @@ struct HandoverRuleTests {
         #expect(missing?.description.contains("libnone.so.1") == true)
         #expect(throws: Nftables.Failure.self) { try Nftables(library: "libc.so.6") }
         let none = none
-        try await inNewNamespace(withFilter: true) {
+        try await inNewNamespace {
             try dropCapabilities()
             let filter = try Nftables()
             let refused = #expect(throws: Nftables.Failure.self) { try filter.run(none.createTableCommand) }
@@ -176,7 +174,7 @@ struct HandoverRuleTests {
 struct SocketDiagnosticsTests {
     @Test("a connection is under way until it is through, whichever kind of socket took it")
     func connections() async throws {
-        try await inNewNamespace(withFilter: true) {
+        try await inNewNamespace {
             try shell("ip link set lo up")
             let home = IPAddress.v4(0x7F00_0001)
             let listener = socket(AF_INET6, Int32(SOCK_STREAM.rawValue), 0)
@@ -205,7 +203,7 @@ struct SocketDiagnosticsTests {
 
     @Test("where the kernel can't tell of connections, that is an error and not an empty list")
     func unknownConnections() async throws {
-        try await inNewNamespace(withFilter: true) {
+        try await inNewNamespace {
             let socket = try NetlinkSocket(protocol: NETLINK_SOCK_DIAG)
             // Of 255, a number that no protocol has, it knows as little as of TCP without `tcp_diag`, and says so in the same way.
             let error = #expect(throws: SystemError.self) {
@@ -221,7 +219,7 @@ struct SocketDiagnosticsTests {
 
     @Test("a neighbour's hardware address is known once it has been spoken with")
     func neighbours() async throws {
-        try await onCable(withFilter: true) { cable in
+        try await onCable { cable in
             let index = try interfaceA().index
             let expected = try cable.at(.right) { try InterfaceList.current().first { $0.name == "b" }?.mac }
             for address in ["192.0.2.2", "fe80::2"] {

@@ -15,17 +15,11 @@ struct SetUpFailure: Error, CustomStringConvertible {
 }
 
 /// Runs `body` on a thread of its own, in a new network namespace that ends with it; the process keeps its own.
-///
-/// `withFilter`: the packet filter's library ends the process when it gets a descriptor above 1,023, and other tests may have
-/// so many files open. So the thread has a table of open files of its own; nothing that is open may leave it or come in.
 func inNewNamespace<Value: Sendable>(
-    withFilter: Bool = false, _ body: @escaping @Sendable () throws -> Value
+    _ body: @escaping @Sendable () throws -> Value
 ) async throws -> Value {
     let thread = try NamedThread(name: "namespace") { () -> Result<Value, any Error> in
         Result {
-            if withFilter, bramble_unshare_descriptors(0, 0) != 0 {
-                throw SetUpFailure(description: "unshare files: \(errno)")
-            }
             guard bramble_new_network_namespace() == 0 else { throw SetUpFailure(description: "unshare: \(errno)") }
             return try body()
         }
@@ -133,9 +127,9 @@ func eventually(every pause: UInt32 = 10_000, _ condition: () throws -> Bool) re
 
 /// Runs `body` at the left end of a new cable, which lasts until it returns.
 func onCable<Value: Sendable>(
-    before: String = "true", withFilter: Bool = false, _ body: @escaping @Sendable (Cable) throws -> Value
+    before: String = "true", _ body: @escaping @Sendable (Cable) throws -> Value
 ) async throws -> Value {
-    try await inNewNamespace(withFilter: withFilter) {
+    try await inNewNamespace {
         let cable = try Cable(before: before)
         return try withExtendedLifetime(cable) { try body(cable) }
     }

@@ -1,11 +1,16 @@
+internal import CLinux
 internal import Glibc
 internal import Synchronization
 
-/// A wrapper around libnftables, which is loaded with dlopen so that it remains an optional dependency.
+/// Runs nft(8) commands with libnftables.
 ///
 /// Each `run` is one atomic transaction. The kernel ties a table with the `owner` flag to this object's netlink socket
 /// (Linux 5.12), and removes it when the object is deinitialized or the process is killed. A call can block for
-/// milliseconds, so keep it off latency-critical threads. The object is confined to the thread that created it.
+/// milliseconds, so keep it off latency-critical threads.
+///
+/// The library ends the process if it can't open a socket, which it does to look up an interface, or if it gets a
+/// descriptor that is too high for select(2). So it runs on a thread with a private descriptor table, which clients'
+/// connections can't fill.
 public final class Nftables {
     /// An error from loading libnftables or running a command.
     public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
@@ -15,75 +20,76 @@ public final class Nftables {
         public var advice = "To fix this on Debian, install the package libnftables1 and give the service CAP_NET_ADMIN"
     }
 
-    private typealias NewContextFunction = @convention(c) (UInt32) -> OpaquePointer?
-    private typealias FreeContextFunction = @convention(c) (OpaquePointer) -> Void
-    private typealias EnableBufferFunction = @convention(c) (OpaquePointer) -> Int32
-    private typealias GetBufferFunction = @convention(c) (OpaquePointer) -> UnsafePointer<CChar>?
-    private typealias RunFunction = @convention(c) (OpaquePointer, UnsafePointer<CChar>) -> Int32
-
-    /// Serializes calls, because the library has one process-wide interface cache and several threads change rules.
-    private static let libraryLock = Mutex(())
-
-    private let context: OpaquePointer
-    private let freeContext: FreeContextFunction
-    private let runCommands: RunFunction
-    private let readOutput: GetBufferFunction
-    private let readError: GetBufferFunction
-
-    /// FD_SETSIZE, minus a margin for descriptors that other threads open in the meantime.
-    private static let maxDescriptor = 1024 - 64
-
     /// The library's soname on Debian 12 and 13 (package libnftables1).
     public static let library = "libnftables.so.1"
 
+    private let requests: BlockingSlot<String?>
+    private let replies: BlockingSlot<Result<String, Failure>>
+    private let thread: pthread_t
+
     /// Loads the library; `library` is for tests.
     public init(library: String = Nftables.library) throws(Failure) {
-        // The library is never unloaded, because that is unsafe once it has been used.
-        guard let handle = dlopen(library, RTLD_NOW | RTLD_LOCAL) else {
-            let reason = dlerror().map { String(cString: $0) } ?? library
-            throw Failure(description: "the packet filter's library can't be loaded: \(reason)")
-        }
-        func symbol<Function>(_ name: String, as type: Function.Type) throws(Failure) -> Function {
-            guard let address = dlsym(handle, name) else {
-                throw Failure(description: "\(library) has no \(name)")
+        let (requests, replies) = (BlockingSlot<String?>(), BlockingSlot<Result<String, Failure>>())
+        let started = BlockingSlot<Result<pthread_t, Failure>>()
+        do {
+            _ = try NamedThread(name: "bramble-nft") {
+                _ = bramble_unshare_descriptors(STDERR_FILENO, STDERR_FILENO)
+                do throws(Failure) {
+                    let context = try NftablesContext(library: library)
+                    started.put(.success(pthread_self()))
+                    while let commands = requests.take() {
+                        replies.put(Result { () throws(Failure) in try context.run(commands) })
+                    }
+                } catch {
+                    started.put(.failure(error))
+                }
+                replies.put(.success(""))
             }
-            return unsafeBitCast(address, to: type)
+        } catch {
+            throw Failure(description: "\(error)", advice: "To fix this, let the service start more threads")
         }
-        let newContext = try symbol("nft_ctx_new", as: NewContextFunction.self)
-        let bufferOutput = try symbol("nft_ctx_buffer_output", as: EnableBufferFunction.self)
-        let bufferError = try symbol("nft_ctx_buffer_error", as: EnableBufferFunction.self)
-        freeContext = try symbol("nft_ctx_free", as: FreeContextFunction.self)
-        runCommands = try symbol("nft_run_cmd_from_buffer", as: RunFunction.self)
-        readOutput = try symbol("nft_ctx_get_output_buffer", as: GetBufferFunction.self)
-        readError = try symbol("nft_ctx_get_error_buffer", as: GetBufferFunction.self)
-        // The library uses select(2), which aborts the process for a descriptor of FD_SETSIZE or higher.
-        let nextDescriptor = open("/dev/null", O_RDONLY | O_CLOEXEC)
-        guard nextDescriptor >= 0, close(nextDescriptor) == 0, nextDescriptor < Self.maxDescriptor else {
-            throw Failure(
-                description: "\(library) can't start while so many files and connections are open",
-                advice: "To fix this, restart bramble when there are fewer visitors")
-        }
-        guard let context = newContext(0) else { throw Failure(description: "\(library) doesn't start") }
-        guard bufferOutput(context) == 0, bufferError(context) == 0 else {
-            freeContext(context)
-            throw Failure(description: "\(library) has no memory for its messages")
-        }
-        self.context = context
+        thread = try started.take().get()
+        (self.requests, self.replies) = (requests, replies)
     }
 
-    deinit { freeContext(context) }
+    /// Waits until the context is freed, so that its tables are gone.
+    deinit {
+        requests.put(nil)
+        _ = replies.take()
+    }
 
-    /// Runs nft(8) commands as one transaction and returns their output.
+    /// Runs commands as one transaction, at the caller's scheduling priority, and returns their output.
     @discardableResult
     public func run(_ commands: String) throws(Failure) -> String {
-        let code = Self.libraryLock.withLock { _ in runCommands(context, commands) }
-        // Always read both buffers: the library resets a buffer for the next run only after it has been read.
-        let output = readOutput(context).map { String(cString: $0) } ?? ""
-        let errors = readError(context).map { String(cString: $0) } ?? ""
-        guard code == 0 else {
-            let first = errors.split(separator: "\n").first.map(String.init) ?? "no reason was given"
-            throw Failure(description: "the packet filter refused a change: \(first)")
+        var priority = sched_param()
+        if sched_getparam(0, &priority) == 0 { pthread_setschedparam(thread, sched_getscheduler(0), &priority) }
+        requests.put(commands)
+        return try replies.take().get()
+    }
+}
+
+/// Passes one value at a time between two threads, without a descriptor.
+private final class BlockingSlot<Value: Sendable>: Sendable {
+    private let value = Mutex<Value?>(nil)
+    nonisolated(unsafe) private let isFull = UnsafeMutablePointer<sem_t>.allocate(capacity: 1)
+
+    init() { sem_init(isFull, 0, 0) }
+
+    deinit {
+        sem_destroy(isFull)
+        isFull.deallocate()
+    }
+
+    /// Stores a value. The previous one must have been taken.
+    func put(_ new: Value) {
+        value.withLock { $0 = .some(new) }
+        sem_post(isFull)
+    }
+
+    /// Waits for a value.
+    func take() -> Value {
+        while true {
+            if sem_wait(isFull) == 0, let taken = value.withLock({ $0.take() }) { return taken }
         }
-        return output
     }
 }
