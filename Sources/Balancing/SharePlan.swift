@@ -26,6 +26,9 @@ public struct SharePlan: Hashable, Sendable {
         /// Whether the member's daemon has just died. It stays in the plan for the services that only it has, which may
         /// still be running.
         public var isDaemonDown = false
+        /// Whether the member's daemon checks its services. If not, it gets new connections only to those that no other
+        /// member has.
+        public var checksServices = true
 
         /// Creates a member with the given weight.
         public init(node: NodeID, weight: UInt8, address: ShareAddress, services: [UInt16] = []) {
@@ -70,12 +73,19 @@ public struct SharePlan: Hashable, Sendable {
     /// takes connections, the local node owns all slots.
     public func slotOwners() -> [Int] { slotOwners(by: members.map(\.weight), fallback: localIndex ?? 0) }
 
-    /// The slot owners for a service, whose nodes get equal shares. One element if only one node has it, and empty if
-    /// none does.
+    /// The slot owners for a service, whose nodes get equal shares. One element if only one node gets new
+    /// connections, and empty if none does.
     public func slotOwners(of service: UInt16) -> [Int] {
-        let providers = ring(of: service)
+        let providers = providers(of: service)
         if providers.count < 2 { return providers }
         return slotOwners(by: members.indices.map { providers.contains($0) ? 1 : 0 }, fallback: providers[0])
+    }
+
+    /// The indices of the members that get new connections to the service on this port.
+    public func providers(of service: UInt16) -> [Int] {
+        let all = ring(of: service)
+        let checked = all.filter { members[$0].checksServices }
+        return checked.isEmpty ? all : checked
     }
 
     /// The forwarding ring for the service on this port: the indices of the members that run it.

@@ -35,6 +35,18 @@ struct SharePlanTests {
         #expect(plan([0, 0, 0], of: 2).shares() == [0, 1, 0])
     }
 
+    @Test("a member without a daemon keeps a service's connections, and gets new ones only if it is the last")
+    func uncheckedService() {
+        let address = Self.member(1).address
+        var dead = SharePlan.Member(node: Self.member(1).node, weight: 0, address: address, services: [5432, 1883])
+        dead.checksServices = false
+        let alive = SharePlan.Member(node: Self.member(2).node, weight: 1, address: address, services: [1883])
+        let plan = SharePlan(of: alive.node, members: [dead, alive])
+        #expect(plan.ring(of: 1883) == [0, 1])
+        #expect(plan.slotOwners(of: 1883) == [1])
+        #expect(plan.slotOwners(of: 5432) == [0])
+    }
+
     @Test("when one goes, only its own slots get another owner")
     func minimalChange() {
         let (before, after) = (plan([1, 1, 1, 1]), plan([1, 1, 0, 1]))

@@ -6,6 +6,7 @@ import errno
 import socket
 import subprocess
 import sys
+import time
 
 import pytest
 from lab import FLOATING, Lab
@@ -179,3 +180,32 @@ def test_a_container_on_the_leader_gets_to_the_service(lab):
     ip("netns", "exec", leader.namespace, "sysctl", "-qw", "net.ipv4.ip_forward=1")
     with program(home, home.address):
         lab.wait_until(lambda: who(box) == home.name, "it gets there")
+
+
+def test_connections_to_a_hung_node_stay_open_although_another_node_has_the_service(lab):
+    leader = started(lab)
+    home, other = lab.backups(leader)
+    places = [lab.client, leader.namespace]
+    with program(home, home.address), connected(lab, places, home) as wires, program(other, other.address):
+        lab.wait_until(lambda: {who(place) for place in places * 8} == {home.name, other.name}, "two of them share")
+        # A service that has only just started on the other node counts as moved. Announcements are two seconds apart.
+        time.sleep(4)
+        home.hang()
+        lab.wait_until(lambda: leader.status().members[home.name] == "dead", "its daemon counts as dead")
+        lab.wait_until(lambda: {who(place) for place in places * 8} == {other.name}, "it gets no new connections")
+        for wire in wires:
+            wire.sendall(b"still there")
+            assert wire.recv(100) == b"still there"
+
+
+@pytest.mark.parametrize("is_dead_first", [False, True])
+def test_connections_to_a_hung_node_end_when_the_service_moves(lab, is_dead_first):
+    leader = started(lab)
+    home, heir = lab.backups(leader)
+    with program(home, home.address), connected(lab, [lab.client], home) as (wire,):
+        home.hang()
+        if is_dead_first:
+            lab.wait_until(lambda: leader.status().members[home.name] == "dead", "its daemon counts as dead")
+        with program(heir, heir.address):
+            lab.wait_until(lambda: {who(lab.client) for _ in range(20)} == {heir.name}, "the service has moved")
+            assert_reset(lab, wire, lab.client)

@@ -54,7 +54,7 @@ extension IPFamilyRules {
         /// Resets local connections whose DNAT target no longer has the service, so that they do not wait for a dead
         /// node.
         var staleRejects: [String] = []
-        /// The addresses of the nodes that have the service, if this node does not.
+        /// The addresses of the nodes that get the service's new connections, if this node does not have it.
         var remoteAddresses: [IPAddress] = []
 
         init(_ group: ShareRules.PortGroup, _ generator: IPFamilyRules) {
@@ -101,8 +101,8 @@ extension IPFamilyRules {
                 return
             }
             // IPv6 reaches nodes by link-local address, which is unusable as a DNAT target without an interface.
-            remoteAddresses =
-                generator.isIPv4 ? group.ring.filter(generator.peerIndices.contains).compactMap(generator.address) : []
+            let owners = group.ring.filter { group.owners.contains($0) && generator.peerIndices.contains($0) }
+            remoteAddresses = generator.isIPv4 ? owners.compactMap(generator.address) : []
             if remoteAddresses.count > 1 {
                 let map = remoteAddresses.enumerated().map { "\($0) : \($1)" }.joined(separator: ", ")
                 output = ["\(match) dnat to numgen inc mod \(remoteAddresses.count) map { \(map) } : \(port)"]

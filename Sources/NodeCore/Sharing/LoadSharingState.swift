@@ -71,6 +71,7 @@ struct LoadSharingState: Sendable {
     var appliedPlan: SharePlan?
     var probe = Probe()
     var peers: [NodeID: Peer] = [:]
+    var serviceStarts = ServiceStarts()
     /// The last announcement sent.
     var lastSent: ShareAnnouncement?
     var lastRecipients: Set<NodeID> = []

@@ -130,6 +130,7 @@ extension Node {
                     node: member.id, weight: weight, address: peer.announcement.address,
                     services: peer.announcement.services))
         }
+        sharing.serviceStarts.record(members, after: sharing.plan, at: now)
         var plan = SharePlan(of: session.node, members: members + deadMembers(besides: members, failures, at: now))
         plan.lostProviders = lostProviders(failures)
         return plan
@@ -147,26 +148,30 @@ extension Node {
 
     /// The members that gossip has declared dead, but whose kernel may still have connections.
     ///
-    /// A hung one stays in the ring. One that had a service that no other node has keeps it for a moment: the service may
-    /// still be running, and the daemon should be back soon.
+    /// A hung one stays in the rings, except in those of services that have moved. One that has exited has lost its rules.
+    /// It keeps a service for a moment if no other node has that, because the daemon should be back soon.
     private mutating func deadMembers(
         besides members: [SharePlan.Member], _ failures: FailedPeers, at now: Instant
     ) -> [SharePlan.Member] {
         guard membershipView.hasDeadPeers else { return [] }
         let availableServices = Set(members.flatMap(\.services))
         return membership.members.compactMap { member in
-            guard member.state == .dead, !failures.isLost(member.id),
-                let announcement = sharing.peers[member.id]?.announcement
+            guard member.state == .dead, !failures.isLost(member.id), let peer = sharing.peers[member.id]
             else { return nil }
+            let (announcement, starts) = (peer.announcement, sharing.serviceStarts)
             let end = member.since.advanced(by: LoadSharingState.lostMemberGracePeriod)
-            // A service that moved to another node doesn't come back here.
-            let plannedServices = sharing.plan?.members.first { $0.node == member.id }?.services ?? []
-            let services = now < end ? plannedServices.filter { !availableServices.contains($0) } : []
             let isHung = announcement.isSharing && failures.isHung(member.id)
+            // A service that has been dropped from the plan doesn't come back.
+            let plannedServices = sharing.plan?.members.first { $0.node == member.id }?.services ?? []
+            let services = plannedServices.filter {
+                isHung
+                    ? !starts.hasMoved($0, from: member.id, lastSeenAt: peer.lastSeenAt)
+                    : now < end && !availableServices.contains($0)
+            }
             guard isHung || !services.isEmpty else { return nil }
-            if !services.isEmpty { sharing.replanAt = min(sharing.replanAt ?? end, end) }
+            if !services.isEmpty, now < end { sharing.replanAt = min(sharing.replanAt ?? end, end) }
             var dead = SharePlan.Member(node: member.id, weight: 0, address: announcement.address, services: services)
-            dead.isDaemonDown = !isHung
+            (dead.isDaemonDown, dead.checksServices) = (!isHung, false)
             return dead
         }
     }

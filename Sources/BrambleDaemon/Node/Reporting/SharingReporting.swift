@@ -31,9 +31,9 @@ enum SharingReporting {
     /// Returns the nodes that offer each service; nil if no service is configured.
     static func services(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) -> [ServiceStatus]? {
         guard !snapshot.services.isEmpty else { return nil }
-        let members = node.sharing?.plan?.members ?? []
         return snapshot.services.map { service in
-            let providers = members.filter { $0.services.contains(service.port) }
+            let providers =
+                node.sharing?.plan.map { plan in plan.providers(of: service.port).map { plan.members[$0] } } ?? []
             return ServiceStatus(
                 port: service.port,
                 nodes: providers.map { node.memberNames[$0.node] ?? $0.node.short }.sorted(by: NameOrder.isBefore))
