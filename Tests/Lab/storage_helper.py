@@ -39,8 +39,22 @@ class Stick:
         _run("losetup", "--detach", self.device)
 
     @contextlib.contextmanager
+    def on_a_pc(self, partition: str = "") -> Iterator[str]:
+        """Mounts the stick, and yields the folder.
+
+        The mount is private. Otherwise, other tests' new mount namespaces would copy it, and keep the stick busy.
+        """
+        folder = self.path + ".mounted"
+        os.makedirs(folder, exist_ok=True)
+        script = 'mount "$0" "$1" && echo mounted && cat && umount "$1"'
+        command = ["unshare", "--mount", "sh", "-c", script, self.device + partition, folder]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+            assert holder.stdout and holder.stdout.readline() == b"mounted\n"
+            yield f"/proc/{holder.pid}/root{folder}"
+
+    @contextlib.contextmanager
     def mounted(self, folder: str = "", partition: str = "") -> Iterator[str]:
-        """Mounts the stick as a PC would, and yields the folder."""
+        """Mounts the stick where the helper sees it, and yields the folder."""
         folder = folder or self.path + ".mounted"
         os.makedirs(folder, exist_ok=True)
         _run("mount", self.device + partition, folder)
@@ -51,7 +65,7 @@ class Stick:
 
     def names(self) -> list[str]:
         """The files in its top folder, sorted."""
-        with self.mounted() as folder:
+        with self.on_a_pc() as folder:
             return sorted(set(os.listdir(folder)) - {"lost+found"})
 
 

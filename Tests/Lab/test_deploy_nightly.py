@@ -117,7 +117,7 @@ def test_the_node_with_the_stick_makes_the_backups_and_a_failure_is_reported_and
         config(first, "set", "alerts.delay", "1s")
         config(first, "set", "alert.json", inline_table(services.fields("json")))
         config(first, "set", "backup.daily", "2")
-        with stick.mounted() as folder:
+        with stick.on_a_pc() as folder:
             for name in ("holiday.jpg", FOREIGN, FOREIGN + ".partial"):
                 pathlib.Path(folder, name).write_text("not this cluster's")
         others = stick.names()
@@ -138,11 +138,11 @@ def test_the_node_with_the_stick_makes_the_backups_and_a_failure_is_reported_and
         lab.wait_until(lambda: any("backup" in str(event) for event in services.events()), "an alert arrives")
         assert nightly(first)["state"] == "failed" and nightly(first)["last_good"] == last
 
-        with stick.mounted() as folder:
+        with stick.on_a_pc() as folder:
             subprocess.run(["dd", "if=/dev/zero", f"of={folder}/filler", "bs=1k"], capture_output=True, check=False)
         helpers[2].plug(stick)
         assert "the USB stick is full" in fails(first, "backup", "now")
-        with stick.mounted() as folder:
+        with stick.on_a_pc() as folder:
             os.unlink(f"{folder}/filler")
         assert stick.names() == kept
         count = len(services.events())

@@ -65,7 +65,7 @@ def test_a_new_cluster_is_restored_from_a_stick_in_another_node(lab, tmp_path):
             assert "there is no USB stick" in fails(node, *command)
             helpers[2].plug(stick)
             assert "no such backup" in fails(node, *command, FOREIGN)
-            with stick.mounted() as folder:
+            with stick.on_a_pc() as folder:
                 os.truncate(f"{folder}/{first['name']}", first["bytes"] // 2)
             assert "cut off" in fails(node, *command, first["name"])
 

@@ -105,7 +105,7 @@ def test_a_stick_gets_a_file_under_a_temporary_name_and_is_unmounted_again(helpe
         pytest.skip(f"this kernel has not loaded {kind}")
     assert helper.ask("list - stick")[0] == "missing there is no USB stick"
     with Stick(f"{tmp_path}/stick", kind) as stick:
-        with stick.mounted() as folder:
+        with stick.on_a_pc() as folder:
             for name in ("holiday.jpg", "bramble-by-hand.tar.age"):
                 pathlib.Path(folder, name).write_text("mine")
         helper.plug(stick)
@@ -158,7 +158,7 @@ def test_the_largest_partition_is_taken_unless_any_is_mounted(helper, tmp_path):
         assert helper.ask(f"write {NAME} stick", bytes(8 << 20))[0] == "ok"
         with stick.mounted(partition="p1"):
             assert "only a disk that is mounted" in helper.ask("list - stick")[0]
-        with stick.mounted(partition="p2") as folder:
+        with stick.on_a_pc(partition="p2") as folder:
             assert f"{NAME}.partial" in os.listdir(folder)
 
 
