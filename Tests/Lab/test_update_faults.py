@@ -74,6 +74,17 @@ def test_a_bad_system_undoes_itself_and_an_alert_says_why(fault, reason):
         assert reason in wait_undone(lab, all_cards, card)
 
 
+def test_a_system_whose_daemon_keeps_crashing_undoes_itself():
+    with cluster(2) as (lab, all_cards):
+        order(lab.nodes[0], "2.0")
+        card = wait_trial(lab, all_cards)
+        for _ in range(3):
+            wait_phase(card, "trial")
+            card.node.kill()
+            card.node.start(write=False)
+        assert wait_undone(lab, all_cards, card) == f"Bramble kept restarting on {card.node.name}."
+
+
 def test_the_neighbours_look_at_the_sites_of_other_hosts():
     with cluster(2) as (lab, all_cards):
         write(f"{lab.directory}/blog/index.html", "123")

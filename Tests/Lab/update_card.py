@@ -191,20 +191,18 @@ class Card:
                 self._faults.enter_context(FAULTS[self.system.fault](self.node))
             self.on_boot(self.system)
             self.node.start(write=not os.path.exists(self.node.config_path))
+            if self.system.fault == "crash":
+                self.node.kill()
             return self._spawn(lambda: self._supervise(down))
 
     def _supervise(self, down: threading.Event) -> None:
-        """Ends a trial at its deadline. With the fault "crash", the daemon dies again and again."""
+        """Ends a trial at its deadline."""
         while not down.wait(0.25):
             with self._lock:
                 if down.is_set() or not self.is_trial:
                     return
                 if time.monotonic() >= self._trial_ends:
                     self._restart(self.confirmed_slot)
-                elif self.system.fault == "crash" and self.node.running:
-                    self.node.kill()
-                elif self.system.fault == "crash":
-                    self.node.start(write=False)
 
     # The helper
 
