@@ -26,6 +26,7 @@ from urllib.parse import urlsplit
 
 import pytest
 from lab import FLOATING, Lab
+from namespace import ip
 from node import Node
 
 if TYPE_CHECKING:
@@ -198,6 +199,8 @@ def browser(lab: Lab, address: str = FLOATING, port: int = PORT, **options: Any)
         sys.path.append(str(_packages()))
     from playwright.sync_api import sync_playwright
 
+    # Chromium cancels its requests when an address appears.
+    lab.wait_until(lambda: not ip("address", "show", "tentative", inside=lab.client), "the client has its addresses")
     program = Path(lab.directory) / "chromium"
     program.write_text(f'#!/bin/sh\nexec nsenter --net=/run/netns/{lab.client} -- chromium "$@"\n')
     program.chmod(0o755)

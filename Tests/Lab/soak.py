@@ -166,8 +166,9 @@ def run(rounds: int, seconds: float, seed: int) -> dict:
         soak = Soak(internet, seed)
         stack.callback(soak.end)
         soak.publish(0)
-        dashboard = stack.enter_context(open_dashboard(soak.home, soak.home.nodes[0].address))
+        # The load adds addresses to the client, and a running Chromium would then cancel its requests.
         load = stack.enter_context(MixedLoad(soak.home.client, FLOATING))
+        dashboard = stack.enter_context(open_dashboard(soak.home, soak.home.nodes[0].address))
         began = time.monotonic()
         for number in range(1, rounds + 1):
             fault = play_round(soak, dashboard, number, began + number * seconds, seconds)
@@ -179,7 +180,9 @@ def run(rounds: int, seconds: float, seed: int) -> dict:
             used = ", ".join(f"{name} {value:.1f}" for name, value in samples["n1"][-1]._asdict().items())
             say(f"{number}: {fault}; {sum(good.values())} visits, {broken} broken, {len(wrong)} wrong; n1: {used}")
     if rounds >= MIN_ROUNDS_FOR_GROWTH:
-        problems += [f"{name}: {grown}" for name, used in samples.items() for grown in soak_resources.growth(used)]
+        threads = max(soak_resources.quarters(used)[1].threads for used in samples.values())
+        for name, used in samples.items():
+            problems += [f"{name}: {grown}" for grown in soak_resources.growth(used, threads)]
     return {"seed": seed, "samples": samples, "visits": visits, "problems": problems}
 
 

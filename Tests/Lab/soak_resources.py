@@ -40,9 +40,13 @@ def quarters(samples: list[Usage]) -> list[Usage]:
     return [Usage(*map(statistics.median, zip(*part, strict=True))) for part in parts]
 
 
-def growth(samples: list[Usage]) -> list[str]:
-    """What has grown by more than the tolerance. The first quarter, in which caches fill, doesn't count."""
+def growth(samples: list[Usage], threads: float = 0) -> list[str]:
+    """What has grown by more than the tolerance. The first quarter, in which caches fill, doesn't count.
+
+    A node starts more threads when it first runs the link to another home. `threads` is what such a node had early on.
+    """
     _, early, _, late = quarters(samples)
+    early = early._replace(threads=max(early.threads, threads))
     return [
         f"{name} grew from {before:.1f} to {after:.1f}"
         for name, before, after, allowed in zip(Usage._fields, early, late, TOLERANCE, strict=True)
