@@ -18,7 +18,7 @@ import time
 from bench import handshake, table
 from bench.children import HarnessError
 from bench.demands import demand
-from bench.instructions import LOG_ITEMS, InstructionCounter
+from bench.instructions import QEMU, InstructionCounter
 from bench.progress import say
 from bench.web_servers import Bramble
 from bench_balance import APP, App
@@ -35,7 +35,7 @@ class Emulated(Bramble):
     """The cross build under qemu-user, whose options are in `variables`."""
 
     settings = Bramble.settings + f'[[app]]\nname = "bench"\npath = "/small"\nport = {APP}\n'
-    start_timeout = 900
+    start_timeout = 300
 
     def __init__(self, folder: str, port: int, **variables: str) -> None:
         self.variables = {"QEMU_CPU": "cortex-a72", **variables}
@@ -64,15 +64,15 @@ def count(server: Emulated, counter: InstructionCounter, load: Load, requests: i
     """The instructions of the busiest thread for so many requests."""
     address = f"{'https' if load.secure else 'http'}://127.0.0.1:{server.port + load.secure}{load.path}"
     options = ["-m8"] if load.http2 else ["--h1"]
-    options += [f"-c{requests}", "-r1", "--rate-period=1s"] if load.closes else ["-c4"]
+    options += [f"-c{requests}", "-r1", "--rate-period=200ms"] if load.closes else ["-c4"]
     options += [part for header in load.headers for part in ("-H", header)]
-    counter.start()
+    before = counter.read()
     done = subprocess.run(["h2load", f"-n{requests}", *options, address], capture_output=True, text=True, check=False)
     if f" {requests} 2xx" not in done.stdout:
         raise HarnessError(f"{address}: {done.stdout}")
-    # Until the connections are closed, and the log is read.
-    time.sleep(2)
-    return max(counter.stop().values())
+    # Until the connections are closed.
+    time.sleep(0.5)
+    return max(now - earlier for now, earlier in zip(counter.read(), before, strict=True))
 
 
 def measure(folder: str) -> list[table.Row]:
@@ -87,14 +87,13 @@ def measure(folder: str) -> list[table.Row]:
             server = Emulated(folder, 8000)
             first.callback(server.end)
             check_cipher(server, "AES")
-        counter = InstructionCounter(f"{folder}/qemu.log")
-        log = {"QEMU_LOG": LOG_ITEMS, "QEMU_LOG_FILENAME": f"{folder}/qemu.log"}
-        server = Emulated(folder, 8000, QEMU_SET_ENV=f"LD_PRELOAD={shim}", **log)
+        counter = InstructionCounter(folder)
+        server = Emulated(folder, 8000, QEMU_SET_ENV=f"LD_PRELOAD={shim}", **counter.variables)
         stack.callback(server.end)
         check_cipher(server, "CHACHA20")
         rows = []
         for load in COUNTED:
-            short, long = (2, 12) if load.closes else (40, 440)
+            short, long = (5, 55) if load.closes else (20, 120) if "1m" in load.path else (400, 4400)
             # The first run fills the caches.
             _, few, many = (count(server, counter, load, requests) for requests in (short, short, long))
             rows.append(table.Row(load.name, "instructions", [table.Figure((many - few) / (long - short))]))
@@ -107,13 +106,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--output", default=OUTPUT, help="where the JSON goes")
     options = parser.parse_args()
-    demand("bench-instructions", "qemu-aarch64-static", "clang", "h2load", "nginx", "taskset")
+    demand("bench-instructions", QEMU, "clang", "h2load", "nginx", "taskset")
     enter_private_network()
     with tempfile.TemporaryDirectory(prefix="bramble-bench-") as folder:
         os.chmod(folder, 0o755)
         os.makedirs(f"{folder}/site")
         make_site(f"{folder}/site")
-        # Hashing it would take hours with the log.
+        # Hashing it takes long under emulation.
         os.remove(f"{folder}/site/100m.bin")
         make_certificate(folder)
         handshake.prefer_as_browsers_do(folder)

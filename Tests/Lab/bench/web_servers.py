@@ -59,6 +59,7 @@ class Server:
                         return
             except (urllib.error.URLError, OSError):
                 time.sleep(0.2)
+        self.end()
         with open(f"{self.place}/log", encoding="utf-8", errors="replace") as log:
             raise HarnessError(f"{self.name} doesn't answer: {log.read()[-2000:]}")
 
