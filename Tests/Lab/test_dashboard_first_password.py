@@ -72,6 +72,7 @@ def test_the_window_opens_when_any_machine_boots_and_not_when_a_daemon_restarts(
             node.kill()
         power_on(second)
         lab.wait_until(lambda: second.status().report["site"], "it serves")
+        wait_verdict(second, "not_ready")
         lab.stays_true(lambda: verdict(second) == "not_ready", "it offers no password", seconds=12)
         power_on(first)
         wait_verdict(second, "has password")

@@ -53,7 +53,7 @@ def test_a_takeover_is_shown_live_and_the_buttons_fix_what_is_wrong(formed):
     with open_dashboard(lab) as dashboard:
         page, verdict = dashboard.page, dashboard.page.locator("#verdict")
         expect(verdict).to_have_text("All is well.")
-        expect(card(dashboard, leader)).to_contain_text(re.compile(f"{FLOATING}.*Leader.*100\\s% of the visitors"))
+        expect(card(dashboard, leader)).to_contain_text(re.compile(f"{FLOATING}.*Leader.*33\\s% of the visitors"))
         # The leader's green light has a heartbeat, and a member's is steady.
         expect(card(dashboard, leader).get_by_role("img")).to_have_accessible_name(
             "Lights: green blinking, yellow on, red off")
