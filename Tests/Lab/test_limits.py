@@ -41,8 +41,8 @@ def answers(wire: socket.socket) -> bool:
 def descriptor_limit(node, limit: int):
     """Lowers the limit behind the daemon's back, which defeats its reserve.
 
-    Once a second, if work is queued, libdispatch opens a file in /proc, and traps if it can't. Unlike a trap in Swift, that
-    prints no "Fatal error". Bramble can't prevent it, so it isn't a failure.
+    Once a second, if work is queued, libdispatch opens a file in /proc, and traps if it can't. Unlike a trap in
+    Swift, that prints no "Fatal error". Bramble can't prevent it, so it isn't a failure.
     """
     soft, hard = resource.prlimit(node.pid, resource.RLIMIT_NOFILE)
     resource.prlimit(node.pid, resource.RLIMIT_NOFILE, (limit, hard))
