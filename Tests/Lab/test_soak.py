@@ -25,3 +25,9 @@ def test_warming_up_and_single_peaks_are_no_leak():
     samples = [BASE._replace(memory=min(50, 20 + index)) for index in range(120)]
     samples[-1] = BASE._replace(descriptors=500)
     assert growth(samples) == []
+
+
+def test_threads_may_grow_to_what_another_node_had_early_on():
+    samples = [BASE] * 60 + [BASE._replace(threads=BASE.threads + 4)] * 60
+    assert growth(samples, threads=BASE.threads + 4) == []
+    assert len(growth(samples, threads=BASE.threads + 1)) == 1
