@@ -193,13 +193,18 @@ def kill_and_change(lab: Lab, rounds: int, seed: int) -> None:
             took = min(1.1 * took, 5)
         for victim in victims:
             victim.kill()
+        if number % 2 == 1:
+            command.wait(120)
+        # A node must have every change that ended before its start. A change that ends later may reach it a moment
+        # after the command has returned, because the author doesn't wait for a suspect member.
+        required = [*acknowledged, number] if command.poll() == 0 else acknowledged
         lab.start(*victims)
+        for victim in victims if required else []:
+            wait_private(victim, f"/{required[-1]}/")
         said, _ = command.communicate(timeout=120)
         context = f"seed {seed}, round {number}, by {author.name}, killed {[node.name for node in victims]}: {said}"
         if command.returncode == 0:
             acknowledged.append(number)
-        for victim in victims if acknowledged else []:
-            wait_private(victim, f"/{acknowledged[-1]}/")
 
         def agreed() -> dict | None:
             if any(len(node.status().alive) < len(lab.nodes) for node in lab.nodes):
