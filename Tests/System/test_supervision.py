@@ -22,7 +22,8 @@ def formed_again(rack, machine: Machine, before: int) -> None:
 @pytest.mark.short
 def test_three_machines_are_one_cluster(three):
     rack, leader = three
-    assert rack.http("/").served_by == leader.name
+    assert rack.holders() == [leader]
+    assert rack.http("/").served_by in {machine.name for machine in rack.nodes}
     for machine in rack.nodes:
         assert machine.systemctl("is-system-running") in ("running", "degraded")
         assert machine.shown("NRestarts") == "0"
