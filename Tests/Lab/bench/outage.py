@@ -110,9 +110,11 @@ def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, ru
         successor = wait_steady(askers[:1], wanted, TAKEN_OVER)
         served = time.monotonic_ns()
         time.sleep(fault.holds(run, runs))
-        felt = visitor and visitor.finish()
+        # `finish` waits for the request in progress, which would make a brief hang last until that request's timeout.
+        felt = visitor.finish() if visitor and fault.hold else None
         mended = time.monotonic_ns()
         fault.mend(contestant, victim)
+        felt = felt or visitor and visitor.finish()
         healed = ""
         if fault.splits:
             time.sleep(AFTER_A_SPLIT)
