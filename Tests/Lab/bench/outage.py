@@ -114,7 +114,8 @@ def _strike(contestant: Contestant, fault: Fault, weather: Weather, run: int, ru
         felt = visitor.finish() if visitor and fault.hold else None
         mended = time.monotonic_ns()
         fault.mend(contestant, victim)
-        felt = felt or visitor and visitor.finish()
+        if visitor and felt is None:
+            felt = visitor.finish()
         healed = ""
         if fault.splits:
             time.sleep(AFTER_A_SPLIT)
