@@ -3,12 +3,19 @@ internal import Synchronization
 
 /// Reports objects that need an integrity check: those that couldn't be read, and those that haven't been verified yet.
 final class CorruptionReporter: Sendable {
-    private let handler = Mutex<(@Sendable (ObjectID, _ isBroken: Bool) -> Void)?>(nil)
+    /// A closure directly in a `Mutex` gains two reabstraction thunks with each `withLock`, until the stack overflows.
+    private struct Handler {
+        let call: @Sendable (ObjectID, _ isBroken: Bool) -> Void
+    }
 
-    func setHandler(_ handler: @escaping @Sendable (ObjectID, Bool) -> Void) { self.handler.withLock { $0 = handler } }
+    private let handler = Mutex<Handler?>(nil)
+
+    func setHandler(_ handler: @escaping @Sendable (ObjectID, Bool) -> Void) {
+        self.handler.withLock { $0 = Handler(call: handler) }
+    }
 
     /// `isBroken` means that reading the object failed. Otherwise it only hasn't been verified yet.
-    func report(_ object: ObjectID, isBroken: Bool) { handler.withLock { $0 }?(object, isBroken) }
+    func report(_ object: ObjectID, isBroken: Bool) { handler.withLock { $0 }?.call(object, isBroken) }
 }
 
 extension ServedSite {
