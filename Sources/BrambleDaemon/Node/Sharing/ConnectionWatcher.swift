@@ -48,7 +48,7 @@ private final class ConnectionWorker {
     private let mailbox: Mailbox
     private let daemonState: DaemonState
     private let logger: Logger
-    private lazy var table = try? ConnectionTable()
+    private var table: ConnectionTable?
     private var tracker = ConnectionTracker()
     private var reported: [ClientConnection] = []
     private var nextScanAt = Instant.zero
@@ -111,6 +111,7 @@ private final class ConnectionWorker {
             open.formUnion((sockets ?? []).map { ClientConnection(server: $0.local, client: $0.peer) })
         }
         guard !requests.servicePorts.isEmpty else { return open }
+        if table == nil { table = try? ConnectionTable() }
         // A service's sockets have the node's own address, or are in a container.
         for entry in (try? table?.destinationNATs()) ?? []
         where requests.addresses.contains(entry.server.ip) && requests.servicePorts.contains(entry.server.port) {
