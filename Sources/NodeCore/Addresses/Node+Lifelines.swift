@@ -40,7 +40,7 @@ extension Node {
         for index in routers.indices where routers[index].holder == node {
             routers[index].vrrp.handleProbeUnavailable()
         }
-        peerMonitor.recordProbeUnavailable(node)
+        peerMonitor.recordProbeUnavailable(node, at: now)
         return []
     }
 

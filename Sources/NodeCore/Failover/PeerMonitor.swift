@@ -104,6 +104,8 @@ struct PeerMonitor: Sendable {
     private static let lostRetention = Duration.seconds(5)
     /// How long gossip needs to tell all nodes that a dead peer is alive.
     private static let recoveryPeriod = Duration.seconds(2)
+    /// How long the lifeline to a new or recovered peer may take to connect.
+    private static let connectTimeout = Duration.milliseconds(100)
     /// How long a closed lifeline waits for the refusal that shows that the machine is up.
     private static let refusalTimeout = Duration.milliseconds(500)
     /// How long a hung peer keeps its connections. systemd's watchdog restarts it much sooner.
@@ -177,13 +179,17 @@ struct PeerMonitor: Sendable {
         peers[index].wait?.hasKernelAnswered = true
     }
 
-    /// Records that a probe couldn't be sent. If it was the first, there is no lifeline, and gossip has to decide. A
-    /// later one is only queued behind those that weren't acknowledged.
-    mutating func recordProbeUnavailable(_ node: NodeID) {
+    /// Records that a probe couldn't be sent. If it was the first, there is no lifeline: the probe is retried while that
+    /// may still be connecting, and then gossip has to decide. A later one is only queued behind unacknowledged ones.
+    mutating func recordProbeUnavailable(_ node: NodeID, at now: Instant) {
         guard let index = index(of: node), peers[index].state == .responsive, let wait = peers[index].wait,
             wait.unansweredProbes == 1, !wait.hasKernelAnswered
         else { return }
-        peers[index].wait?.nextStepAt = nil
+        if now < peers[index].changedAt.advanced(by: Self.connectTimeout) {
+            peers[index].wait?.unansweredProbes = 0
+        } else {
+            peers[index].wait?.nextStepAt = nil
+        }
     }
 
     /// Records that the peer's lifeline has closed. Returns whether it had been responsive.
