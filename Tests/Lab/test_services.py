@@ -12,7 +12,7 @@ import pytest
 from lab import FLOATING, Lab
 from namespace import ip, socket_in
 from node import NoAnswer, toml
-from test_handover import FLOATING6, active, resign
+from test_handover import FLOATING6, active, command, resign
 
 # A service at another port than on the nodes, and one that isn't there.
 SETTINGS = """
@@ -182,10 +182,14 @@ def test_a_container_on_the_leader_gets_to_the_service(lab):
         lab.wait_until(lambda: who(box) == home.name, "it gets there")
 
 
-def test_connections_to_a_hung_node_stay_open_although_another_node_has_the_service(lab):
+@pytest.mark.parametrize("leader_changes", [False, True])
+def test_connections_to_a_hung_node_stay_open_although_another_node_has_the_service(lab, leader_changes):
     leader = started(lab)
-    home, other = lab.backups(leader)
-    places = [lab.client, leader.namespace]
+    home, heir = lab.backups(leader)
+    # The former leader has the service: it is the node that forgets its own verdict about the hung one.
+    other = leader if leader_changes else heir
+    # A connection that was opened on the leader doesn't survive a move of the address (see assert_reset).
+    places = [lab.client, heir.namespace if leader_changes else leader.namespace]
     with program(home, home.address), connected(lab, places, home) as wires, program(other, other.address):
         lab.wait_until(lambda: {who(place) for place in places * 8} == {home.name, other.name}, "two of them share")
         # A service that has only just started on the other node counts as moved. Announcements are two seconds apart.
@@ -193,6 +197,11 @@ def test_connections_to_a_hung_node_stay_open_although_another_node_has_the_serv
         home.hang()
         lab.wait_until(lambda: leader.status().members[home.name] == "dead", "its daemon counts as dead")
         lab.wait_until(lambda: {who(place) for place in places * 8} == {other.name}, "it gets no new connections")
+        if leader_changes:
+            assert command(leader, "resign").returncode == 0
+            lab.wait_until(lambda: lab.holders() == [heir], "the third node leads")
+            # Until the new leader's own verdict is all that counts.
+            time.sleep(1)
         for wire in wires:
             wire.sendall(b"still there")
             assert wire.recv(100) == b"still there"

@@ -104,6 +104,7 @@ extension Node {
             else { continue }
             failed.lost.formUnion(announcement.lostPeers)
         }
+        failed.hung = sharing.inheritedHangs.merge(failed.hung, holders: routers.map(\.holder), at: now)
         return failed
     }
 }

@@ -81,6 +81,7 @@ struct LoadSharingState: Sendable {
     var lastHeartbeatAt: [NodeID: Instant] = [:]
     /// The peers that hold an address, and since when they have done so without a break.
     var holders: [NodeID: Instant] = [:]
+    var inheritedHangs = InheritedHangs()
     /// When a timeout may change the plan.
     var replanAt: Instant?
 

@@ -107,6 +107,7 @@ extension Node {
                 node: session.node, weight: ownWeight, address: capability.address, services: capability.services)
         ]
         let failures = failedPeers(at: now)
+        sharing.replanAt = sharing.inheritedHangs.expiresAt
         let reachable = membershipView.presentMembers.filter { !failures.isLost($0.id) }
         var ringMembers = (sharing.plan?.members ?? []).filter { member in
             !member.isDaemonDown && reachable.contains { $0.id == member.node }

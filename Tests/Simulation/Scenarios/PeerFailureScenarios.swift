@@ -80,6 +80,22 @@ struct PeerFailureScenarios {
         #expect(tickles(network) == [Self.connection], network.report)
     }
 
+    @Test("a hung one stays in every ring while the leader fails", arguments: [false, true], 1...5)
+    func hangAndTakeover(_ losesPower: Bool, _ seed: UInt64) throws {
+        var (network, victim) = try cluster(4, seed: seed, ofLeader: false)
+        let leader = try network.leader()
+        let survivors = network.hosts.filter { $0 != leader }
+        network.apply(.hang(victim))
+        network.run(for: .seconds(3))
+        network.apply(losesPower ? .powerOff(leader) : .crash(leader))
+        for _ in 0..<20000 {
+            network.run(for: .microseconds(100))
+            try #require(
+                survivors.allSatisfy { member(victim, in: network, of: $0)?.isDaemonDown == false }, network.report)
+        }
+        #expect(tickles(network).isEmpty)
+    }
+
     @Test(
         "a hung one that wakes up stays in every ring, whatever the interval", arguments: [2, 100] as [UInt16], 1...5)
     func wake(_ interval: UInt16, _ seed: UInt64) throws {
