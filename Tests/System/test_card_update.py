@@ -61,8 +61,9 @@ def assert_no_failure(client: Prober) -> None:
     assert {(each.content_type, each.body) for each in client.fetched} == {("text/html; charset=utf-8", PAGE.encode())}
 
 
-def report(bundle: Bundle, seconds: float, client: Prober) -> None:
+def report(bundle: Bundle, seconds: float, client: Prober, written: list[int]) -> None:
     figures = {"bundle_bytes": bundle.path.stat().st_size, "rollout_s": round(seconds), "requests": len(client.fetched)}
+    figures |= {"failures": client.failures, "written_bytes": written}
     path = Path(PROJECT, ".build", "bench", "update.json")
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(json.dumps(figures), encoding="utf-8")
@@ -89,7 +90,8 @@ def update(three, workshop) -> Update:
         began = time.monotonic()
         three.start(three.guests[0], bundle.url)
         status = three.wait_for_end(bundle)
-        report(bundle, time.monotonic() - began, client)
+        written = [sum(write.size for write in guest.recording.writes()[first[guest] :]) for guest in three.guests]
+        report(bundle, time.monotonic() - began, client, written)
     writes = {guest: range(first[guest], len(guest.recording.writes())) for guest in three.guests}
     print(list(writes.values()))
     return Update(bundle, status, client, before, writes)
