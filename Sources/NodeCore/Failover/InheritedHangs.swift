@@ -6,22 +6,22 @@ internal import Wire
 /// in between would lose its connections.
 struct InheritedHangs: Sendable {
     private var holders: [NodeID?] = []
-    private var latest: Set<UInt32> = []
-    private var inherited: Set<UInt32> = []
-    /// When the inherited verdicts expire; nil if there are none.
-    private(set) var expiresAt: Instant?
+    /// The verdict of `holders`.
+    private var confirmed: Set<UInt32> = []
+    /// When each verdict of a former holder expires, unless a current one confirms it first.
+    private var expiries: [UInt32: Instant] = [:]
 
-    /// Long enough for the new holder to be elected, and to announce its verdict.
-    private static let retention = Duration.milliseconds(500)
+    /// When the result of `merge` changes by itself.
+    var nextExpiry: Instant? { expiries.values.min() }
 
-    /// Returns the peers that are `hung` according to the current `holders`, and those that were just before they changed.
-    mutating func merge(_ hung: Set<UInt32>, holders: [NodeID?], at now: Instant) -> Set<UInt32> {
-        if holders != self.holders, !latest.isEmpty {
-            (inherited, expiresAt) = (latest, now.advanced(by: Self.retention))
-        } else if let expiresAt, expiresAt <= now {
-            (inherited, self.expiresAt) = ([], nil)
+    /// Returns the peers that are `hung` according to the current `holders`, and those that were before they changed.
+    mutating func merge(_ hung: Set<UInt32>, holders: [NodeID?], retention: Duration, at now: Instant) -> Set<UInt32> {
+        if holders != self.holders {
+            for peer in confirmed { expiries[peer] = now.advanced(by: retention) }
         }
-        (self.holders, latest) = (holders, hung.union(inherited))
-        return latest
+        (self.holders, confirmed) = (holders, hung)
+        guard !expiries.isEmpty else { return hung }
+        expiries = expiries.filter { now < $0.value && !hung.contains($0.key) }
+        return hung.union(expiries.keys)
     }
 }

@@ -104,7 +104,10 @@ extension Node {
             else { continue }
             failed.lost.formUnion(announcement.lostPeers)
         }
-        failed.hung = sharing.inheritedHangs.merge(failed.hung, holders: routers.map(\.holder), at: now)
+        // This covers an election, and the loss of the new holder's first announcement.
+        let retention = monitorTiming.interval + LoadSharingState.resendInterval * 3 / 2
+        failed.hung = sharing.inheritedHangs.merge(
+            failed.hung, holders: routers.map(\.holder), retention: retention, at: now)
         return failed
     }
 }

@@ -80,7 +80,7 @@ extension Node {
         let plan = computeSharePlan(at: now)
         if plan != sharing.plan {
             sharing.plan = plan
-            if plan == nil { sharing.appliedPlan = nil }
+            if plan == nil { (sharing.appliedPlan, sharing.inheritedHangs) = (nil, InheritedHangs()) }
             actions.append(.applySharePlan(plan))
         }
         announceShare(at: now, into: &actions)
@@ -107,7 +107,7 @@ extension Node {
                 node: session.node, weight: ownWeight, address: capability.address, services: capability.services)
         ]
         let failures = failedPeers(at: now)
-        sharing.replanAt = sharing.inheritedHangs.expiresAt
+        sharing.replanAt = sharing.inheritedHangs.nextExpiry
         let reachable = membershipView.presentMembers.filter { !failures.isLost($0.id) }
         var ringMembers = (sharing.plan?.members ?? []).filter { member in
             !member.isDaemonDown && reachable.contains { $0.id == member.node }
