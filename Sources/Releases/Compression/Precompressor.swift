@@ -48,7 +48,6 @@ struct Precompressor {
 
     /// Returns a manifest entry for each file that gets variants, whether reused or newly compressed, in path order.
     private mutating func makeVariantEntries(for site: Manifest) throws(ImportError) -> [Manifest.Entry] {
-        let earlier = Self.earlierReleases(in: store).map(SidecarIndex.init)
         let (candidates, sidecars) = (candidates(in: site), SidecarIndex(site))
         let bytes = candidates.reduce(0) { $0 + site.files.line(at: $1).size }
         if candidates.count <= Self.smallSiteLimits.files, bytes <= Self.smallSiteLimits.bytes { effort = .thorough }
@@ -56,15 +55,15 @@ struct Precompressor {
         if effort == .thorough { pool.count = min(pool.count, 2) }
         let wereIncompressible = store.directory.incompressibleObjects.withLock { [effort] in $0[effort] ?? [] }
         var (variants, incompressible) = ([Manifest.Entry](), Set<UInt64>())
-        var rest = candidates[...]
+        let reusable = try findReusableVariants(for: candidates, in: sidecars)
+        var rest = candidates.indices
         while !rest.isEmpty {
             guard shouldContinue() else { throw .cancelled }
             do throws(StoreError) {
                 var (files, jobs) = ([(path: String, job: CompressionJob, reused: StoredFile?)](), JobBatch())
-                while files.count < Self.maxBatchFiles, let position = rest.first {
-                    let file = site.files[position]
+                while files.count < Self.maxBatchFiles, let index = rest.first {
+                    let (file, reused) = (site.files[candidates[index]], reusable[index])
                     let job = CompressionJob(file, sidecars: sidecars[file.path])
-                    let reused = try findReusableVariants(for: job, at: file.path, in: earlier)
                     let isKnown =
                         reused != nil || newVariants[job] != nil
                         || job.sidecars.isEmpty && wereIncompressible.contains(file.object.prefix)
@@ -123,29 +122,37 @@ struct Precompressor {
 
     /// Returns the releases to reuse variants from: the main site's last two, plus the newest others, because per-host
     /// sites are not in the history.
-    private static func earlierReleases(in store: ObjectStore) -> [Manifest] {
+    private static func earlierReleases(in store: ObjectStore) -> [ReleaseID] {
         let history = ((try? store.history) ?? []).prefix(2)
         let others = ((try? store.releases) ?? []).filter { !history.contains($0) }.map { release in
             (release, time: (try? store.savedAt(release)).flatMap { $0 } ?? 0)
         }.sorted { $0.time > $1.time }.prefix(maxOtherReleases).map(\.0)
-        return (history + others).compactMap { try? store.manifest($0) }
+        return history + others
     }
 
     /// How many releases outside the history are searched for variants. Low, because each may have 100,000 files.
     private static let maxOtherReleases = 4
 
-    /// Returns an earlier release's variants for the same path, content and sidecars (such as `app.js.br`), or nil.
-    private func findReusableVariants(
-        for job: CompressionJob, at path: String, in earlier: [SidecarIndex]
-    ) throws(StoreError) -> StoredFile? {
-        for release in earlier {
-            guard let packed = release.manifest.compressedVariants(of: path),
-                release.manifest.files[path]?.object == job.file.object, release[path] == job.sidecars,
-                try batch.pinAndCheckExists(packed.object, size: packed.size)
-            else { continue }
-            return StoredFile(object: packed.object, size: packed.size)
+    /// Returns, for each candidate, an earlier release's variants for the same path, content and sidecars (such as
+    /// `app.js.br`). The manifests are loaded one at a time, because each may take 32 MB.
+    private func findReusableVariants(for candidates: [Int], in site: SidecarIndex) throws(ImportError) -> [StoredFile?]
+    {
+        var found = [StoredFile?](repeating: nil, count: candidates.count)
+        for id in Self.earlierReleases(in: store) where found.contains(where: { $0 == nil }) {
+            guard let release = (try? store.manifest(id)).map(SidecarIndex.init) else { continue }
+            for index in candidates.indices where found[index] == nil {
+                guard !index.isMultiple(of: Self.maxBatchFiles) || shouldContinue() else { throw .cancelled }
+                let file = site.manifest.files[candidates[index]]
+                guard let packed = release.manifest.compressedVariants(of: file.path),
+                    release.manifest.files[file.path]?.object == file.object, release[file.path] == site[file.path]
+                else { continue }
+                do throws(StoreError) {
+                    guard try batch.pinAndCheckExists(packed.object, size: packed.size) else { continue }
+                } catch { throw .store(error) }
+                found[index] = StoredFile(object: packed.object, size: packed.size)
+            }
         }
-        return nil
+        return found
     }
 
     /// Compresses files in parallel, and stages their variants.
