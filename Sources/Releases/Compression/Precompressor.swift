@@ -140,8 +140,9 @@ struct Precompressor {
         var found = [StoredFile?](repeating: nil, count: candidates.count)
         for id in Self.earlierReleases(in: store) where found.contains(where: { $0 == nil }) {
             guard let release = (try? store.manifest(id)).map(SidecarIndex.init) else { continue }
-            for index in candidates.indices where found[index] == nil {
+            for index in candidates.indices {
                 guard !index.isMultiple(of: Self.maxBatchFiles) || shouldContinue() else { throw .cancelled }
+                guard found[index] == nil else { continue }
                 let file = site.manifest.files[candidates[index]]
                 guard let packed = release.manifest.compressedVariants(of: file.path),
                     release.manifest.files[file.path]?.object == file.object, release[file.path] == site[file.path]
