@@ -3,16 +3,18 @@
 import contextlib
 import os
 import statistics
+from pathlib import Path
 from typing import NamedTuple
 
-from bench.processes import resident_megabytes
+from bench.processes import PAGE
 from node import Node
 
 
 class Usage(NamedTuple):
-    """Memory and the data folder are in MB."""
+    """Memory and the data folder are in MB. `anonymous` is the memory without mapped files such as the code."""
 
     memory: float
+    anonymous: float
     descriptors: float
     threads: float
     data: float
@@ -20,7 +22,7 @@ class Usage(NamedTuple):
 
 
 # How much the last quarter of a run may be above the second. The event log grows to half a megabyte.
-TOLERANCE = Usage(memory=3, descriptors=8, threads=2, data=0.6, files=10)
+TOLERANCE = Usage(memory=3, anonymous=2, descriptors=8, threads=2, data=0.6, files=10)
 
 
 def usage(node: Node) -> Usage:
@@ -31,7 +33,9 @@ def usage(node: Node) -> Usage:
             with contextlib.suppress(FileNotFoundError):
                 sizes.append(os.lstat(f"{folder}/{name}").st_size)
     descriptors, threads = (len(os.listdir(f"/proc/{node.pid}/{name}")) for name in ("fd", "task"))
-    return Usage(resident_megabytes([node.pid]), descriptors, threads, sum(sizes) / 1e6, len(sizes))
+    resident, mapped = map(int, Path(f"/proc/{node.pid}/statm").read_text("ascii").split()[1:3])
+    memory, anonymous = (pages * PAGE / 1e6 for pages in (resident, resident - mapped))
+    return Usage(memory, anonymous, descriptors, threads, sum(sizes) / 1e6, len(sizes))
 
 
 def quarters(samples: list[Usage]) -> list[Usage]:

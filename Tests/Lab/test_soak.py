@@ -4,7 +4,7 @@ import pytest
 import soak
 from soak_resources import Usage, growth
 
-BASE = Usage(memory=50, descriptors=60, threads=30, data=10, files=80)
+BASE = Usage(memory=50, anonymous=20, descriptors=60, threads=30, data=10, files=80)
 
 
 def test_two_rounds_have_no_problem():
@@ -14,7 +14,8 @@ def test_two_rounds_have_no_problem():
 
 
 @pytest.mark.parametrize(
-    "name, per_round", [("memory", 0.1), ("descriptors", 0.25), ("threads", 0.1), ("data", 0.02), ("files", 0.25)]
+    "name, per_round",
+    [("memory", 0.1), ("anonymous", 0.05), ("descriptors", 0.25), ("threads", 0.1), ("data", 0.02), ("files", 0.25)],
 )
 def test_a_slow_leak_is_found(name, per_round):
     samples = [BASE._replace(**{name: getattr(BASE, name) + per_round * index}) for index in range(120)]
