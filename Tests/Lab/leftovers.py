@@ -46,7 +46,8 @@ class Watch:
     def end(self) -> None:
         """Has the watchdog remove the lab."""
         self._watchdog.stdin.close()
-        if self._watchdog.wait(timeout=60) != 0:
+        # Deleting the largest site from several nodes takes minutes on a slow disk.
+        if self._watchdog.wait(timeout=600) != 0:
             raise RuntimeError("the lab could not be removed; try: python3 Tests/Lab/lab.py sweep")
 
 
