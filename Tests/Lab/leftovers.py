@@ -46,7 +46,7 @@ class Watch:
     def end(self) -> None:
         """Has the watchdog remove the lab."""
         self._watchdog.stdin.close()
-        # Deleting the largest site from several nodes takes minutes on a slow disk.
+        # Deleting the largest site can take more than a minute on a busy machine.
         if self._watchdog.wait(timeout=600) != 0:
             raise RuntimeError("the lab could not be removed; try: python3 Tests/Lab/lab.py sweep")
 
