@@ -43,11 +43,15 @@ final class LocalAddresses {
     /// When the next failed claim may be retried.
     private var nextClaimRetry: Instant? { claimFailures.values.compactMap(\.retryAt).min() }
 
+    /// When the removed addresses are reported even if the interfaces haven't been listed yet.
+    private var removalDeadline: Instant? { externallyRemoved.first?.removedAt.advanced(by: HeldAddress.claimTimeout) }
+
     /// The earliest deadline of any address.
     var nextDeadline: Instant? {
         var next = nextClaimTimeout
         func consider(_ deadline: Instant?) { if let deadline { next = min(next ?? deadline, deadline) } }
         consider(nextClaimRetry)
+        consider(removalDeadline)
         consider(orphaned.nextDeadline)
         return next
     }
@@ -176,15 +180,22 @@ final class LocalAddresses {
     func expireOrphanedAddresses(at now: Instant) -> Bool { orphaned.expire(at: now) }
 
     /// Records the held addresses that another program has removed.
-    func recordRemovals(_ changes: [NetworkChange]) {
+    func recordRemovals(_ changes: [NetworkChange], at now: Instant) {
         for case .addressRemoved(let ip, let index, let port) in changes where held[ip]?.interface == index {
             // Skip addresses whose claim is still pending, and those that have been added again since.
             guard held[ip]?.pendingSince == nil, !changes.leavesAssigned(ip, on: index) else { continue }
             // Look up the process name now, because a short-lived program is about to exit.
             externallyRemoved.append(
                 RemovedAddress(
-                    binding: AddressBinding(ip: ip, interface: index), removedBy: NetlinkSender.describe(portID: port)))
+                    binding: AddressBinding(ip: ip, interface: index), removedBy: NetlinkSender.describe(portID: port),
+                    removedAt: now))
         }
+    }
+
+    /// Reports the removed addresses if the listing that they wait for is overdue. Otherwise a node whose network thread
+    /// is blocked would stay the leader without its address.
+    func reportOverdueRemovals(at now: Instant) {
+        if let removalDeadline, removalDeadline <= now { reportRemovedAddresses(at: now) }
     }
 
     /// Tells the node which of its addresses another program has removed, so that it restores them.
@@ -203,6 +214,7 @@ private struct RemovedAddress: Sendable {
     let binding: AddressBinding
     /// The name of that program, if known.
     let removedBy: String?
+    let removedAt: Instant
 }
 
 extension [NetworkChange] {

@@ -160,7 +160,7 @@ extension NodeLoop {
     /// Reads the kernel's notifications of link and address changes.
     func handleNetworkChanges(at now: Instant) {
         let changes = monitor.drain()
-        addresses.recordRemovals(changes)
+        addresses.recordRemovals(changes, at: now)
         // Refresh before reporting: the kernel itself removes the IPv6 addresses of an interface that goes down, which
         // isn't another program's doing.
         if changes.contains(where: requiresRefresh) {

@@ -232,6 +232,7 @@ final class NodeLoop {
             health.update(at: now)
         }
         if addresses.retryFailedClaims(at: now) { health.update(at: now) }
+        addresses.reportOverdueRemovals(at: now)
         addresses.expirePendingClaims(at: now) { health.update(at: now) }
         if conflicts.advance(at: now) { health.update(at: now) }
         lifelineHandler.advance(at: now)
