@@ -44,6 +44,13 @@ struct FolderChangeDebouncerTests {
         #expect(try finish(from: 36) == nil)
     }
 
+    @Test("a copy that ends between the import and the first scan is detected")
+    mutating func copiedEarly() throws {
+        watch = FolderChangeDebouncer(baseline: try SiteScan(of: folder.path))
+        try write("my own page", to: "index.html")
+        #expect(try finish(from: 0) == 15)
+    }
+
     @Test("a file that rsync is still copying is waited for, but not for ever")
     mutating func rsync() throws {
         _ = watch.recordScan(try SiteScan(of: folder.path), at: .zero)

@@ -5,7 +5,7 @@ internal import Wire
 ///
 /// A copy counts as complete after a quiet period without changes.
 struct FolderChangeDebouncer {
-    /// The folder's state at the first scan or the last detected copy.
+    /// The folder's state before the last import, or at the last detected copy.
     private var baseline: SiteScan?
     private var lastScan: SiteScan?
     private var lastChangeAt = Instant.zero
@@ -17,12 +17,15 @@ struct FolderChangeDebouncer {
     static let partialFileQuietPeriod = Duration.seconds(600)
     private static let minScanInterval = Duration.seconds(5)
 
+    /// `baseline` is a scan from before the last import, so that a copy during that import is detected. Without one,
+    /// the first scan is the baseline.
+    init(baseline: SiteScan? = nil) { self.baseline = baseline }
+
     /// Records a scan that took `duration`. Returns true, once per change, when the folder has new contents and the
     /// quiet period has passed.
     mutating func recordScan(_ scan: SiteScan, after duration: Duration = .zero, at now: Instant) -> Bool {
         scanDuration = duration
         guard scan == lastScan else {
-            // The first scan only sets the baseline.
             baseline = baseline ?? scan
             (lastScan, lastChangeAt) = (scan, now)
             return false

@@ -123,9 +123,11 @@ final class FolderPublisher: Service {
                 // A user's request is retried until it succeeds.
                 isUserRequest = pending.isUserRequest || isUserRequest && retry != nil
                 if pending.needsImport || retry != nil {
-                    retry = importIfNeeded(
+                    let scan: FolderImportRetry.Snapshot?
+                    (retry, scan) = importIfNeeded(
                         pending.directory, needsImport: pending.needsImport, isUserRequest: isUserRequest, retry)
-                    debouncer = retry == nil && importer.servesWelcomePage ? debouncer ?? FolderChangeDebouncer() : nil
+                    let isWatching = retry == nil && importer.servesWelcomePage
+                    debouncer = isWatching ? debouncer ?? FolderChangeDebouncer(baseline: try? scan?.scan.get()) : nil
                 }
                 inbox.withLock { $0.isPublishing = false }
                 if let current = debouncer { (debouncer, retry) = checkForNewSite(pending.directory, current) }
@@ -138,23 +140,25 @@ final class FolderPublisher: Service {
     }
 
     /// Imports the directory if that was requested or a retry is due.
-    /// - Returns: The retry state; nil if the import was complete, or if it failed while an earlier release is still
-    ///   served. In that case the user has to ask again.
+    /// - Returns: The retry state, and the scan from before the import if one was made. The retry state is nil if the
+    ///   import was complete, or if it failed while an earlier release is still served. In that case the user has to
+    ///   ask again.
     private func importIfNeeded(
         _ directory: String, needsImport: Bool, isUserRequest: Bool, _ retry: FolderImportRetry?
-    ) -> FolderImportRetry? {
-        guard isUserRequest || !releaseManager.isPublished else { return nil }
+    ) -> (FolderImportRetry?, FolderImportRetry.Snapshot?) {
+        guard isUserRequest || !releaseManager.isPublished else { return (nil, nil) }
         let isServing = daemonState.snapshot.site != nil
         guard !isServing || retry != nil else {
-            return importer.importFolder(directory, isUserRequest: isUserRequest, given: nil)
+            let baseline = importer.servesWelcomePage ? importer.scan(at: directory) : nil
+            return (importer.importFolder(directory, isUserRequest: isUserRequest, given: nil), baseline)
         }
         // Scan first, so that nothing is written for an invalid site and no change during the import is missed.
         var snapshot = importer.scan(at: directory)
         if !needsImport, let retry {
-            guard retry.shouldRetry(given: snapshot, at: MonotonicClock.now()) else { return retry }
-            guard isServing || waitForCopy(to: directory, &snapshot) else { return retry }
+            guard retry.shouldRetry(given: snapshot, at: MonotonicClock.now()) else { return (retry, nil) }
+            guard isServing || waitForCopy(to: directory, &snapshot) else { return (retry, nil) }
         }
-        return importer.importFolder(directory, isUserRequest: isUserRequest, given: snapshot, after: retry)
+        return (importer.importFolder(directory, isUserRequest: isUserRequest, given: snapshot, after: retry), snapshot)
     }
 
     /// Imports a site that has been copied into the folder of a cluster without a site. Returns the debouncer (nil to
