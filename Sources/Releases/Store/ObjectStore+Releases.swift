@@ -18,8 +18,13 @@ extension ObjectStore {
         return manifest.id
     }
 
-    /// Loads a release's manifest and verifies it against the release ID.
+    /// Loads a release's manifest and verifies it against the release ID. For a ``SharedManifest``, the file is only
+    /// verified.
     public func manifest(_ id: ReleaseID) throws(StoreError) -> Manifest {
+        if let shared = directory.sharedManifests.withLock({ $0[id] }) {
+            try verifyManifest(id)
+            return shared
+        }
         guard let text = try directory.read("releases/\(id)", limit: UInt64(Manifest.maximumEncodedBytes)) else {
             throw .releaseMissing(id)
         }

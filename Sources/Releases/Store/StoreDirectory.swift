@@ -27,6 +27,8 @@ final class StoreDirectory: Sendable {
     let pinnedReleases = Mutex<Set<ReleaseID>>([])
     /// The releases of each `ReleaseHold`.
     let heldReleases = Mutex<[ObjectIdentifier: Set<ReleaseID>]>([:])
+    /// The manifests that need not be loaded again.
+    let sharedManifests = Mutex(SharedManifestRegistry())
     /// Objects that garbage collection must keep although no release references them yet.
     let pinnedObjects = PinnedObjects()
     /// The hash prefixes of the last import's files that turned out not to compress. The next import doesn't try them again.

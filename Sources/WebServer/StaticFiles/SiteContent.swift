@@ -24,6 +24,7 @@ final class SiteContent: Sendable {
     let index: SiteIndex
     let redirects: RedirectRules
     let headers: HeaderRules
+    private let shared: SharedManifest
     private let smallFiles: SmallFileCache
     private let fileCache = PreparedFileCache()
     private let memoryQuota: MemoryQuota
@@ -46,6 +47,7 @@ final class SiteContent: Sendable {
         release = manifest.id
         self.isDraft = isDraft
         index = SiteIndex(manifest)
+        shared = SharedManifest(manifest, in: store)
         // Missing rule files are never tolerated, because protected pages would become public.
         redirects = RedirectRules(try store.readRulesFile("_redirects", of: manifest))
         headers = HeaderRules(try store.readRulesFile("_headers", of: manifest))
@@ -66,7 +68,7 @@ final class SiteContent: Sendable {
     private init(indexOf content: SiteContent) {
         (release, index, store) = (content.release, content.index, content.store)
         (sentFiles, corruptionReporter, isDraft) = (content.sentFiles, content.corruptionReporter, content.isDraft)
-        (redirects, headers) = (content.redirects, content.headers)
+        (redirects, headers, shared) = (content.redirects, content.headers, content.shared)
         smallFiles = SmallFileCache()
         (memoryQuota, maxCachedFileSize) = (MemoryQuota(0), 0)
     }
