@@ -76,6 +76,13 @@ public struct Manifest: Sendable, Equatable {
     /// Whether the site has a top-level index page.
     public var hasIndexPage: Bool { SiteImporter.indexPageNames.contains { files[$0] != nil } }
 
+    /// Returns a manifest of the entries, including compressed variants, whose paths satisfy `isIncluded`.
+    public func filter(_ isIncluded: (String) -> Bool) throws(ManifestError) -> Manifest {
+        var builder = ManifestBuilder()
+        for entry in entries where isIncluded(entry.path) { try builder.append(entry) }
+        return try builder.finish()
+    }
+
     /// Whether both have the same files.
     public static func == (left: Manifest, right: Manifest) -> Bool { left.encoded == right.encoded }
 }

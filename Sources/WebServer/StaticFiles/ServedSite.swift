@@ -157,6 +157,10 @@ public final class ServedSite: Sendable {
         for _ in 0..<Self.maxWaitMilliseconds where replaced != nil && !isKnownUniquelyReferenced(&replaced) {
             usleep(1000)
         }
+        // Only the hashed files of the previous release are served, so the rest of its manifest can be freed.
+        guard let reduced = replaced?.withHashedFilesOnly() else { return }
+        storage.withLock { if $0.previous?.content.release == reduced.release { $0.previous?.content = reduced } }
+        withExtendedLifetime(replaced) {}
     }
 
     /// How long `replaceState(with:)` waits for event loops to stop using the replaced release.

@@ -36,6 +36,8 @@ final class SiteContent: Sendable {
     /// Uncached files up to this size are verified before they are first sent, which takes a millisecond or two. Larger
     /// ones are reported for verification in the background.
     private static let maxInlineVerifySize: UInt64 = 64 << 10
+    /// A manifest with this many entries takes about 2 MB.
+    static let minEntriesToReduce = 20_000
 
     /// Loads the rules and preloads the small files. Call ``checkComplete(_:in:)`` first, unless
     /// `allowsMissingObjects` is set: then the first missing object is reported as broken, and loading continues.
@@ -64,17 +66,30 @@ final class SiteContent: Sendable {
         sentFiles = SentFileSet(count: manifest.files.count)
     }
 
-    /// Copies the index and the rules of `content` without its cached files.
-    private init(indexOf content: SiteContent) {
-        (release, index, store) = (content.release, content.index, content.store)
-        (sentFiles, corruptionReporter, isDraft) = (content.sentFiles, content.corruptionReporter, content.isDraft)
-        (redirects, headers, shared) = (content.redirects, content.headers, content.shared)
+    /// Copies the rules of `content`, without its cached files.
+    private init(rulesOf content: SiteContent, _ shared: SharedManifest, _ index: SiteIndex, _ sentFiles: SentFileSet) {
+        (self.shared, self.index, self.sentFiles) = (shared, index, sentFiles)
+        (release, store) = (content.release, content.store)
+        (corruptionReporter, isDraft) = (content.corruptionReporter, content.isDraft)
+        (redirects, headers) = (content.redirects, content.headers)
         smallFiles = SmallFileCache()
         (memoryQuota, maxCachedFileSize) = (MemoryQuota(0), 0)
     }
 
-    /// A copy without cached files, kept after another release is activated.
-    var withoutCaches: SiteContent { SiteContent(indexOf: self) }
+    /// A copy without cached files.
+    var withoutCaches: SiteContent { SiteContent(rulesOf: self, shared, index, sentFiles) }
+
+    /// Returns a copy that has only the files with hashed names, and no cached files. Returns nil if that would save
+    /// little memory: the manifest is small, or most names are hashed.
+    func withHashedFilesOnly() -> SiteContent? {
+        let entries = shared.manifest.entries
+        guard entries.count >= Self.minEntriesToReduce,
+            entries.count(where: { HashedFileName.mayContainHash(in: $0.path) }) <= entries.count / 2,
+            let hashed = try? shared.manifest.filter(HashedFileName.mayContainHash)
+        else { return nil }
+        return SiteContent(
+            rulesOf: self, SharedManifest(hashed, in: store), SiteIndex(hashed), SentFileSet(count: hashed.files.count))
+    }
 
     /// Throws unless the store has every object of the release, which must never be served in part.
     static func checkComplete(_ manifest: Manifest, in store: ObjectStore) throws(StoreError) {

@@ -15,6 +15,26 @@ struct NeighbourTests {
         ])
     func names(_ path: String, _ isHashed: Bool) { #expect(HashedFileName.mayContainHash(in: path) == isHashed) }
 
+    @Test("of a large previous release, only the hashed files stay in memory")
+    func large() throws {
+        var template = Array("/tmp/bramble-web-XXXXXX".utf8CString)
+        guard mkdtemp(&template) != nil else { throw Unexpected() }
+        let directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        defer { removeTree(directory) }
+        let store = try ObjectStore(directory: directory)
+        let object = try store.put([1])
+        func release(_ paths: [String]) throws -> Manifest {
+            try Manifest(entries: paths.map { Manifest.Entry(path: $0, object: object, size: 1) })
+        }
+        let old = try release(["app.11111aaa.js"] + (0..<SiteContent.minEntriesToReduce).map { "\(100_000 + $0)" })
+        let site = ServedSite()
+        try site.activate(old, from: store)
+        try site.activate(release(["index.html"]), from: store)
+        let content = try #require(try site.fileInAdjacentRelease(at: "/app.11111aaa.js")).content
+        #expect(content.release == old.id)
+        #expect(content.index.files.count == 1)
+    }
+
     @Test("parts with a hash in their names are there before the change and after it; others are of one release only")
     func parts() throws {
         var template = Array("/tmp/bramble-web-XXXXXX".utf8CString)
