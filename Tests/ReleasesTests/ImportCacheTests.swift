@@ -30,6 +30,15 @@ struct ImportCacheTests {
         #expect(recorder.count(of: .create) == 0)
     }
 
+    @Test("a cache that is written in several chunks is complete")
+    func large() throws {
+        let store = try store()
+        for number in 0..<1500 { directory.write("site/\(number).html", "same") }
+        for expected in [1500, 0] {
+            #expect(try SiteImporter.importLocked(at: directory["site"], into: store, now: later).filesRead == expected)
+        }
+    }
+
     @Test("a file that was just written is read again: its next change might not show")
     func fresh() throws {
         let store = try store()

@@ -57,6 +57,8 @@ struct ImportCache: Sendable {
     private static let header = Array("bramble-import-cache 2\n".utf8)
     /// The maximum number of unsorted new records, which every lookup scans linearly.
     private static let maxUnsortedRecords = 1024
+    /// The file is written in chunks of this size, because a large site's cache takes 5 MB.
+    private static let writeChunkBytes = 32 << 10
 
     /// The records saved by the last import, sorted by key.
     private var savedRecords: [Record]
@@ -108,7 +110,16 @@ struct ImportCache: Sendable {
     /// Writes the cache file, without the records that this import did not use.
     mutating func save(to store: ObjectStore, _ name: Name = .siteFolder) throws(StoreError) {
         sort()
-        try store.directory.writeAtomically(name.rawValue, in: ".", with: encoded)
+        try store.directory.writeAtomically(name.rawValue, in: ".") { [self] file throws(StoreError) in
+            var chunk = Self.header
+            try forEachKeptRecord { record throws(StoreError) in
+                withUnsafeBytes(of: record) { chunk.append(contentsOf: $0) }
+                guard chunk.count >= Self.writeChunkBytes else { return }
+                try store.directory.write(chunk, to: file)
+                chunk.removeAll(keepingCapacity: true)
+            }
+            try store.directory.write(chunk, to: file)
+        }
     }
 
     private mutating func sort() {
@@ -116,19 +127,14 @@ struct ImportCache: Sendable {
         sortedCount = newRecords.count
     }
 
-    /// The cache file's content: the new records merged with the saved records that were used.
-    private var encoded: [UInt8] {
-        let size = MemoryLayout<Record>.stride
-        var text = Self.header
-        text.reserveCapacity(text.count + (newRecords.count + savedRecords.count) * size)
+    /// Visits the new records and the saved records that were used, in key order.
+    private func forEachKeptRecord(_ visit: (Record) throws(StoreError) -> Void) throws(StoreError) {
         var rest = newRecords[...]
-        func append(_ record: Record) { withUnsafeBytes(of: record) { text.append(contentsOf: $0) } }
         for (record, isUsed) in zip(savedRecords, isUsed) where isUsed {
-            while let first = rest.first, first.key < record.key { append(rest.removeFirst()) }
-            if rest.first?.key != record.key { append(record) }
+            while let first = rest.first, first.key < record.key { try visit(rest.removeFirst()) }
+            if rest.first?.key != record.key { try visit(record) }
         }
-        rest.forEach(append)
-        return text
+        for record in rest { try visit(record) }
     }
 
     private static func index(of key: UInt128, in records: [Record], count: Int) -> Int? {

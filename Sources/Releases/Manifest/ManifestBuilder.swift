@@ -10,6 +10,8 @@ struct ManifestBuilder {
 
     /// An upper bound for the length of the header line.
     private static let maxHeaderLength = 64
+    /// The size up to which the buffer grows in small steps.
+    private static let maxCopiedBytes = 2 << 20
 
     /// The number of files added so far.
     var count: Int { lineOffsets.count }
@@ -42,10 +44,13 @@ struct ManifestBuilder {
         return Manifest(Manifest.Entries(text: text, lineOffsets: lineOffsets))
     }
 
-    /// Grows the buffer by an eighth instead of letting the array double, because the daemon's memory is locked.
+    /// Grows the buffer by an eighth instead of letting the array double, because the daemon's memory is locked. A large
+    /// buffer gets the max capacity at once: untouched pages aren't resident, but a copy would briefly double the text.
     private mutating func ensureCapacity(for bytes: Int) {
         let needed = text.count + bytes + Self.maxHeaderLength
-        if needed > text.capacity { text.reserveCapacity(max(needed + needed / 8, 4096)) }
+        guard needed > text.capacity else { return }
+        let minCapacity = needed > Self.maxCopiedBytes ? Manifest.maximumEncodedBytes : 4096
+        text.reserveCapacity(max(needed + needed / 8, minCapacity))
     }
 
     private mutating func sort() throws(ManifestError) {

@@ -173,6 +173,12 @@ extension StoreDirectory {
         _ = try withStoreError("write", file.name) { try FileDescriptor(rawValue: file.descriptor.fd).writeAll(bytes) }
     }
 
+    func write(_ bytes: [UInt8], to file: borrowing TemporaryFile) throws(StoreError) {
+        try bytes.withUnsafeBufferPointer { bytes throws(StoreError) in
+            try write(UnsafeRawBufferPointer(bytes), to: file)
+        }
+    }
+
     /// Writes at `offset`, for files whose parts arrive in any order.
     func write(_ bytes: UnsafeRawBufferPointer, to file: borrowing TemporaryFile, at offset: UInt64) throws(StoreError)
     {
@@ -230,11 +236,16 @@ extension StoreDirectory {
 
     /// Creates or replaces a file atomically and durably.
     func writeAtomically(_ name: String, in directory: String, with bytes: [UInt8]) throws(StoreError) {
+        try writeAtomically(name, in: directory) { file throws(StoreError) in try write(bytes, to: file) }
+    }
+
+    /// Creates or replaces a file atomically and durably. `fill` writes its content.
+    func writeAtomically(
+        _ name: String, in directory: String, fill: (borrowing TemporaryFile) throws(StoreError) -> Void
+    ) throws(StoreError) {
         let file = try createTemporary()
         do throws(StoreError) {
-            try bytes.withUnsafeBufferPointer { bytes throws(StoreError) in
-                try write(UnsafeRawBufferPointer(bytes), to: file)
-            }
+            try fill(file)
             try sync(file.name)
             try rename(file.name, to: name)
         } catch {
