@@ -145,7 +145,7 @@ final class FolderPublisher: Service {
     ///   ask again.
     private func importIfNeeded(
         _ directory: String, needsImport: Bool, isUserRequest: Bool, _ retry: FolderImportRetry?
-    ) -> (FolderImportRetry?, FolderImportRetry.Snapshot?) {
+    ) -> (retry: FolderImportRetry?, scan: FolderImportRetry.Snapshot?) {
         guard isUserRequest || !releaseManager.isPublished else { return (nil, nil) }
         let isServing = daemonState.snapshot.site != nil
         guard !isServing || retry != nil else {
