@@ -5,6 +5,7 @@ import time
 
 import pytest
 from links import connections, entries, sees, stored_files, wait_linked, wait_unlinked
+from namespace import ip
 
 pytestmark = pytest.mark.homes
 NAME = "home.example.org"
@@ -46,6 +47,28 @@ def test_the_link_survives_the_loss_of_each_worker_and_the_role_stays_with_the_n
         place.wait_settled()
         internet.stays_true(lambda place=place, worker=worker: place.worker() is worker, "the worker stays", 3)
         assert connections(parents) == link
+
+
+def test_a_worker_that_was_unplugged_does_not_leave_the_link_reported_as_down(internet):
+    # The home dials, so the next worker links within the grace period, and the unplugged one has the latest write.
+    home, parents = internet.add_home("home", nodes=3, cgnat=True), internet.add_home("parents", nodes=1)
+    internet.start()
+    internet.link(parents, home)
+    wait_linked(home, parents)
+    old = home.worker()
+    home.pull(old)
+    internet.wait_until(lambda: entries(old)["parents"].get("problem"), "the old worker reports the link as down", 120)
+    others = [node for node in home.nodes if node is not old]
+    internet.wait_until(lambda: any('"parents" is up' in node.log() for node in others), "another has the link", 120)
+    if any('"parents" is down' in node.log() for node in others):
+        pytest.skip("the machine is too busy: the next worker didn't link within the grace period")
+    # Otherwise it may dial before it hears of its successor, and correct the record itself.
+    ip("route", "add", "unreachable", parents.public_address, inside=old.namespace)
+    home.replug(old)
+    home.wait_settled()
+    wait_linked(home, parents, timeout=60)
+    latest = home.json("events", "--kind", "home")["events"][0]
+    assert latest["text"] == 'The link to the home "parents" is up.'
 
 
 def test_every_node_relays_to_the_worker_past_private_pages_apps_and_redirects_and_without_a_site(internet):

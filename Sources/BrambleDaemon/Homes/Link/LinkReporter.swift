@@ -6,7 +6,7 @@ internal import NodeCore
 internal import Synchronization
 internal import Wire
 
-/// Reports the state of the link to one home in the log and in its shared record. It writes only when something changes.
+/// Reports the state of the link to one home in the log and in its shared record. It writes only when the record differs.
 final class LinkReporter: Sendable {
     private let context: LinkContext
     private let home: HomeID
@@ -17,6 +17,8 @@ final class LinkReporter: Sendable {
     private static let gracePeriod = Duration.seconds(3)
     /// The minimum time between two writes of the reason during one outage. Failures often alternate.
     private static let problemInterval = Duration.seconds(600)
+    /// How often the record is compared with the state of the link.
+    private static let reconcileInterval = Duration.seconds(5)
 
     init(_ context: LinkContext, home: HomeID) { (self.context, self.home) = (context, home) }
 
@@ -53,19 +55,14 @@ final class LinkReporter: Sendable {
             if isReachable || record?.isReachable != false {
                 context.logger.notice("the link to the home \"\(name)\" is \(isReachable ? "up" : "down")")
             }
-            if (record?.isReachable == true) != isReachable {
-                let text = "The link to the home \"\(name)\" is \(isReachable ? "up" : "down")."
-                context.daemonState.events.record(.home, text, level: isReachable ? .info : .warning)
-            }
+            if (record?.isReachable == true) != isReachable { recordEvent(isReachable: isReachable, homeName: name) }
             update { record in
                 guard record.isReachable != isReachable || record.since == 0 else { return }
                 (record.isReachable, record.since, record.problem) = (isReachable, time, "")
             }
-            guard !isReachable else { return }
-            for await text in problem.values() where !text.isEmpty {
-                context.logger.notice("the home \"\(name)\" can't be reached. \(text)")
-                update { if !$0.isReachable { $0.problem = text } }
-                guard await sleepUnlessCancelled(Self.problemInterval) else { return }
+            await withDiscardingTaskGroup { group in
+                if !isReachable { group.addTask { await self.reportProblems(homeName: name) } }
+                await reconcileRecord(isReachable: isReachable, since: time, homeName: name)
             }
         }
         context.links.reportedAddresses.update { $0[home] = nil }
@@ -83,6 +80,31 @@ final class LinkReporter: Sendable {
                     replica.write(nil, to: key)
                 }
             })
+    }
+
+    /// Reports why the link is down, until the task is cancelled.
+    private func reportProblems(homeName name: String) async {
+        for await text in problem.values() where !text.isEmpty {
+            context.logger.notice("the home \"\(name)\" can't be reached. \(text)")
+            update { if !$0.isReachable { $0.problem = text } }
+            guard await sleepUnlessCancelled(Self.problemInterval) else { return }
+        }
+    }
+
+    /// Rewrites the record whenever it contradicts the link, until the task is cancelled. A former worker keeps writing
+    /// while it is partitioned from the cluster, and its version can win when it rejoins.
+    private func reconcileRecord(isReachable: Bool, since time: UInt64, homeName: String) async {
+        while await sleepUnlessCancelled(Self.reconcileInterval) {
+            guard record?.isReachable == !isReachable else { continue }
+            recordEvent(isReachable: isReachable, homeName: homeName)
+            let text = isReachable ? "" : problem.value
+            update { ($0.isReachable, $0.since, $0.problem) = (isReachable, time, text) }
+        }
+    }
+
+    private func recordEvent(isReachable: Bool, homeName: String) {
+        let text = "The link to the home \"\(homeName)\" is \(isReachable ? "up" : "down")."
+        context.daemonState.events.record(.home, text, level: isReachable ? .info : .warning)
     }
 
     private func publish(_ addresses: [HomeAddress]) {
