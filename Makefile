@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-instructions bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -236,6 +236,9 @@ bench-failover-stress: setup-bench $(MEASURED) ## false take-overs on a saturate
 
 bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd, Caddy and h2o, 20 minutes (ROUNDS=2 ONLY=HTTPS)
 	@exec $(BENCH) Tests/Lab/bench_web.py $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only "$(ONLY)")
+
+bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers, an idle node and a takeover, six minutes (ONLY="web apps idle takeover")
+	@exec $(BENCH) Tests/Lab/bench_profile.py $(if $(ONLY),--only $(ONLY))
 
 bench-instructions: setup-bench ## instructions per request of the build for a Pi, and its choice of cipher, by emulation
 	@$(MAKE) --no-print-directory cross ARCH=arm64

@@ -1,0 +1,56 @@
+"""Times the steps of a takeover after SIGKILL, from the frames that enter the lab's switch."""
+
+import signal
+import socket
+import struct
+import time
+
+from lab import FLOATING, PORT, Lab
+from namespace import socket_in
+from wire import ETH_P_ALL, IPV4
+
+from bench.children import HarnessError
+
+ARP, FIN, RST = 0x0806, 1, 4
+SO_TIMESTAMPNS = 35
+STEPS = ("the lifeline closes", "the reconnect is refused", "the address is announced")
+TIMEOUT = 10
+
+
+def step_of(frame: bytes, victim: str) -> str | None:
+    """The step that an Ethernet frame shows, if any. `victim` is the killed node's own IPv4 address."""
+    kind = int.from_bytes(frame[12:14], "big")
+    if kind == ARP and frame[28:32] == frame[38:42] == socket.inet_aton(FLOATING):
+        return STEPS[2]
+    if kind != IPV4 or frame[23] != socket.IPPROTO_TCP or frame[26:30] != socket.inet_aton(victim):
+        return None
+    port, sequence, flags = struct.unpack_from("!H2xI5xB", frame, 14 + (frame[14] & 15) * 4)
+    if port != PORT or not flags & (FIN | RST):
+        return None
+    # The reset that answers a SYN has sequence number 0 (RFC 9293, 3.10.7.1).
+    return STEPS[1] if flags & RST and sequence == 0 else STEPS[0]
+
+
+def trace(lab: Lab) -> dict[str, float]:
+    """Kills and restarts the leader. Returns the milliseconds from the signal to each step that was seen."""
+    leader, times = lab.wait_settled(), {}
+    # Let the lifelines connect, and the leader finish its own announcements.
+    time.sleep(3)
+    with socket_in(lab.switch, socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ALL)) as capture:
+        capture.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
+        capture.settimeout(TIMEOUT)
+        killed = time.time_ns()
+        leader.signal(signal.SIGKILL)
+        while STEPS[2] not in times:
+            frame, control, _, (port, _, direction, *_) = capture.recvmsg(128, socket.CMSG_SPACE(16))
+            seconds, nanoseconds = struct.unpack("qq", control[0][2])
+            elapsed = (seconds * 10**9 + nanoseconds - killed) / 1e6
+            if elapsed > 1000 * TIMEOUT:
+                raise HarnessError(f"no node announced the address\n{lab.describe()}")
+            step = step_of(frame, leader.address)
+            is_stale = step == STEPS[2] and port == leader.name
+            if step and not is_stale and port != "br0" and direction != socket.PACKET_OUTGOING:
+                times.setdefault(step, elapsed)
+    leader.kill()
+    leader.start(write=False)
+    return times
