@@ -13,6 +13,7 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 
 from bench import table
 from bench.asker import Asker
@@ -29,6 +30,8 @@ from switches import switch
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "publish.json")
 RSYNC = "[site]\npath = {path}\nread only = false\nuse chroot = false\nuid = 0\ngid = 0\n"
+# Hides the SHA extensions of an x86 processor from BoringSSL. A Pi 4 has none.
+WITHOUT_SHA = {"OPENSSL_ia32cap": "~0:~0x20000000"}
 
 
 def publish(node: Node, folder: str) -> None:
@@ -147,10 +150,25 @@ def changes_under_load(changes: int) -> list[Row]:
     return [Row(f"failed of {requests} requests, {changes} changes", "", [Figure(len(problems)), NONE], 0)]
 
 
-def visitors_while_compressing(files: int) -> list[Row]:
-    """How long a node takes to answer 200 requests a second while it publishes a text site, and while it is idle."""
+def latency_during(lab: Links, title: str, work: Callable[[], None]) -> list[Row]:
+    """How long a node takes to answer 200 requests a second while `work` runs."""
+    os.sync()
+    with Asker(lab.client, FLOATING, 80, 5, patience=10) as asker:
+        lab.wait_until(lambda: asker.last()[1], "the first request is answered")
+        work()
+        answers = asker.drain()
+    if answers.failures:
+        raise HarnessError(f"requests failed while {title}: {answers.failures}")
+    taken = [(end - start) / 1000 for start, end in zip(answers.started, answers.ended)]
+    percentiles = statistics.quantiles(taken, n=100)
+    return [Row(f"a request, {title}, p{rank}", "µs", [Figure(percentiles[rank - 1]), NONE]) for rank in (50, 99)]
+
+
+def visitors_while_publishing(files: int) -> list[Row]:
+    """The latency of a node that is idle, compresses a text site, and hashes videos without SHA instructions."""
     with Links(1) as lab:
-        lab.start()
+        node = lab.nodes[0]
+        node.start(environment=WITHOUT_SHA)
         lab.wait_formed()
         folder, noise = f"{lab.directory}/public", random.Random(1)
         make_site(folder, 3, 0)
@@ -158,19 +176,13 @@ def visitors_while_compressing(files: int) -> list[Row]:
         for number in range(files):
             with open(f"{folder}/{number}.html", "w", encoding="ascii") as file:
                 file.write(" ".join(noise.choices(words, k=5000)))
-        os.sync()
-        rows = []
-        for title, work in ("idle", lambda: time.sleep(10)), ("publishing", lambda: publish(lab.nodes[0], folder)):
-            with Asker(lab.client, FLOATING, 80, 5, patience=10) as asker:
-                lab.wait_until(lambda asker=asker: asker.last()[1], "the first request is answered")
-                work()
-                answers = asker.drain()
-            if answers.failures:
-                raise HarnessError(f"requests failed while {title}: {answers.failures}")
-            taken = [(end - start) / 1000 for start, end in zip(answers.started, answers.ended)]
-            percentiles = statistics.quantiles(taken, n=100)
-            rows += [Row(f"a request, {title}, p{rank}", "µs", [Figure(percentiles[rank - 1]), NONE]) for rank in (50, 99)]
-        return rows
+        rows = latency_during(lab, "idle", lambda: time.sleep(10))
+        rows += latency_during(lab, "compressing", lambda: publish(node, folder))
+        # Identical sparse files: each is hashed, but only one is stored, so the disk isn't the limit.
+        for number in range(files // 10):
+            with open(f"{folder}/{number}.mp4", "wb") as file:
+                file.truncate(10_000_000)
+        return rows + latency_during(lab, "hashing", lambda: publish(node, folder))
 
 
 def first_on(nodes: int, files: int, size: int) -> float:
@@ -207,7 +219,7 @@ def main() -> int:
     try:
         rows = compare(options.files, options.size)
         rows += changes_under_load(100)
-        rows += visitors_while_compressing(options.files // 5)
+        rows += visitors_while_publishing(options.files // 5)
         if not options.short:
             three, ten = (first_on(nodes, options.files, options.size) for nodes in (3, 10))
             rows.append(Row("ten nodes instead of three", "times", [Figure(ten / three if three else math.nan), NONE], 1.2))
