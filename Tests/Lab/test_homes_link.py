@@ -67,8 +67,9 @@ def test_a_worker_that_was_unplugged_does_not_leave_the_link_reported_as_down(in
     home.replug(old)
     home.wait_settled()
     wait_linked(home, parents, timeout=60)
-    latest = home.json("events", "--kind", "home")["events"][0]
-    assert latest["text"] == 'The link to the home "parents" is up.'
+    # The new worker records this only when it corrects the record.
+    text = 'The link to the home "parents" is up.'
+    internet.wait_until(lambda: home.json("events", "--kind", "home")["events"][0]["text"] == text, "the event is last")
 
 
 def test_every_node_relays_to_the_worker_past_private_pages_apps_and_redirects_and_without_a_site(internet):
