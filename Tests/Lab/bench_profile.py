@@ -32,17 +32,22 @@ from node import BRAMBLE, PROJECT, Node
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "profile.json")
 MAX_FUNCTIONS = 50
 LOAD_SECONDS, IDLE_SECONDS, TAKEOVERS = 3, 20, 9
+# The daemon evicts its startup code after 15 seconds.
+STARTUP_SECONDS = 16
 DEFAULT_TIMERS = {"floating": {"interval": None}}
 
 
 def profile_request(server: Server, load: bench_web.Load) -> dict:
     """Microseconds per request by category, the server's CPU utilization, and its hottest functions."""
     with ThreadPoolExecutor(1) as pool:
-        sampling = pool.submit(cpu_profile.record, tree(server.pid), LOAD_SECONDS)
+        # Sampling outlasts the load, so that perf's report doesn't compete with it.
+        sampling = pool.submit(cpu_profile.record, tree(server.pid), LOAD_SECONDS + 0.5)
         result = bench_web.measure(server, load, LOAD_SECONDS)
     profile = sampling.result()
     return {
-        "microseconds": {name: result.cost * profile.categories[name] / profile.categories.total() for name in CATEGORIES},
+        "microseconds": {
+            name: result.cost * profile.categories[name] / profile.categories.total() for name in CATEGORIES
+        },
         "busy": result.rate * result.cost / 1e4,
         "functions": percentages(profile.functions, MAX_FUNCTIONS),
     }
@@ -63,11 +68,14 @@ def profile_servers(kinds: list[type[Server]], loads: list[bench_web.Load]) -> d
         for index, kind in enumerate(kinds):
             servers.append(kind(folder, 8000 + 10 * index))
             stack.callback(servers[-1].end)
+        time.sleep(STARTUP_SECONDS)
         for load in loads:
             results[load.name] = {server.name: profile_request(server, load) for server in servers}
             lines = [[f"{load.name}, µs", *CATEGORIES, "% busy"]]
             for name, found in results[load.name].items():
-                lines.append([name, *(f"{cost:.1f}" for cost in found["microseconds"].values()), f"{found['busy']:.0f}"])
+                lines.append(
+                    [name, *(f"{cost:.1f}" for cost in found["microseconds"].values()), f"{found['busy']:.0f}"]
+                )
             print(table.aligned(lines, {0}), end="\n\n", flush=True)
     return results
 
@@ -76,9 +84,13 @@ def resident_memory(pid: int) -> dict[str, float]:
     """Resident megabytes: anonymous memory, clean pages of the executable, and those of other files."""
     sizes: Counter[str] = Counter()
     smaps = Path(f"/proc/{pid}/smaps").read_text("utf-8")
-    for header, resident, anonymous in re.findall(r"([^\n]*)\nSize:.*?Rss: +(\d+).*?Anonymous: +(\d+)", smaps, re.DOTALL):
+    for header, resident, anonymous in re.findall(
+        r"([^\n]*)\nSize:.*?Rss: +(\d+).*?Anonymous: +(\d+)", smaps, re.DOTALL
+    ):
         sizes["anonymous"] += int(anonymous)
-        sizes["executable" if header.endswith(os.path.realpath(BRAMBLE)) else "libraries"] += int(resident) - int(anonymous)
+        sizes["executable" if header.endswith(os.path.realpath(BRAMBLE)) else "libraries"] += int(resident) - int(
+            anonymous
+        )
     return {name: round(size * 1024 / 1e6, 1) for name, size in sizes.items()}
 
 
@@ -113,8 +125,7 @@ def profile_idle() -> dict:
     with Lab(3, DEFAULT_TIMERS) as lab, ThreadPoolExecutor(2) as pool:
         lab.start()
         leader = lab.wait_settled()
-        # The daemon evicts its startup code after 15 seconds.
-        time.sleep(16)
+        time.sleep(STARTUP_SECONDS)
         profiles = pool.map(profile_idle_node, (leader, lab.backups(leader)[0]))
         results = dict(zip(("leader", "backup"), profiles, strict=True))
     for role, found in results.items():

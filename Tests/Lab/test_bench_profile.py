@@ -9,6 +9,7 @@ from bench import cpu_profile, takeover_trace
     [
         ("[kernel.kallsyms]", "[k] chacha_permute", "kernel"),
         ("bramble", "[.] CNIOBoringSSL_aes_gcm_enc_update_vaes_avx2", "crypto"),
+        ("bramble", "[.] fe_mul_impl", "crypto"),
         ("libcrypto.so.3", "[.] 0x0000000000004134", "crypto"),
         ("libc.so.6", "[.] malloc", "libc"),
         ("bramble", "[.] swift_retain", "Swift runtime"),
@@ -30,5 +31,5 @@ def test_the_trace_has_the_steps_of_a_takeover_in_order(lab):
         node.configuration["floating"]["interval"] = "1s"
     lab.start()
     times = takeover_trace.trace(lab)
-    assert tuple(sorted(times, key=times.get)) == takeover_trace.STEPS
-    assert min(times.values()) > 0
+    closed, refused, announced = (times[step] for step in takeover_trace.STEPS)
+    assert 0 < closed < refused < announced

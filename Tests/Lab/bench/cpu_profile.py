@@ -11,7 +11,7 @@ from bench.children import HarnessError
 # The first pattern that matches "object symbol" wins.
 CATEGORIES = {
     "kernel": r"^\[kernel",
-    "crypto": r"^lib(crypto|ssl)\.|BoringSSL|bssl| _?(aes|gcm|chacha|sha\d|ptls)",
+    "crypto": r"^lib(crypto|ssl)\.|BoringSSL|bssl|25519|nistz| _?(aes|gcm|chacha|sha\d|ptls|fiat_|fe4?_|bn_)",
     "libc": r"^(libc\.|ld-|\[vdso)",
     "Swift runtime": r"^libswift| _*swift(_|::)| (bool|void) swift::| \$s[sS]",
     "SwiftNIO": r" \$s\d+_?NIO",

@@ -1,5 +1,6 @@
 """Times the steps of a takeover after SIGKILL, from the frames that enter the lab's switch."""
 
+import contextlib
 import signal
 import socket
 import struct
@@ -34,9 +35,13 @@ def step_of(frame: bytes, victim: str) -> str | None:
 def trace(lab: Lab) -> dict[str, float]:
     """Kills and restarts the leader. Returns the milliseconds from the signal to each step that was seen."""
     leader, times = lab.wait_settled(), {}
-    # Let the lifelines connect, and the leader finish its own announcements.
-    time.sleep(3)
-    with socket_in(lab.switch, socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ALL)) as capture:
+    with contextlib.ExitStack() as stack:
+        # The kernel turns packet timestamps on asynchronously, so an unbound socket requests them in advance.
+        unbound = stack.enter_context(socket_in(lab.switch, socket.AF_INET, socket.SOCK_DGRAM))
+        unbound.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
+        # Let the lifelines connect, and the leader finish its own announcements.
+        time.sleep(3)
+        capture = stack.enter_context(socket_in(lab.switch, socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ALL)))
         capture.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
         capture.settimeout(TIMEOUT)
         killed = time.time_ns()
