@@ -12,8 +12,8 @@ from _pytest.runner import runtestprotocol
 from _pytest.terminal import TerminalReporter
 from bench.weather import Weather, away_in
 
-# Milliseconds: half of what a leader of the lab may be silent for before another takes over.
-STILL = 100
+# Milliseconds: one advertisement interval. A longer stall can cause a takeover.
+STILL = 20
 ATTEMPTS = 3
 # Characters of a failure that are told.
 TAIL = 2000

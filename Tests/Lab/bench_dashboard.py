@@ -47,7 +47,7 @@ WATCH = """([text, appears]) => { window.changed = new Promise(done => {
 def idle_cluster(nodes: int, program: str) -> Iterator[tuple[Lab, Node]]:
     """A cluster that has settled, and its leader."""
     is_small = nodes <= MAX_NODES_WITH_DEFAULTS
-    floating = {"interval": None} if is_small else {"interval": "1s", "share": False}
+    floating = {} if is_small else {"interval": "1s", "share": False}
     with Lab(nodes, {"floating": floating}) as lab:
         lab.poll_interval = 1
         for node in lab.nodes:

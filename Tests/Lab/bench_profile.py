@@ -34,7 +34,6 @@ MAX_FUNCTIONS = 50
 LOAD_SECONDS, IDLE_SECONDS, TAKEOVERS = 3, 20, 9
 # The daemon evicts its startup code after 15 seconds.
 STARTUP_SECONDS = 16
-DEFAULT_TIMERS = {"floating": {"interval": None}}
 
 
 def profile_request(server: Server, load: bench_web.Load) -> dict:
@@ -122,7 +121,7 @@ def profile_idle_node(node: Node) -> dict:
 
 def profile_idle() -> dict:
     """Profiles the leader and a backup of three nodes."""
-    with Lab(3, DEFAULT_TIMERS) as lab, ThreadPoolExecutor(2) as pool:
+    with Lab(3) as lab, ThreadPoolExecutor(2) as pool:
         lab.start()
         leader = lab.wait_settled()
         time.sleep(STARTUP_SECONDS)
@@ -135,7 +134,7 @@ def profile_idle() -> dict:
 
 def profile_takeover() -> dict:
     """The milliseconds from SIGKILL to each step, in each run."""
-    with Lab(3, DEFAULT_TIMERS) as lab:
+    with Lab(3) as lab:
         lab.start()
         traces = [takeover_trace.trace(lab) for _ in range(TAKEOVERS)]
     results = {step: [trace[step] for trace in traces if step in trace] for step in takeover_trace.STEPS}

@@ -120,14 +120,9 @@ class Lab:
                  f"address add fd77::{number}/64 dev eth0 nodad", "link set eth0 up")
 
     def add_node(self, configuration: dict | None = None, site: str | None = None) -> Node:
-        """Adds a node, cabled and not started. A setting that is None is left to its default.
-
-        Advertisements are five times as far apart as by default: where the making and removing of namespaces holds up a
-        whole processor, a tenth of a second is often lost to all that run there.
-        """
+        """Adds a node, cabled and not started. A setting that is None is left to its default."""
         index = len(self.nodes) + 1
-        settings = {"cluster": {"key": self.key}, "floating": {"addresses": [FLOATING], "interval": "100ms"},
-                    "lights": {"output": "off"}}
+        settings = {"cluster": {"key": self.key}, "floating": {"addresses": [FLOATING]}, "lights": {"output": "off"}}
         for table, values in (configuration or {}).items():
             merged = {**settings.get(table, {}), **values}
             settings[table] = {key: value for key, value in merged.items() if value is not None}

@@ -38,7 +38,7 @@ def main() -> int:
     demand("smoke")
     try:
         # With sharing, the one client might not be a visitor of the leader.
-        with Lab(3, {"floating": {"interval": None, "share": False}}, site=SITE) as lab:
+        with Lab(3, {"floating": {"share": False}}, site=SITE) as lab:
             line = smoke(lab)
     except AssertionError as error:
         print(f"smoke: failed: {error}", file=sys.stderr)

@@ -46,8 +46,7 @@ class Soak:
 
     def __init__(self, internet: Internet, seed: int) -> None:
         self.internet, self.random = internet, random.Random(seed)
-        defaults = {"floating": {"interval": None}}
-        self.home, self.parents = internet.add_home("home", 3, defaults), internet.add_home("parents", 1, defaults)
+        self.home, self.parents = internet.add_home("home", 3), internet.add_home("parents", 1)
         self.folder = Path(self.home.directory, "public")
         self.large = self.random.randbytes(5_000_000)
         self.apps = {node.name: programs.Program(node) for node in self.home.nodes}

@@ -63,7 +63,6 @@ def standard():
 
 
 @pytest.mark.alone
-@pytest.mark.max_stall(40)
 def test_a_thousand_slow_visitors_and_all_the_load_there_is_delay_no_advertisement(standard):
     start(standard)
     page = f"http://{FLOATING}/"

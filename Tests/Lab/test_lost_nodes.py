@@ -78,9 +78,8 @@ def test_a_client_that_only_listens_is_reset_and_the_others_are_not(role, addres
 
 
 @pytest.mark.alone
-@pytest.mark.max_stall(40)
 def test_with_default_settings_only_the_lost_nodes_visitors_are_reset():
-    with Lab(3, {"floating": {"interval": None}}) as lab, contextlib.ExitStack() as stack:
+    with Lab(3) as lab, contextlib.ExitStack() as stack:
         lab.start()
         victim = lab.backups(wait_shared(lab))[0]
         wires = []
@@ -166,7 +165,8 @@ def test_a_hung_node_keeps_its_connections_until_its_kernel_is_silent(role):
 
 @pytest.mark.parametrize("address", [FLOATING, FLOATING6])
 def test_a_syn_that_went_to_a_lost_node_is_answered_without_a_retransmission(address):
-    with Lab(3, {**SHARED, "floating": {**SHARED["floating"], "addresses": [address]}}) as lab:
+    # With a long interval, many SYNs go to the lost node, and their round trip stands out even on a busy machine.
+    with Lab(3, {**SHARED, "floating": {**SHARED["floating"], "addresses": [address], "interval": "100ms"}}) as lab:
         lab.start()
         lab.wait_until(lambda: lab.http(address=address).status == 200, "it answers")
         for node in lab.nodes:

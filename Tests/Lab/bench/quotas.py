@@ -81,7 +81,7 @@ def apps(lab: Lab) -> list[subprocess.Popen]:
 
 def measure() -> dict:
     """The medians, with a line that compares them."""
-    with Lab(3, {"floating": {"interval": None}}) as lab, contextlib.ExitStack() as ends:
+    with Lab(3) as lab, contextlib.ExitStack() as ends:
         for process in apps(lab):
             ends.callback(process.wait)
             ends.callback(process.kill)

@@ -70,7 +70,7 @@ def throughput(lab: Lab, is_shared: bool) -> float:
 
 def measure() -> dict:
     """All of it, with a line for each."""
-    with Links(3, {"floating": {"interval": None}}) as lab:
+    with Links(3) as lab:
         content = os.urandom(SIZE)
         for node in lab.nodes:
             with open(f"{node.site_path}/large", "wb") as file:
