@@ -211,7 +211,7 @@ struct Bootstrap {
             // Hooks keep running while the web server drains.
             .named(hooks),
             .named(KeptAliveService(mdns)),
-            .named(KeptAliveService(StartupMemoryCleanup())),
+            .named(KeptAliveService(MemoryCleanup())),
             .named(KeptAliveService(siteSettingsMonitor)),
             .named(web),
             .named(dashboard),

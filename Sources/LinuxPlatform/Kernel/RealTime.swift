@@ -52,7 +52,7 @@ public enum RealTime {
     /// Returns the calling thread to normal scheduling.
     public static func dropPriority() { _ = bramble_set_scheduler(SCHED_OTHER | SCHED_RESET_ON_FORK, 0) }
 
-    private static func lockMemory() -> SystemError? {
+    static func lockMemory() -> SystemError? {
         let operation = "lock memory"
         let advice =
             "Give the service LimitMEMLOCK=infinity or CAP_IPC_LOCK. Without it, advertisements can be late when "
