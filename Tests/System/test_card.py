@@ -92,8 +92,9 @@ def test_memory_of_an_idle_node(three):
     guest = three.guests[0]
     used = {line.split(":")[0]: int(line.split()[1]) for line in guest.run("cat /proc/meminfo").splitlines()}
     # What could be used again at once is not in use.
-    total, daemon = (used["MemTotal"] - used["MemAvailable"]) / 1024, used["Mlocked"] / 1024
-    print(f"in use: {total:.0f} MiB, of which the daemon has locked {daemon:.0f}")
+    total = (used["MemTotal"] - used["MemAvailable"]) / 1024
+    daemon = int(guest.run("grep VmRSS /proc/$(systemctl show -P MainPID bramble)/status").split()[1]) / 1024
+    print(f"in use: {total:.0f} MiB, of which the daemon has {daemon:.0f}")
     assert total - daemon < 90 and 0 < daemon < 55, used
 
 
