@@ -12,8 +12,10 @@ from conformance import SLOW, run, start
 from lab import FLOATING, Lab
 from namespace import socket_in
 
-# Seconds between advertisements, as the lab has it.
-INTERVAL = 0.1
+# Seconds between advertisements, by default.
+INTERVAL = 0.02
+# After this gap, a VRRP backup takes over.
+MAX_GAP = 3 * INTERVAL
 SECONDS = 12
 
 
@@ -77,7 +79,7 @@ def test_a_thousand_slow_visitors_and_all_the_load_there_is_delay_no_advertiseme
         process.wait()
     assert " 0 failed, 0 errored, 0 timeout" in said, said
     assert len(heard.gaps) > SECONDS / INTERVAL / 2
-    assert max(heard.gaps) < 1.5 * INTERVAL
+    assert max(heard.gaps) < MAX_GAP
 
 
 @pytest.mark.alone
@@ -136,4 +138,4 @@ def test_nearly_ten_thousand_slow_downloads_delay_no_advertisement():
             clients.go_on(SECONDS)
             assert lab.nodes[0].status().report["http"]["requests_in_flight"] >= most
     assert len(heard.gaps) > SECONDS / INTERVAL / 2
-    assert max(heard.gaps) < 1.5 * INTERVAL
+    assert max(heard.gaps) < MAX_GAP

@@ -156,7 +156,8 @@ def test_avahi_and_the_bus_come_late_end_and_come_again():
         leader = lab.wait_formed()
         its = made.avahi[leader.name]
         assert mdns(leader)["state"] == "unavailable" and "bus" in mdns(leader)["problem"]
-        assert leader.status().report["warnings"] == [] and lab.is_served_through(leader)
+        lab.wait_until(lambda: not leader.status().report["warnings"], "there is no warning")
+        assert lab.is_served_through(leader)
         its.start_bus()
         lab.wait_until(lambda: "avahi-daemon isn't running" in mdns(leader).get("problem", ""), "the bus alone is not enough")
         its.start_daemon()

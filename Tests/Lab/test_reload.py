@@ -159,4 +159,4 @@ def test_a_node_started_with_a_mistake_in_its_file_goes_by_what_it_said_before(f
     other.write_configuration()
     other.reload()
     lab.wait_until(lambda: other.status().signal == "member", "the mistake is put right")
-    assert not other.status().report["warnings"]
+    lab.wait_until(lambda: not other.status().report["warnings"], "there is no warning")

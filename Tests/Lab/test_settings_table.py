@@ -30,7 +30,6 @@ SECOND = "10.77.0.251"
 # What `Stage` sets. All other settings go back to their defaults after a case.
 USUAL = {
     "floating.addresses": [FLOATING],
-    "floating.interval": "100ms",
     "floating.share_by": "connection",
     "https.issuer": DIRECTORY,
     "lights.output": "off",
