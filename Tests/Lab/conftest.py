@@ -39,7 +39,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "short: a test of homes, the dashboard, deploying or updates that `make test` runs, too")
     config.addinivalue_line("markers", "alone: needs the whole machine; `make test` runs it after the others")
     config.addinivalue_line("markers", "max_stall(ms): a failure is retried if the machine stalled for this long (again.py)")
-    # Whoever wants to see pauses of 20 ms need not look oftener than every 5.
+    # Poll often enough to detect stalls of about 20 ms.
     config.pluginmanager.register(Again(Weather(None, sleep=5 * MILLISECOND)))
 
 
