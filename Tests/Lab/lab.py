@@ -160,6 +160,11 @@ class Lab:
         """The nodes whose kernels have the floating address now."""
         return [node for node in self.nodes if address in self.addresses_on(node)]
 
+    def successor(self, leader: Node) -> Node | None:
+        """The only holder of the floating address, unless that is `leader`."""
+        holders = self.holders()
+        return holders[0] if len(holders) == 1 and holders[0] is not leader else None
+
     # The client
 
     def http(self, path: str = "/", address: str = FLOATING, method: str = "GET", headers: dict[str, str] | None = None,

@@ -182,7 +182,7 @@ def test_under_preempt_who_would_be_back_at_once_does_not_resign(lab, priority):
     assert refused.returncode == 1 and "bramble drain" in refused.stderr and "priority" in refused.stderr
     assert lab.holders() == [lab.nodes[0]]
     assert command(lab.nodes[0], "drain").returncode == 0
-    lab.wait_until(lambda: len(lab.holders()) == 1 and lab.holders() != [lab.nodes[0]], "another leads")
+    lab.wait_until(lambda: lab.successor(lab.nodes[0]), "another leads")
 
 
 def test_who_cannot_be_drained_is_said(formed):

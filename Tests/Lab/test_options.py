@@ -53,7 +53,7 @@ def test_a_leader_that_loses_a_tracked_link_leaves_the_address_to_others(lab):
     lab.start()
     leader = lab.wait_formed()
     cut(leader)
-    lab.wait_until(lambda: len(lab.holders()) == 1 and lab.holders() != [leader], "another one leads")
+    lab.wait_until(lambda: lab.successor(leader), "another one leads")
     assert leader.status().states[FLOATING] == "initialize" and "the tracked interface eth1" in warnings(leader)
     assert lab.http("/", address=leader.address).status == 200, "it serves all the same"
     mend(leader)
@@ -67,7 +67,7 @@ def test_a_weight_lowers_the_priority_and_another_takes_over(lab):
     lab.start()
     leader = lab.wait_formed()
     cut(leader)
-    lab.wait_until(lambda: len(lab.holders()) == 1 and lab.holders() != [leader], "one of a higher priority leads")
+    lab.wait_until(lambda: lab.successor(leader), "one of a higher priority leads")
     assert leader.status().report["floating"][0]["priority"] == 80 and "priority is 20 lower" in warnings(leader)
     mend(leader)
     lab.wait_until(lambda: leader.status().report["floating"][0]["priority"] == 100, "its priority is what it was")

@@ -18,8 +18,8 @@ def test_a_leader_whose_thread_is_stuck_loses_the_address_to_another(formed, thr
     lab, leader = formed
     with StandingStill(leader, thread):
         # Nobody but the node thread has leases renewed, and what can't renew them does not lead.
-        lab.wait_until(lambda: len(lab.holders()) == 1 and lab.holders() != [leader], "another has the address, alone")
-        lab.wait_until(lambda: lab.is_served_through(lab.holders()[0]), "it serves the page")
+        successor = lab.wait_until(lambda: lab.successor(leader), "another has the address, alone")
+        lab.wait_until(lambda: lab.is_served_through(successor), "it serves the page")
     lab.wait_settled()
 
 
