@@ -2,17 +2,17 @@
 
 import contextlib
 import errno
+import fcntl
 import http.client
 import select
 import socket
 import struct
 import subprocess
-import threading
 import time
 
 import pytest
 from lab import FLOATING, Lab
-from namespace import ip, socket_in
+from namespace import firewall, ip, socket_in
 from programs import running
 from test_handover import FLOATING6, active
 from test_services import connected, program, started
@@ -20,6 +20,7 @@ from test_sharing import SHARED, wait_shared
 
 # Seconds after which a connection is in the other nodes' lists, with room for a busy machine.
 LISTED = 3
+SIOCSIFFLAGS = 0x8914
 
 
 def open_at(lab, node, address=FLOATING, place=None, path="/"):
@@ -163,33 +164,40 @@ def test_a_hung_node_keeps_its_connections_until_its_kernel_is_silent(role):
             wait_reset(lab, wire)
 
 
+@pytest.mark.alone
 @pytest.mark.parametrize("address", [FLOATING, FLOATING6])
 def test_a_syn_that_went_to_a_lost_node_is_answered_without_a_retransmission(address):
-    # With a long interval, many SYNs go to the lost node, and their round trip stands out even on a busy machine.
-    with Lab(3, {**SHARED, "floating": {**SHARED["floating"], "addresses": [address], "interval": "100ms"}}) as lab:
+    with Lab(3, {**SHARED, "floating": {**SHARED["floating"], "addresses": [address]}}) as lab:
         lab.start()
         lab.wait_until(lambda: lab.http(address=address).status == 200, "it answers")
         for node in lab.nodes:
             open_at(lab, node, address).close()
-        leader = active(lab, address)
-        victim = lab.backups(leader)[0]
+        # A node's link-local address causes new rules when it becomes usable, and they discard the pending SYNs.
+        lab.wait_until(lambda: not any(ip("-6", "address", "show", "tentative", inside=node.namespace).strip() for node in lab.nodes),
+                       "duplicate address detection has ended")
+        time.sleep(LISTED)
+        victim = lab.backups(active(lab, address))[0]
+        # The victim drops SYNs before it fails, so the test doesn't have to hit the few milliseconds of the detection.
+        firewall(victim, "tcp dport 80 drop")
         family = socket.AF_INET6 if ":" in address else socket.AF_INET
         with contextlib.ExitStack() as stack:
-            wires = [stack.enter_context(socket_in(lab.client, family, socket.SOCK_STREAM)) for _ in range(200)]
-            pull = threading.Thread(target=lab.pull, args=(victim,))
-            pull.start()
-            for wire in wires:
-                wire.setblocking(False)
-                wire.connect_ex((address, 80))
-                time.sleep(0.002)
-            pull.join()
-            lab.wait_until(lambda: len(select.select([], wires, [], 0)[1]) == len(wires), "all connect")
-            # tcpi_rtt and tcpi_total_retrans of struct tcp_info.
-            facts = [struct.unpack("68xI28xI", wire.getsockopt(socket.SOL_TCP, socket.TCP_INFO, 104)) for wire in wires]
-            assert [retransmissions for _, retransmissions in facts] == [0] * len(wires)
-            rescued = [wire for wire, (microseconds, _) in zip(wires, facts, strict=True) if microseconds > 50_000]
-            assert rescued
-            for wire in rescued:
+            switch = stack.enter_context(socket_in(lab.switch, socket.AF_INET, socket.SOCK_DGRAM))
+
+            def unanswered():
+                wires = [stack.enter_context(socket_in(lab.client, family, socket.SOCK_STREAM)) for _ in range(30)]
+                for wire in wires:
+                    wire.setblocking(False)
+                    wire.connect_ex((address, 80))
+                return set(wires) - set(select.select([], wires, [], 0)[1])
+
+            waiting = lab.wait_until(unanswered, "some SYNs go to the victim")
+            # Sets the link down. `lab.pull` starts a process, which can take as long as the retransmission timeout.
+            fcntl.ioctl(switch, SIOCSIFFLAGS, struct.pack("16s24x", victim.name.encode()))
+            lab.wait_until(lambda: set(select.select([], waiting, [], 0)[1]) == waiting, "all connect")
+            for wire in waiting:
+                # tcpi_total_retrans of struct tcp_info.
+                (retransmissions,) = struct.unpack("100xI", wire.getsockopt(socket.SOL_TCP, socket.TCP_INFO, 104))
+                assert retransmissions == 0, lab.describe()
                 wire.settimeout(30)
                 assert ask(wire) != victim.name
 
