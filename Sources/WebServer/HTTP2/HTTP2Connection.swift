@@ -123,9 +123,9 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         isProcessing = true
         defer { isProcessing = false }
         var needsInput = false
-        if session.output.capacity == 0 { session.output = loop.bufferPool.take() }
         let sliceEnd = NIODeadline.now() + TimeSlice.maxDuration
         while context.channel.isWritable, phase != .closing {
+            if session.output.capacity == 0 { session.output = loop.bufferPool.take() }
             while !needsInput, session.output.readableBytes < Self.flushThreshold, .now() < sliceEnd {
                 if let event = session.nextEvent(&input) { handle(event) } else { needsInput = true }
             }
