@@ -77,6 +77,14 @@ extension Node {
         actions.append(.divertConnections(from: address, replaysSYNs: replaysSYNs))
     }
 
+    /// Replays the SYNs of overdue peers that `plan` gives no weight, because installing it discards pending SYNs. With a
+    /// long advertisement interval, gossip can suspect a peer before the monitor has a verdict.
+    func replayPendingSYNs(before plan: SharePlan, into actions: inout [Action]) {
+        for node in peerMonitor.overduePeers where !plan.members.contains(where: { $0.node == node && $0.weight > 0 }) {
+            divertConnections(from: node, replaysSYNs: true, into: &actions)
+        }
+    }
+
     mutating func reconcilePeerMonitor(at now: Instant) {
         guard !peerMonitor.isEmpty else { return }
         var monitor = isHolder ? peerMonitor : PeerMonitor()

@@ -142,6 +142,14 @@ struct PeerMonitor: Sendable {
     /// Whether the peer must get no new connections.
     func hasFailed(_ node: NodeID) -> Bool { index(of: node).map { peers[$0].state != .responsive } ?? false }
 
+    /// The peers that have answered neither an advertisement nor a probe, and have no verdict yet.
+    var overduePeers: [NodeID] {
+        peers.filter { peer in
+            guard peer.state == .responsive, let wait = peer.wait else { return false }
+            return wait.unansweredProbes > 0 && !wait.hasKernelAnswered
+        }.map(\.lifeline.node)
+    }
+
     // MARK: Events
 
     /// Starts waiting for a message from the peer, unless one has just arrived.

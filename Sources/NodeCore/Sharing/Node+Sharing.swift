@@ -79,6 +79,7 @@ extension Node {
         guard sharing.capability != nil || sharing.plan != nil else { return }
         let plan = computeSharePlan(at: now)
         if plan != sharing.plan {
+            if let plan { replayPendingSYNs(before: plan, into: &actions) }
             sharing.plan = plan
             if plan == nil { (sharing.appliedPlan, sharing.inheritedHangs) = (nil, InheritedHangs()) }
             actions.append(.applySharePlan(plan))

@@ -53,6 +53,18 @@ struct PeerFailureScenarios {
         network.expectNoViolation()
     }
 
+    @Test("its SYNs are replayed before the plan changes, also if gossip suspects it first", arguments: 1...10)
+    func replayPrecedesPlan(_ seed: UInt64) throws {
+        // At 150 ms, the monitor and gossip need about equally long.
+        var network = NodeNetwork.ofNodes(3, seed: seed, interval: 15)
+        let leader = try network.leader()
+        let victim = try #require(network.hosts.first { $0 != leader })
+        network.run(for: .milliseconds(1000 + 20 * seed))
+        network.apply(.powerOff(victim))
+        network.run(for: .seconds(1))
+        #expect(network.programs.flatMap { $0?.rescuedPeers ?? [] }.map(\.ipv4) == [victim.address.ip], network.report)
+    }
+
     @Test("after a crash it is avoided in 4 ms, and nobody is tickled", arguments: [false, true])
     func crash(_ ofLeader: Bool) throws {
         var (network, victim) = try cluster(ofLeader: ofLeader)

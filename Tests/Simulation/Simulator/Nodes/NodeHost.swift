@@ -32,6 +32,8 @@ struct NodeHost: SimulatedHost {
     private(set) var sharePlan: SharePlan?
     /// The connections that this host has sent tickle ACKs for.
     private(set) var tickled: [ClientConnection] = []
+    /// The peers whose SYNs this host has replayed while its plan still forwarded SYNs to them.
+    private(set) var rescuedPeers: [ShareAddress] = []
 
     /// Marks a datagram as an advertisement of standard mode, which really has an IP protocol of its own.
     private static let plainVRRPPrefix = Array("VRRP".utf8)
@@ -273,8 +275,12 @@ struct NodeHost: SimulatedHost {
         case .applySharePlan(let plan):
             sharePlan = plan
             return execute(node.didApplySharePlan(plan, at: now), at: now)
-        // Plans are applied at once here, and TLS isn't simulated.
-        case .divertConnections, .addTicketKey: return []
+        case .divertConnections(let peer, let replaysSYNs):
+            let isForwarding = sharePlan?.members.contains { $0.address == peer && $0.weight > 0 } == true
+            if replaysSYNs, isForwarding { rescuedPeers.append(peer) }
+            return []
+        // TLS isn't simulated.
+        case .addTicketKey: return []
         case .tickle(let connections, _, _):
             tickled += connections
             return []
