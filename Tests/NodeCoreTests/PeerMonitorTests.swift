@@ -33,6 +33,20 @@ struct PeerMonitorTests {
         #expect(failed.isHung(peer.node) && !failed.isLost(peer.node))
     }
 
+    @Test("it is overdue only while a probe is in flight")
+    func overdue() {
+        var monitor = PeerMonitor()
+        monitor.expectMessage(from: peer, timing, at: .zero)
+        #expect(monitor.overduePeers.isEmpty)
+        let now = Instant.zero.advanced(by: .seconds(1))
+        #expect(monitor.advance(timing, at: now) == [.probe(peer.node)])
+        #expect(monitor.overduePeers == [peer.node])
+        var (answered, unprobed) = (monitor, monitor)
+        answered.recordProbeAnswer(peer.node)
+        unprobed.recordProbeUnavailable(peer.node, at: now)
+        #expect(answered.overduePeers.isEmpty && unprobed.overduePeers.isEmpty)
+    }
+
     @Test("without a lifeline, gossip decides")
     func noLifeline() {
         #expect(verdict(ifLifelineConnectsAfter: .max).isLost(peer.node))

@@ -145,7 +145,7 @@ struct PeerMonitor: Sendable {
     /// The peers that have answered neither an advertisement nor a probe, and have no verdict yet.
     var overduePeers: [NodeID] {
         peers.filter { peer in
-            guard peer.state == .responsive, let wait = peer.wait else { return false }
+            guard peer.state == .responsive, let wait = peer.wait, wait.nextStepAt != nil else { return false }
             return wait.unansweredProbes > 0 && !wait.hasKernelAnswered
         }.map(\.lifeline.node)
     }

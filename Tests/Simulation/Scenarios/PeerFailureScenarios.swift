@@ -53,16 +53,21 @@ struct PeerFailureScenarios {
         network.expectNoViolation()
     }
 
-    @Test("its SYNs are replayed before the plan changes, also if gossip suspects it first", arguments: 1...10)
-    func replayPrecedesPlan(_ seed: UInt64) throws {
-        // At 150 ms, the monitor and gossip need about equally long.
-        var network = NodeNetwork.ofNodes(3, seed: seed, interval: 15)
-        let leader = try network.leader()
-        let victim = try #require(network.hosts.first { $0 != leader })
-        network.run(for: .milliseconds(1000 + 20 * seed))
-        network.apply(.powerOff(victim))
-        network.run(for: .seconds(1))
-        #expect(network.programs.flatMap { $0?.rescuedPeers ?? [] }.map(\.ipv4) == [victim.address.ip], network.report)
+    @Test("its SYNs are replayed before the plan changes, also if gossip suspects it first")
+    func replayPrecedesPlan() throws {
+        var suspectedFirst = 0
+        for seed: UInt64 in 1...30 {
+            // At 150 ms, the monitor and gossip need about equally long.
+            var network = NodeNetwork.ofNodes(3, seed: seed, interval: 15)
+            let leader = try network.leader()
+            let victim = try #require(network.hosts.first { $0 != leader })
+            network.run(for: .milliseconds(1000 + 20 * seed))
+            network.apply(.powerOff(victim))
+            for _ in 0..<1000 where !isAvoided(victim, in: network) { network.run(for: .milliseconds(1)) }
+            if network.state(of: victim, seenBy: leader) == [.suspect] { suspectedFirst += 1 }
+            #expect(network.programs[leader.index]?.rescuedPeers.map(\.ipv4) == [victim.address.ip], network.report)
+        }
+        #expect(suspectedFirst > 0)
     }
 
     @Test("after a crash it is avoided in 4 ms, and nobody is tickled", arguments: [false, true])
