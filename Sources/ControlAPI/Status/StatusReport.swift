@@ -61,7 +61,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var lights: LightStatus
     /// One entry per configured hook; nil if there are none.
     public var hooks: [HookStatus]?
-    /// Whether the node thread runs at real-time priority with its memory locked.
+    /// Whether the node thread runs at real-time priority with its memory kept resident.
     public var realTime: Bool
     /// The idle connections that detect a peer's crash; nil from an older version.
     public var lifelines: LifelineStatus?

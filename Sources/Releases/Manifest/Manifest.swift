@@ -7,7 +7,7 @@
 /// 2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae 3 index.html
 /// ```
 /// In memory, a manifest is little more than this text, about 110 bytes per file. That matters because a site may have
-/// 100,000 files and the daemon's memory is locked.
+/// 100,000 files and the daemon's heap stays resident.
 public struct Manifest: Sendable, Equatable {
     /// One file of the site.
     public struct Entry: Sendable, Equatable {

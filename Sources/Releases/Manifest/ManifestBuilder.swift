@@ -44,7 +44,7 @@ struct ManifestBuilder {
         return Manifest(Manifest.Entries(text: text, lineOffsets: lineOffsets))
     }
 
-    /// Grows the buffer by an eighth instead of letting the array double, because the daemon's memory is locked. A large
+    /// Grows the buffer by an eighth instead of letting the array double, because the heap stays resident. A large
     /// buffer gets the max capacity at once: untouched pages aren't resident, but a copy would briefly double the text.
     private mutating func ensureCapacity(for bytes: Int) {
         let needed = text.count + bytes + Self.maxHeaderLength

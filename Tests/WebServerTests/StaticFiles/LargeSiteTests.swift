@@ -4,7 +4,7 @@ import Testing
 @testable import Releases
 @testable import WebServer
 
-/// A node's memory is locked: what a site takes of it, nobody else has.
+/// A node's heap stays resident, so other processes can't use the memory that a site takes.
 @Suite("Large sites")
 struct LargeSiteTests {
     @Test(
