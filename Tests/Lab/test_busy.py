@@ -1,5 +1,6 @@
 """Visitors keep a leader busy, and it stays the leader."""
 
+import fcntl
 import itertools
 import resource
 import socket
@@ -36,6 +37,8 @@ class Advertisements:
             "vrrp",
         ]
         self._process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        # The output is read only at the end, and the default pipe holds just twelve seconds of it.
+        fcntl.fcntl(self._process.stdout, fcntl.F_SETPIPE_SZ, 1 << 20)
         self.gaps: list[float] = []
 
     def __enter__(self):
