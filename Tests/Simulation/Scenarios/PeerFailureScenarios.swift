@@ -1,4 +1,5 @@
 import Balancing
+import Membership
 import NodeCore
 import Testing
 import Wire
