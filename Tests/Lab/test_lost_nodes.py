@@ -173,8 +173,10 @@ def test_a_syn_that_went_to_a_lost_node_is_answered_without_a_retransmission(add
         for node in lab.nodes:
             open_at(lab, node, address).close()
         # A node's link-local address causes new rules when it becomes usable, and they discard the pending SYNs.
-        lab.wait_until(lambda: not any(ip("-6", "address", "show", "tentative", inside=node.namespace).strip() for node in lab.nodes),
-                       "duplicate address detection has ended")
+        lab.wait_until(
+            lambda: not any(ip("-6", "address", "show", "tentative", inside=n.namespace).strip() for n in lab.nodes),
+            "duplicate address detection has ended",
+        )
         time.sleep(LISTED)
         victim = lab.backups(active(lab, address))[0]
         # The victim drops SYNs before it fails, so the test doesn't have to hit the few milliseconds of the detection.
