@@ -50,7 +50,9 @@ def served(lab):
     # Else the kernel's buffers hold what the node would.
     assert shell(lab, f"ip netns exec {node.namespace} sysctl -qw net.ipv4.tcp_wmem='4096 4096 4096'").returncode == 0
     with process(node, sys.executable, "-c", APP):
-        node.write_configuration(toml(node.configuration) + '[[app]]\nname = "a"\npath = "/a"\nport = 8000\n')
+        # On a busy machine, a debug build may need more than the default timeout for 192 upstream connections.
+        app = '[[app]]\nname = "a"\npath = "/a"\nport = 8000\nconnect_timeout = "30s"\n'
+        node.write_configuration(toml(node.configuration) + app)
         node.start(write=False)
         lab.wait_until(lambda: shell(lab, f"curl -fsk https://{node.address}/a").returncode == 0, "it answers")
         yield node
@@ -58,6 +60,7 @@ def served(lab):
 
 class Client:
     def __init__(self, lab, node):
+        self.node = node
         self.wire = secure_socket(lab.client, node.address)
         self.h2 = h2.connection.H2Connection(h2.config.H2Configuration(header_encoding=None))
         self.h2.initiate_connection()
@@ -84,7 +87,8 @@ class Client:
             while size := min(self.h2.local_flow_control_window(stream), 16384):
                 self.h2.send_data(stream, bytes(size))
                 sent += size
-        self.exchange(0.02)
+        events = self.exchange(0.02)
+        assert not any(isinstance(event, h2.events.StreamReset) for event in events), f"{events}\n{self.node.log()}"
         return sent
 
 
