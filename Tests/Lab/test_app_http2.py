@@ -111,7 +111,8 @@ def test_bodies_for_a_slow_app_are_bounded_for_the_whole_node(single):
         clients = [Client(single, node) for _ in range(24)]
         streams = [[client.request("POST", "/a/slow") for _ in range(8)] for client in clients]
         total, quiet_rounds, end = 0, 0, time.monotonic() + 30
-        while quiet_rounds < 3 or (total <= 12 << 20 and time.monotonic() < end):
+        # The loop must end before `answer_timeout` resets the streams.
+        while (quiet_rounds < 3 or total <= 12 << 20) and time.monotonic() < end:
             sent = sum(client.fill(own) for client, own in zip(clients, streams, strict=True))
             total, quiet_rounds = total + sent, 0 if sent else quiet_rounds + 1
             # The pool, each connection's first window, and each stream's socket buffers.
