@@ -2,6 +2,9 @@
 
 Three nodes run the app, which is one in Node.js, and HAProxy runs on a fourth computer in front of the same copies.
 Both spread 500 requests a second over all copies in turn, one proxy after the other.
+
+Neither proxy may be the victim. So Bramble's visitors use the leader's own address: the floating address may send them
+to the node that is cut off, which is a case for bench_failover.py.
 """
 
 import contextlib
@@ -11,7 +14,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from lab import FLOATING, Lab
+from lab import Lab
 from node import Node, toml
 
 from bench.progress import say
@@ -131,10 +134,12 @@ def measure() -> list[dict]:
             leader = lab.wait_formed()
             with haproxy(lab):
                 lab.wait_until(lambda: lab.http("/").status == 200 == lab.http("/", PROXY).status, "both answer")
-                time.sleep(3)
+                # Warm up Node.js, or the first proxy would pay for its JIT compiler.
+                for address in (leader.address, PROXY):
+                    visit(lab, address, 5).communicate(timeout=120)
                 for fault, wanted in WANTED.items():
                     victim = leader if "leader" in fault else lab.backups(leader)[0]
-                    ours = strike(lab, fault, copies, victim, FLOATING)
+                    ours = strike(lab, fault, copies, victim, leader.address)
                     peer = strike(lab, fault, copies, victim, PROXY)
                     is_ok = ours["failed"] == 0 and ours["slowest"] <= wanted
                     say(
