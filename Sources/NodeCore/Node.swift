@@ -93,6 +93,8 @@ public struct Node: Sendable {
     var health = Health.starting
     /// The amount subtracted from the configured priority.
     var priorityPenalty: UInt8 = 0
+    /// Until when the routers have a lower priority: see `reconcileIsolationPenalty`.
+    var isolationPenaltyEndsAt: Instant?
     var lifecycle = NodeLifecycleState()
     var drain = DrainProgress()
     /// The current problems between this node and others.
@@ -203,6 +205,7 @@ public struct Node: Sendable {
         reconcileRouters(at: now, into: &actions)
         // The peers that have failed.
         reconcilePeerMonitor(at: now)
+        reconcileIsolationPenalty(at: now, into: &actions)
         // The nodes that share the load of those addresses.
         reconcileSharing(at: now, into: &actions)
         // The clients that wait for a lost node.

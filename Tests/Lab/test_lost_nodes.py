@@ -100,6 +100,21 @@ def test_with_default_settings_only_the_lost_nodes_visitors_are_reset():
         assert all(ask(wire) == name for wire, name in wires if name != victim.name)
 
 
+def test_a_node_that_was_cut_off_resets_nobody_when_it_returns():
+    with Lab(3, SHARED) as lab, contextlib.ExitStack() as stack:
+        lab.start()
+        wait_shared(lab)
+        # The highest ID wins an election between equal priorities.
+        victim = max(lab.nodes, key=lambda node: node.status().report["node"]["id"])
+        wires = {node.name: stack.enter_context(open_at(lab, node)) for node in lab.backups(victim)}
+        lab.blackhole(victim)
+        lab.wait_until(lambda: not wires.keys() & set(victim.status().alive), "it misses the others")
+        time.sleep(LISTED)
+        lab.unblackhole(victim)
+        lab.stays_true(lambda: all(ask(wire) == name for name, wire in wires.items()), "the connections stay", 3)
+        assert lab.wait_settled() is not victim
+
+
 def test_a_stream_of_an_app_is_reset():
     with Lab(3, SHARED) as lab, running(lab):
         victim = lab.backups(wait_shared(lab))[0]

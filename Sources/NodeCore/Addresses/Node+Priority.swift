@@ -1,3 +1,4 @@
+internal import Membership
 internal import VRRP
 public import Wire
 
@@ -16,15 +17,44 @@ extension Node {
 
     /// Applies the effective priority to all virtual routers.
     mutating func applyPriority(at now: Instant, into actions: inout [Action]) {
+        let isLowered = isolationPenaltyEndsAt != nil && self.priority > Self.lastResortPriority + 1
+        let priority = isLowered ? self.priority - 1 : self.priority
         for index in routers.indices where routers[index].vrrp.priority != priority {
             perform(routers[index].vrrp.setPriority(priority, at: now), of: index, at: now, into: &actions)
         }
     }
 
+    /// Lowers an isolated holder's priority by one, so that it loses the election when the partition heals. Its forwarding
+    /// ring lacks the other nodes, so as the winner it would reset their connections.
+    ///
+    /// Standard mode has foreign routers, and with preemption any returning peer would take over. Both are exempt.
+    mutating func reconcileIsolationPenalty(at now: Instant, into actions: inout [Action]) {
+        let hadPenalty = isolationPenaltyEndsAt != nil
+        if !isHolder || mode == .standard || configuration.live.preempt {
+            isolationPenaltyEndsAt = nil
+        } else if isIsolated {
+            isolationPenaltyEndsAt = now.advanced(by: Self.isolationHoldTime + (routers.first?.interval ?? .zero))
+        } else if let end = isolationPenaltyEndsAt, end <= now {
+            isolationPenaltyEndsAt = nil
+        }
+        if hadPenalty != (isolationPenaltyEndsAt != nil) { applyPriority(at: now, into: &actions) }
+    }
+
+    /// How long the penalty outlasts the isolation. Gossip may arrive before the other holder's advertisement.
+    private static let isolationHoldTime = Duration.seconds(3)
+
+    /// Whether this node knows several peers, hears none, and no longer counts all of them as present.
+    private var isIsolated: Bool {
+        guard membershipView.hasDeadPeers || !membershipView.hasPresentPeers,
+            max(membershipView.peerCount, startup.storedPeerNames.count) > 1
+        else { return false }
+        return membershipView.presentMembers.allSatisfy { $0.state == .suspect || peerMonitor.isUnheard($0.id) }
+    }
+
     /// The priority of a node that should lead only if no other node can.
     static let lastResortPriority: UInt8 = 1
 
-    /// The effective VRRP priority.
+    /// The effective VRRP priority, without the isolation penalty.
     var priority: UInt8 {
         guard !health.isLastResort, configuration.live.priority > priorityPenalty else {
             return Self.lastResortPriority

@@ -142,6 +142,9 @@ struct PeerMonitor: Sendable {
     /// Whether the peer must get no new connections.
     func hasFailed(_ node: NodeID) -> Bool { index(of: node).map { peers[$0].state != .responsive } ?? false }
 
+    /// Whether nothing comes from the peer's machine.
+    func isUnheard(_ node: NodeID) -> Bool { index(of: node).map { peers[$0].isUnheard } ?? false }
+
     /// The peers that have answered neither an advertisement nor a probe, and have no verdict yet.
     var overduePeers: [NodeID] {
         peers.filter { peer in
