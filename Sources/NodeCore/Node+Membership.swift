@@ -57,6 +57,8 @@ extension Node {
 
     /// Announces the held addresses again after a member joins, because a network partition may have just healed.
     private mutating func reannounceAddresses(at now: Instant, into actions: inout [Action]) {
+        // This node is about to lose the election. If there is none, the periodic announcement follows.
+        guard isolationPenaltyEndsAt == nil else { return }
         for index in routers.indices {
             perform(routers[index].vrrp.restartAnnouncements(at: now), of: index, at: now, into: &actions)
         }

@@ -100,6 +100,7 @@ def test_with_default_settings_only_the_lost_nodes_visitors_are_reset():
         assert all(ask(wire) == name for wire, name in wires if name != victim.name)
 
 
+@pytest.mark.alone
 def test_a_node_that_was_cut_off_resets_nobody_when_it_returns():
     with Lab(3, SHARED) as lab, contextlib.ExitStack() as stack:
         lab.start()
@@ -111,6 +112,7 @@ def test_a_node_that_was_cut_off_resets_nobody_when_it_returns():
         lab.wait_until(lambda: not wires.keys() & set(victim.status().alive), "it misses the others")
         time.sleep(LISTED)
         lab.unblackhole(victim)
+        lab.wait_until(lambda: len(lab.holders()) == 1, "one steps down")
         lab.stays_true(lambda: all(ask(wire) == name for name, wire in wires.items()), "the connections stay", 3)
         assert lab.wait_settled() is not victim
 

@@ -43,12 +43,10 @@ extension Node {
     /// How long the penalty outlasts the isolation. Gossip may arrive before the other holder's advertisement.
     private static let isolationHoldTime = Duration.seconds(3)
 
-    /// Whether this node knows several peers, hears none, and no longer counts all of them as present.
+    /// Whether this node knows several peers, and hears none of them.
     private var isIsolated: Bool {
-        guard membershipView.hasDeadPeers || !membershipView.hasPresentPeers,
-            max(membershipView.peerCount, startup.storedPeerNames.count) > 1
-        else { return false }
-        return membershipView.presentMembers.allSatisfy { $0.state == .suspect || peerMonitor.isUnheard($0.id) }
+        membershipView.presentMembers.allSatisfy { $0.state == .suspect || peerMonitor.isUnheard($0.id) }
+            && membershipView.peerCount + membership.unseenPeers.count > 1
     }
 
     /// The priority of a node that should lead only if no other node can.

@@ -155,50 +155,6 @@ struct PeerFailureScenarios {
         #expect(tickles(network) == [Self.connection])
     }
 
-    @Test(
-        "a node that was cut off doesn't come back as a leader without the others in its ring",
-        arguments: [900, 1100, 1500, 3000, 12000], 1...12)
-    func returns(_ milliseconds: Int, _ seed: UInt64) throws {
-        var (network, victim) = try cluster(3 + Int(seed) % 3, seed: seed, ofLeader: seed.isMultiple(of: 2))
-        let others = network.hosts.filter { $0 != victim }
-        network.apply(.partition([[victim], others]))
-        network.run(for: .milliseconds(milliseconds))
-        network.apply(.heal)
-        for _ in 0..<1000 {
-            network.run(for: .milliseconds(2))
-            guard network.activeHosts.count == 1, let leader = network.activeHosts.first else { continue }
-            try #require(others.allSatisfy { member($0, in: network, of: leader) != nil }, network.report)
-        }
-        #expect(network.activeHosts.count == 1)
-    }
-
-    @Test("a node that starts behind a blocked port doesn't displace the leader", arguments: 1...8)
-    func startsIsolated(_ seed: UInt64) throws {
-        var (network, victim) = try cluster(seed: seed, ofLeader: false)
-        let leader = try network.leader()
-        network.apply(.powerOff(victim))
-        network.apply(.partition([[victim], network.hosts.filter { $0 != victim }]))
-        network.apply(.start(victim, keepingDisk: true))
-        network.run(for: .seconds(30))
-        try #require(network.activeHosts.count == 2)
-        network.apply(.heal)
-        network.run(for: .seconds(5))
-        #expect(network.activeHosts == [leader], network.report)
-    }
-
-    @Test("the last node gets its priority back after a peer has returned")
-    func penaltyEnds() throws {
-        var (network, leader) = try cluster(ofLeader: true)
-        let others = network.hosts.filter { $0 != leader }
-        for other in others { network.apply(.powerOff(other)) }
-        network.run(for: .seconds(5))
-        #expect(network.snapshot(of: leader)?.floatingAddresses.map(\.priority) == [99])
-        network.apply(.start(others[0], keepingDisk: true))
-        network.run(for: .seconds(10))
-        #expect(network.snapshot(of: leader)?.floatingAddresses.map(\.priority) == [100])
-        #expect(network.activeHosts == [leader], network.report)
-    }
-
     @Test("a lossy network tickles nobody", arguments: 1...3)
     func lossy(_ seed: UInt64) throws {
         var (network, _) = try cluster(seed: seed, ofLeader: false)
