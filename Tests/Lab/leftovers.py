@@ -46,8 +46,8 @@ class Watch:
     def end(self) -> None:
         """Has the watchdog remove the lab."""
         self._watchdog.stdin.close()
-        # Deleting the largest site can take more than a minute on a busy machine.
-        if self._watchdog.wait(timeout=600) != 0:
+        # Deleting the largest site can take more than ten minutes on a slow disk.
+        if self._watchdog.wait(timeout=1800) != 0:
             raise RuntimeError("the lab could not be removed; try: python3 Tests/Lab/lab.py sweep")
 
 
