@@ -237,7 +237,7 @@ bench-failover-stress: setup-bench $(MEASURED) ## false take-overs on a saturate
 bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd, Caddy and h2o, 20 minutes (ROUNDS=2 ONLY=HTTPS)
 	@exec $(BENCH) Tests/Lab/bench_web.py $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only "$(ONLY)")
 
-bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers, an idle node and a takeover (ONLY="web apps idle takeover")
+bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers, an idle node, a takeover and a publication (ONLY="web apps idle takeover publish")
 	@exec $(BENCH) Tests/Lab/bench_profile.py $(if $(ONLY),--only $(ONLY))
 
 bench-instructions: setup-bench ## instructions per request of the build for a Pi, and its choice of cipher, by emulation

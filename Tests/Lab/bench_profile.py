@@ -1,4 +1,4 @@
-"""Profiles of requests next to the peers, of an idle cluster, and of a takeover.
+"""Profiles of requests next to the peers, of an idle cluster, of a takeover, and of a publication.
 
 Prints CPU time by category. .build/bench/profile.json also has the hottest functions; `swift demangle` decodes their
 names. Sampling slows a server, so take rates from bench_web.py and bench_balance.py.
@@ -18,12 +18,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import bench_balance
+import bench_publish
 import bench_web
 from bench import cpu_profile, handshake, table, takeover_trace
 from bench.children import HarnessError
 from bench.cpu_profile import CATEGORIES, percentages
 from bench.demands import demand
 from bench.processes import cpu_seconds, tree
+from bench.site_nodes import Links, make_site, write_version
 from bench.web_servers import H2O, Bramble, Lighttpd, Nginx, Server
 from certificates import make_certificate
 from lab import Lab
@@ -31,7 +33,7 @@ from node import BRAMBLE, PROJECT, Node
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "profile.json")
 MAX_FUNCTIONS = 50
-LOAD_SECONDS, IDLE_SECONDS, TAKEOVERS = 3, 20, 9
+LOAD_SECONDS, IDLE_SECONDS, PUBLISH_SECONDS, TAKEOVERS = 3, 20, 10, 9
 # The daemon evicts its startup code after 15 seconds.
 STARTUP_SECONDS = 16
 
@@ -144,11 +146,47 @@ def profile_takeover() -> dict:
     return results
 
 
+def profile_publish() -> dict:
+    """The CPU time of each process for one changed file of 10,000, and a profile of the three daemons."""
+    with Links(3) as lab, ThreadPoolExecutor(1) as pool:
+        lab.start()
+        lab.wait_formed()
+        folder = f"{lab.directory}/public"
+        make_site(folder, 10_000, 100)
+        # The import cache doesn't trust files that were just written.
+        time.sleep(3)
+
+        def publish_for(seconds: float) -> int:
+            deadline, count = time.monotonic() + seconds, 0
+            while time.monotonic() < deadline:
+                write_version(folder, str(time.monotonic()))
+                bench_publish.publish(lab.nodes[0], folder)
+                count += 1
+            return count
+
+        def cpu_times() -> dict[str, float]:
+            times = os.times()
+            daemons = {node.name: cpu_seconds([node.pid]) for node in lab.nodes}
+            return {"command": times.children_user + times.children_system} | daemons
+
+        publish_for(1)
+        before = cpu_times()
+        count = publish_for(PUBLISH_SECONDS)
+        costs = {name: round(1000 * (after - before[name]) / count) for name, after in cpu_times().items()}
+        sampling = pool.submit(cpu_profile.record, [node.pid for node in lab.nodes], PUBLISH_SECONDS)
+        publish_for(PUBLISH_SECONDS)
+        profile = sampling.result()
+    result = {"ms of CPU": costs, "% by category": percentages(profile.categories)}
+    print("one changed file, published on n1", *(f"{name}: {value}" for name, value in result.items()), sep="\n  ")
+    return result | {"functions": percentages(profile.functions, MAX_FUNCTIONS)}
+
+
 PARTS = {
     "web": lambda: profile_servers([Bramble, Nginx, Lighttpd, H2O], bench_web.LOADS),
     "apps": lambda: profile_servers([bench_balance.BrambleProxy, bench_balance.HAProxy], bench_balance.LOADS),
     "idle": profile_idle,
     "takeover": profile_takeover,
+    "publish": profile_publish,
 }
 
 
@@ -158,7 +196,7 @@ def main() -> int:
     parser.add_argument("--only", nargs="+", choices=PARTS, default=list(PARTS), help="the parts to run (all)")
     parser.add_argument("--output", default=OUTPUT, help="where the JSON goes")
     options = parser.parse_args()
-    demand("bench-profile", "perf", "wrk", "h2load", "nginx", "lighttpd", "h2o", "haproxy", "taskset")
+    demand("bench-profile", "perf", "wrk", "h2load", "nginx", "lighttpd", "h2o", "haproxy", "taskset", "tc")
     bench_web.enter_private_network()
     try:
         results = {part: PARTS[part]() for part in options.only}
