@@ -15,20 +15,23 @@ from test_upload import shell
 
 # It sends the request's cookie back, or never reads what comes for /slow.
 APP = r"""
-import socket, threading, time
+import socket, threading
 server = socket.create_server(("127.0.0.1", 8000), backlog=4096)
 server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
 held = []
-while True:
-    client = server.accept()[0]
+def handle(client):
     head = client.recv(2000)
     if b"/slow" in head:
-        held.append(client)
-        continue
+        return held.append(client)
     cookie = head.partition(b"cookie: ")[2].partition(b"\r\n")[0]
-    client.sendall(b'HTTP/1.1 200 OK\r\nContent-Disposition: attachment; filename="Gr\xf6\xdfe.pdf"\r\n'
-        + b"Connection: close, X-Hop\r\nX-Hop: 1\r\nSet-Cookie: " + cookie + b"\r\nContent-Length: 0\r\n\r\n")
-    client.close()
+    with client:
+        client.sendall(b'HTTP/1.1 200 OK\r\nContent-Disposition: attachment; filename="Gr\xf6\xdfe.pdf"\r\n'
+            + b"Connection: close, X-Hop\r\nX-Hop: 1\r\nSet-Cookie: " + cookie + b"\r\nContent-Length: 0\r\n\r\n")
+        # Closing with an unread request body would send a reset.
+        while client.recv(2000):
+            pass
+while True:
+    threading.Thread(target=handle, args=(server.accept()[0],)).start()
 """
 ONE_AT_A_TIME = r"""
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -50,8 +53,8 @@ def served(lab):
     # Else the kernel's buffers hold what the node would.
     assert shell(lab, f"ip netns exec {node.namespace} sysctl -qw net.ipv4.tcp_wmem='4096 4096 4096'").returncode == 0
     with process(node, sys.executable, "-c", APP):
-        # On a busy machine, a debug build may need more than the default timeout for 192 upstream connections.
-        app = '[[app]]\nname = "a"\npath = "/a"\nport = 8000\nconnect_timeout = "30s"\n'
+        # On a busy machine, a debug build may need more than the default timeouts for 192 upstream connections.
+        app = '[[app]]\nname = "a"\npath = "/a"\nport = 8000\nconnect_timeout = "30s"\nanswer_timeout = "300s"\n'
         node.write_configuration(toml(node.configuration) + app)
         node.start(write=False)
         lab.wait_until(lambda: shell(lab, f"curl -fsk https://{node.address}/a").returncode == 0, "it answers")
@@ -111,13 +114,12 @@ def test_bodies_for_a_slow_app_are_bounded_for_the_whole_node(single):
         clients = [Client(single, node) for _ in range(24)]
         streams = [[client.request("POST", "/a/slow") for _ in range(8)] for client in clients]
         total, quiet_rounds, end = 0, 0, time.monotonic() + 30
-        # The loop must end before `answer_timeout` resets the streams.
-        while (quiet_rounds < 3 or total <= 12 << 20) and time.monotonic() < end:
+        # If the windows never open, `answer_timeout` resets the streams, and `fill` fails.
+        while total <= 12 << 20 or (quiet_rounds < 3 and time.monotonic() < end):
             sent = sum(client.fill(own) for client, own in zip(clients, streams, strict=True))
             total, quiet_rounds = total + sent, 0 if sent else quiet_rounds + 1
             # The pool, each connection's first window, and each stream's socket buffers.
             assert total < (16 << 20) + 24 * (64 << 10) + 192 * (32 << 10)
-        assert total > 12 << 20, "the windows never opened"
         assert shell(single, f"curl -fsk --http2 -d a=b https://{node.address}/a").returncode == 0
 
 
