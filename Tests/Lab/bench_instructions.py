@@ -46,6 +46,15 @@ class Emulated(Bramble):
         return ["env", *(f"{name}={value}" for name, value in self.variables.items()), *super().command()]
 
 
+def connect_https(server: Emulated) -> socket.socket:
+    """Retries, because the HTTPS listener opens after the HTTP one."""
+    for _ in range(server.start_timeout):
+        with contextlib.suppress(ConnectionRefusedError):
+            return socket.create_connection(("127.0.0.1", server.port + 1), 60)
+        time.sleep(1)
+    raise HarnessError("the HTTPS port doesn't open")
+
+
 def check_cipher(server: Emulated, wanted: str) -> None:
     """Connects as a PC's browser does, which prefers AES."""
     for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
@@ -53,7 +62,7 @@ def check_cipher(server: Emulated, wanted: str) -> None:
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         context.minimum_version = context.maximum_version = version
         context.set_ciphers("ECDHE+AES128+AESGCM:ECDHE+CHACHA20")
-        with context.wrap_socket(socket.create_connection(("127.0.0.1", server.port + 1), 60)) as wire:
+        with context.wrap_socket(connect_https(server)) as wire:
             cipher = wire.cipher()[0]
         say(f"{version.name}: {cipher}")
         if wanted not in cipher:
