@@ -3,7 +3,6 @@
 import contextlib
 import socket
 import sys
-import time
 
 import h2.config
 import h2.connection
@@ -113,9 +112,9 @@ def test_bodies_for_a_slow_app_are_bounded_for_the_whole_node(single):
     with served(single) as node:
         clients = [Client(single, node) for _ in range(24)]
         streams = [[client.request("POST", "/a/slow") for _ in range(8)] for client in clients]
-        total, quiet_rounds, end = 0, 0, time.monotonic() + 30
+        total, quiet_rounds = 0, 0
         # If the windows never open, `answer_timeout` resets the streams, and `fill` fails.
-        while total <= 12 << 20 or (quiet_rounds < 3 and time.monotonic() < end):
+        while total <= 12 << 20 or quiet_rounds < 3:
             sent = sum(client.fill(own) for client, own in zip(clients, streams, strict=True))
             total, quiet_rounds = total + sent, 0 if sent else quiet_rounds + 1
             # The pool, each connection's first window, and each stream's socket buffers.
