@@ -21,7 +21,7 @@ globalThis.fetch = (path, options) => ask(origin + path, { ...options, signal: n
 new Function(readFileSync(script, "utf8"))();
 
 setInterval(() => {
-  if (settled < 5) return;
+  if (settled < 5 || !elements.summary) return;
   console.log(JSON.stringify({
     servedBy: elements["served-by"]?.textContent, summary: elements.summary?.textContent,
     showsNodes: !elements.nodes?.hidden, members: elements.members?.children.map(item => item.children[0].textContent) ?? [],
