@@ -343,13 +343,13 @@ def lose_and_regain_link(node: Node) -> None:
 
 
 def take_over(node: Node) -> None:
-    """Makes the node with the highest priority become the leader."""
-    if active(node.lab) is node:
-        resign(node.lab, node)
-    for _ in range(5):
-        if resign(node.lab, node.lab.wait_until(lambda: active(node.lab), "one leads")) is node:
-            return
-    raise AssertionError(f"{node.name} doesn't take over")
+    """Makes the node become the leader. With equal priorities, two others could keep handing over to each other."""
+    lab = node.lab
+    edit(node, {"floating.priority": 200})
+    lab.wait_until(lambda: floating("priority", 200)(node), "it has the priority")
+    lab.wait_until(lambda: (leader := active(lab)) and resign(lab, leader) is node, f"{node.name} takes over")
+    edit(node, {"floating.priority": None})
+    lab.wait_until(lambda: floating("priority", 100)(node), "it has the usual priority")
 
 
 def hook_runs(word: str, cause: Callable[[Node], None]) -> Effect:
