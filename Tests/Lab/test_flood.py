@@ -64,6 +64,7 @@ def paired() -> Iterator[tuple]:
         with Capture(lab, lab.nodes[0].name) as capture:
             lab.start()
             leader = lab.wait_formed()
+            lab.wait_until(lambda: all("initialize" not in node.status().states.values() for node in lab.nodes), "all have started")
             lab.wait_until(lambda: any(frame.payload.startswith(PAIRING) for frame in capture.frames), "they are heard")
         yield lab, leader, [frame.payload for frame in capture.frames]
 
