@@ -8,6 +8,7 @@ import pytest
 from alert_services import inline_table, stand_ins
 from cluster_settings import config, run, warnings
 from lab import Lab
+from node import Node
 from programs import SETTINGS, Program, well
 from test_releases import write
 from update_card import Card, System
@@ -85,11 +86,18 @@ def test_a_system_whose_daemon_keeps_crashing_undoes_itself():
         assert wait_undone(lab, all_cards, card) == f"Bramble kept restarting on {card.node.name}."
 
 
+def is_settled(node: Node) -> bool:
+    """Whether all serve, and startup is over. During it, a node with per-host sites pauses while records differ."""
+    report = node.status().report
+    return report["node"]["uptime_seconds"] >= 3 and all(member["serving"] for member in report["cluster"]["members"])
+
+
 def test_the_neighbours_look_at_the_sites_of_other_hosts():
     with cluster(2) as (lab, all_cards):
         write(f"{lab.directory}/blog/index.html", "123")
         write(f"{lab.directory}/blog/posts/a first post.html", "Hello")
         assert run(lab.nodes[0], "publish", "--site", BLOG, f"{lab.directory}/blog").returncode == 0
+        lab.wait_until(lambda: all(is_settled(node) for node in lab.nodes), "each node knows that both serve")
         order(lab.nodes[0], "2.0", "blog-pages")
         reason = wait_undone(lab, all_cards, wait_trial(lab, all_cards))
         assert f"served {BLOG}/posts/a%20first%20post.html with the wrong content" in reason
