@@ -142,18 +142,22 @@ def checksum_covers_only_the_message(node: Node) -> bool:
     return bool(message) and int.from_bytes(message, "big") % 0xFFFF == 0
 
 
+def set_priority(node: Node, priority: int | None) -> None:
+    """Sets a node's priority, and waits until it applies. None is the default."""
+    edit(node, {"floating.priority": priority})
+    node.lab.wait_until(lambda: floating("priority", priority or 100)(node), "it has the priority")
+
+
 def is_preempted(node: Node) -> bool:
     """A backup whose priority rises takes over within two seconds."""
     lab = node.lab
     backup = lab.backups(lab.wait_until(lambda: active(lab), "one leads"))[0]
-    edit(backup, {"floating.priority": 200})
-    lab.wait_until(lambda: floating("priority", 200)(backup), "it has the priority")
+    set_priority(backup, 200)
     end = time.monotonic() + 2
     while active(lab) is not backup and time.monotonic() < end:
         time.sleep(0.05)
     has_taken_over = active(lab) is backup
-    edit(backup, {"floating.priority": None})
-    lab.wait_until(lambda: floating("priority", 100)(backup), "it has the usual priority")
+    set_priority(backup, None)
     return has_taken_over
 
 
@@ -345,11 +349,9 @@ def lose_and_regain_link(node: Node) -> None:
 def take_over(node: Node) -> None:
     """Makes the node become the leader. With equal priorities, two others could keep handing over to each other."""
     lab = node.lab
-    edit(node, {"floating.priority": 200})
-    lab.wait_until(lambda: floating("priority", 200)(node), "it has the priority")
+    set_priority(node, 200)
     lab.wait_until(lambda: (leader := active(lab)) and resign(lab, leader) is node, f"{node.name} takes over")
-    edit(node, {"floating.priority": None})
-    lab.wait_until(lambda: floating("priority", 100)(node), "it has the usual priority")
+    set_priority(node, None)
 
 
 def hook_runs(word: str, cause: Callable[[Node], None]) -> Effect:
