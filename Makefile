@@ -12,7 +12,7 @@ SIMULATE := .build/debug/simulate
 AS_ROOT  := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 # Used after exec: whoever ends make ends the lab with it.
 LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $(SITE),SITE="$(abspath $(SITE))") \
-            PYTHONDONTWRITEBYTECODE=1
+            PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$(abspath Tests/Lab)"
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover simulate-update fuzz \
@@ -78,7 +78,7 @@ pictures: setup-lab ## the pictures in the README, of `make run`, its page and t
 	@.ci/setup pictures
 	@.ci/setup-tools browser
 	@$(PYTHON) -B Tests/Manual/pictures.py
-	@exec $(LAB) $(PYTHON) Tests/Lab/dashboard_picture.py
+	@exec $(LAB) $(PYTHON) -m tools.dashboard_picture
 
 unit: setup ## the tests of every target, and the simulation
 	@SWIFT="$(SWIFT)" Tests/run build unit scenarios
@@ -105,7 +105,7 @@ lab: setup-lab program ## real processes in network namespaces (ARGS="-k hung": 
 	@exec $(LAB) $(PYTHON) -m pytest -p no:cacheprovider Tests/Lab $(ARGS)
 
 conformance: setup-lab program ## testssl.sh, slowhttptest and h2load look for faults in the web server, ten minutes
-	@exec $(LAB) $(PYTHON) Tests/Lab/conformance.py
+	@exec $(LAB) $(PYTHON) -m web.conformance
 
 test-slow: setup-lab ## the lab's slow tests: floods of junk, a link that loses large datagrams
 	@SWIFT="$(SWIFT)" Tests/run build lab-slow
@@ -126,7 +126,7 @@ test-update: setup-lab ## updates of a cluster, with stand-ins for the cards
 
 test-soak: setup-lab $(if $(BRAMBLE),,release) ## everything at once for two hours, with a fault each minute (ROUNDS=120 SEED=7)
 	@.ci/setup-tools browser
-	@exec $(BENCH) Tests/Lab/soak.py $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(SEED),--seed $(SEED))
+	@exec $(BENCH) -m tools.soak $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(SEED),--seed $(SEED))
 
 # The oldest version that today's must work with. It is built once.
 OLD_COMMIT := 9aff1511
@@ -139,7 +139,7 @@ $(OLD_TREE)/$(DEBUG): | setup
 
 test-mixed: setup-lab $(if $(BRAMBLE),,program) $(if $(OLD),,$(OLD_TREE)/$(DEBUG)) ## clusters of this version and an earlier one (OLD=file: that program)
 	@exec $(LAB) BRAMBLE_OLD="$(abspath $(or $(OLD),$(OLD_TREE)/$(DEBUG)))" $(PYTHON) -m pytest -p no:cacheprovider -n 4 \
-	    Tests/Lab/mixed_versions.py Tests/Lab/mixed_settings.py $(ARGS)
+	    Tests/Lab/mixed/mixed_versions.py Tests/Lab/mixed/mixed_settings.py $(ARGS)
 
 # The processor of the nodes that are built for.
 ARCH     ?= arm64
@@ -235,33 +235,33 @@ bench-failover-stress: setup-bench $(MEASURED) ## false take-overs on a saturate
 	@exec $(BENCH) Tests/Lab/bench_stress.py $(if $(MINUTES),--minutes $(MINUTES))
 
 bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd, Caddy and h2o, 20 minutes (ROUNDS=2 ONLY=HTTPS)
-	@exec $(BENCH) Tests/Lab/bench_web.py $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only "$(ONLY)")
+	@exec $(BENCH) -m bench.web $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only "$(ONLY)")
 
 bench-profile: setup-bench $(MEASURED) ## profiles of requests beside the peers, an idle node, a takeover and a publication (ONLY="web apps idle takeover publish")
-	@exec $(BENCH) Tests/Lab/bench_profile.py $(if $(ONLY),--only $(ONLY))
+	@exec $(BENCH) -m bench.profile $(if $(ONLY),--only $(ONLY))
 
 bench-instructions: setup-bench ## instructions per request of the build for a Pi, and its choice of cipher, by emulation
 	@$(MAKE) --no-print-directory cross ARCH=arm64
-	@exec $(LAB) PATH="$(TOOLCHAIN):$$PATH" ARCH=arm64 BRAMBLE="$(abspath image/cross/run)" $(PYTHON) Tests/Lab/bench_instructions.py
+	@exec $(LAB) PATH="$(TOOLCHAIN):$$PATH" ARCH=arm64 BRAMBLE="$(abspath image/cross/run)" $(PYTHON) -m bench.request_instructions
 
 bench-balance: setup-bench $(MEASURED) ## apps beside nginx and HAProxy, their failures, and three nodes at one address, ten minutes (ROUNDS=2)
-	@exec $(BENCH) Tests/Lab/bench_balance.py $(if $(ROUNDS),--rounds $(ROUNDS))
+	@exec $(BENCH) -m bench.balance $(if $(ROUNDS),--rounds $(ROUNDS))
 
 bench-publish: setup-bench $(MEASURED) ## a new site on all nodes, beside rsync, half an hour (SHORT=1: three nodes only)
 	@exec $(BENCH) Tests/Lab/bench_publish.py $(if $(SHORT),--short)
 
 bench-settings: setup-bench $(MEASURED) ## a changed setting on ten nodes, beside nginx, a minute (NODES=3 RUNS=10)
-	@exec $(BENCH) Tests/Lab/bench_settings.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
+	@exec $(BENCH) -m bench.settings $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
 
 bench-mirror: setup-bench $(MEASURED) ## a first and a one-file sync to a bucket, beside rclone, a minute (FILES=1500 RUNS=3)
 	@.ci/setup-tools garage
-	@exec $(BENCH) Tests/Lab/bench_mirror.py $(if $(FILES),--files $(FILES)) $(if $(RUNS),--runs $(RUNS))
+	@exec $(BENCH) -m bench.mirror $(if $(FILES),--files $(FILES)) $(if $(RUNS),--runs $(RUNS))
 
 bench-homes: setup-bench $(MEASURED) ## two linked homes: failover, copies beside rsync, an idle link, 15 minutes (SHORT=1, ONLY="page copy idle failover")
-	@exec $(BENCH) Tests/Lab/bench_homes.py $(if $(SHORT),--short) $(if $(ONLY),--only $(ONLY))
+	@exec $(BENCH) -m bench.homes $(if $(SHORT),--short) $(if $(ONLY),--only $(ONLY))
 
 bench-dashboard: setup-bench $(MEASURED) ## the dashboard: change to screen, CPU and memory, four minutes (NODES=50 RUNS=10; OLD=file: idle beside it)
-	@exec $(BENCH) Tests/Lab/bench_dashboard.py $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
+	@exec $(BENCH) -m bench.dashboard $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
 
 bench-boot: setup-qemu $(if $(BRAMBLE),,program) ## the image's start, memory and writes beside a stock Debian 13 with nginx, an hour (RUNS=3 MINUTES=20)
 	@$(IS_IMAGE) || $(MAKE) --no-print-directory image

@@ -2,7 +2,7 @@ import Foundation
 
 /// What each version of Imager writes to a boot partition that has no `cmdline.txt`, according to its source.
 ///
-/// The lab and the card tests use these files, too. `Tests/Lab/imager.py` has the passwords.
+/// The lab and the card tests use these files, too. `Tests/Lab/cluster/imager.py` has the passwords.
 enum Fixture {
     /// The text of a file in `Fixtures`; empty if that version has none.
     static func text(_ path: String) -> String {

@@ -13,7 +13,7 @@ from again import Again  # noqa: E402
 from bench.arithmetic import MILLISECOND  # noqa: E402
 from bench.weather import Weather  # noqa: E402
 from bounds import ends_within  # noqa: E402
-from internet import Internet  # noqa: E402
+from harness.internet import Internet  # noqa: E402
 from lab import Lab  # noqa: E402
 from node import BRAMBLE  # noqa: E402
 

@@ -23,7 +23,7 @@ from typing import NamedTuple, TypeVar
 
 import leftovers
 from namespace import bridge, ip, ip_batch, socket_in
-from netlink import addresses_of
+from harness.netlink import addresses_of
 from node import BRAMBLE, NoAnswer, Node
 
 FLOATING = "10.77.0.250"

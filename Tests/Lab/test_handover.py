@@ -24,7 +24,7 @@ LOAD_SECONDS = 5
 
 @pytest.fixture
 def lab():
-    """Three nodes of which only the leader answers. With sharing, its rules keep the connections (test_sharing.py)."""
+    """Three nodes of which only the leader answers. With sharing, its rules keep the connections (see sharing/)."""
     with Lab(3, {"floating": {"share": False}}) as made:
         yield made
 

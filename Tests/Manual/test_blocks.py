@@ -10,7 +10,7 @@ from pages import PROJECT
 
 
 def not_covered(blocks: list[Block], named: list[tuple[str, str]]) -> list[Block]:
-    """The blocks that aren't named. Lab/test_manual_settings.py takes all toml blocks."""
+    """The blocks that aren't named. Lab/settings/test_manual_toml.py takes all toml blocks."""
     covered = {(page, find(page, words, blocks).text) for page, words in named}
     return [each for each in blocks if each.language != "toml" and (each.page, each.text) not in covered]
 
@@ -18,8 +18,8 @@ def not_covered(blocks: list[Block], named: list[tuple[str, str]]) -> list[Block
 @pytest.fixture(scope="module")
 def used() -> list[tuple[str, str]]:
     folders = ("Dist", "Lab", "Manual", "System")
-    files = [path for folder in folders for path in (PROJECT / "Tests" / folder).glob("test_*.py")]
-    return [use for path in files for use in uses(path.parent.name, path.read_text(encoding="utf-8"))]
+    files = [(folder, path) for folder in folders for path in (PROJECT / "Tests" / folder).rglob("test_*.py")]
+    return [use for folder, path in files for use in uses(folder, path.read_text(encoding="utf-8"))]
 
 
 def test_each_block_is_run_or_listed(used):

@@ -5,12 +5,12 @@ Booting is slow, so one test does all steps. It uses the guests' shells only to 
 from pathlib import Path
 
 import pytest
-from api_client import call, result
 from cards import BOOT, failed_units, image, leader, switch_on
-from dashboard import PASSWORD, PORT, Dashboard, browser, expect
-from dashboard_start import choose_password, drop_site, expect_progress, make_it_yours, see_site
+from dashboard.start import choose_password, drop_site, expect_progress, make_it_yours, see_site
 from dhcp import Dnsmasq
 from guest import Bench, Guest
+from harness.api_client import call, result
+from harness.dashboard import PASSWORD, PORT, Dashboard, browser, expect
 from test_dashboard import packed_program
 
 pytestmark = pytest.mark.card

@@ -4,11 +4,11 @@ import os
 import subprocess
 
 import pytest
-from api_client import call
 from cards import BOOT, failed_units, floating_address, image, switch_on
+from cluster.imager import NAME, PASSWORD, WIFI_KEY, written_by
 from dhcp import Dnsmasq
 from guest import Bench, Guest
-from imager import NAME, PASSWORD, WIFI_KEY, written_by
+from harness.api_client import call
 from test_card_wifi import ACCESS_POINT
 
 pytestmark = pytest.mark.card

@@ -11,10 +11,10 @@ import pytest
 from card_cluster import set_long_timeouts, succeed
 from card_updates import slots
 from cards import BOOT, floating_address, image, page, switch_on
-from cluster_settings import protection
 from computer import Owner
 from dhcp import Dnsmasq
 from guest import Bench, Guest
+from harness.cluster_settings import protection
 from node import BRAMBLE, PROJECT
 from test_apps import PROGRAM, SETTINGS
 

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from card_cluster import set_long_timeouts, succeed
 from cards import BOOT, customized, floating_address, switch_on
-from cluster_settings import PLUM, protection
 from dhcp import Dnsmasq
 from guest import Bench
+from harness.cluster_settings import PLUM, protection
 from node import NoAnswer
 
 pytestmark = pytest.mark.card

@@ -7,15 +7,15 @@ import tarfile
 from pathlib import Path
 
 import pytest
-from api_client import HTTPS_PORT
-from dashboard import PASSWORD, PORT
-from dashboard_access import call, sign_in
-from dashboard_uploads import succeeds
+from harness.api_client import HTTPS_PORT
+from harness.dashboard import PASSWORD, PORT
+from harness.dashboard_access import call, sign_in
+from harness.dashboard_uploads import succeeds
+from harness.tunnels import token
 from machine import Machine
 from node import toml
 from test_app_isolation import App, start
 from test_apps import PROGRAM, SETTINGS
-from tunnels import token
 
 # Listens with each combination of the options that share a port, in IPv4 and IPv6, and prints the outcomes.
 LISTEN = """

@@ -4,9 +4,9 @@ import json
 from collections.abc import Iterator
 
 import pytest
-from gitea import Gitea
+from deploy.test_git import HUGO_SITE, HUGO_THEME
+from harness.gitea import Gitea
 from machine import Machine
-from test_deploy_git import HUGO_SITE, HUGO_THEME
 from test_manual import has
 
 

@@ -1,7 +1,7 @@
 /// Removes indentation, and comments that start a line, from JavaScript or CSS. Line numbers stay the same.
 ///
 /// It doesn't parse the code, so it requires that no string, template literal or other comment spans lines. It only
-/// gets the embedded files, and `test_deploy_web_files.py` checks with a parser that each of them keeps its meaning.
+/// gets the embedded files, and `test_minified_files.py` checks with a parser that each of them keeps its meaning.
 enum Minifier {
     /// Returns the text to serve for a file with this extension. Other types of files stay as they are.
     static func minify(_ text: [UInt8], fileExtension: Substring) -> [UInt8] {

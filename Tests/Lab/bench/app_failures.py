@@ -14,12 +14,12 @@ import subprocess
 import time
 from collections.abc import Iterator
 
+from bench.progress import say
+from harness.programs import NODE_JS_PROGRAM
 from lab import Lab
 from node import Node, toml
 
-from bench.progress import say
-
-FOLDER = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+FOLDER = os.path.dirname(os.path.abspath(__file__))
 SETTINGS = '[[app]]\nname = "bench"\npath = "/"\nport = 8000\nbalance = "round-robin"\n'
 PROXY = "10.77.0.60"
 # Its defaults but for the time to connect and for redispatch, which its manual recommends.
@@ -63,7 +63,7 @@ class Copies:
     def _start(node: Node) -> subprocess.Popen:
         inside = ["nsenter", f"--net=/run/netns/{node.namespace}", "--"]
         return subprocess.Popen(
-            [*inside, "node", os.path.join(FOLDER, "app.js"), node.name, "8000", "0.0.0.0"],
+            [*inside, "node", NODE_JS_PROGRAM, node.name, "8000", "0.0.0.0"],
             stdin=subprocess.DEVNULL,
             start_new_session=True,
         )

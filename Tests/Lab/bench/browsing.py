@@ -10,13 +10,12 @@ import time
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from chromium import Chromium, PageError
-from namespace import ip
-
 from bench.children import inside
 from bench.contestant import FLOATING, LARGE_SIZE, Contestant
 from bench.faults import Fault
 from bench.table import Figure, Row, median_and_max
+from harness.chromium import Chromium, PageError
+from namespace import ip
 
 HOST = "floating.test"
 # The client's link, on which the large file takes about five seconds.

@@ -16,10 +16,9 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple
 
-from namespace import ip
-
 from bench.browsers import ASSET, get
 from bench.children import Child
+from namespace import ip
 
 SOURCES = [f"10.77.0.{number}" for number in range(201, 213)]
 TIMEOUT = 3

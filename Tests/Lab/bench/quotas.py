@@ -10,13 +10,12 @@ import statistics
 import subprocess
 from collections.abc import Iterator
 
-from lab import FLOATING, Lab
-from node import toml
-
 from bench.app_failures import PROXY, SETTINGS, haproxy
 from bench.children import HarnessError, inside
 from bench.progress import say
 from bench.sharing import start
+from lab import FLOATING, Lab
+from node import toml
 
 # So much of a processor each proxy has: three of them leave enough for all else.
 PART = 0.25

@@ -6,13 +6,12 @@ import subprocess
 import time
 from typing import NamedTuple
 
-from lab import FLOATING, Lab
-from node import Node
-
 from bench import children
 from bench.asker import Asker
 from bench.progress import say
 from bench.site_nodes import Links
+from lab import FLOATING, Lab
+from node import Node
 
 COUNT = 24
 SIZE = 80_000_000

@@ -6,11 +6,10 @@ import socket
 import struct
 import time
 
+from bench.children import HarnessError
 from lab import FLOATING, PORT, Lab
 from namespace import socket_in
 from wire import ETH_P_ALL, IPV4
-
-from bench.children import HarnessError
 
 ARP, FIN, RST = 0x0806, 1, 4
 SO_TIMESTAMPNS = 35

@@ -6,10 +6,9 @@ import time
 import urllib.error
 import urllib.request
 
-from node import BRAMBLE, BRAMBLE_OLD
-
 from bench.children import HarnessError
 from bench.processes import PAGE, tree
+from node import BRAMBLE, BRAMBLE_OLD
 
 
 class Server:

@@ -1,0 +1,1 @@
+"""The proxy, published programs and TCP services."""

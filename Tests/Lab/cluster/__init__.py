@@ -1,0 +1,1 @@
+"""Membership, failover, addresses, lights, the button, Imager and commands."""

@@ -1,0 +1,1 @@
+"""Sources, webhooks and mirrors."""

@@ -1,0 +1,1 @@
+"""Linked homes, DNS failover, tunnels and routers."""

@@ -1,0 +1,189 @@
+"""The three set-ups of docs/homes.md, typed as they are printed, with leaders that die in the middle of the steps."""
+
+import re
+import sys
+
+import pytest
+from harness import tunnels
+from harness.chromium import Chromium
+from homes.manual_reader import PATIENCE, Reader, has_carried, leader_dies, provider_at, site, wait_served
+from node import PROJECT
+
+sys.path.append(f"{PROJECT}/Tests/Manual")
+
+from blocks import block  # noqa: E402
+
+pytestmark = pytest.mark.homes
+NAME = "www.example.org"
+URL = f"https://{NAME}/"
+# As an origin group: the second origin only gets the requests that the first one fails.
+CDN = """
+daemon off; master_process off; pid {folder}/pid; error_log stderr;
+events {{}}
+http {{
+  access_log off; client_body_temp_path {folder}/a; proxy_temp_path {folder}/b; fastcgi_temp_path {folder}/c;
+  uwsgi_temp_path {folder}/d; scgi_temp_path {folder}/e;
+  proxy_ssl_verify on; proxy_ssl_verify_depth 3; proxy_ssl_trusted_certificate {roots}; proxy_ssl_server_name on;
+  proxy_connect_timeout 2s; proxy_http_version 1.1;
+  server {{
+    listen 443 ssl; ssl_certificate {certificate}; ssl_certificate_key {key};
+    location / {{ proxy_pass https://home.example.org; proxy_intercept_errors on; error_page 502 503 504 = @cloud; }}
+    location @cloud {{ proxy_pass https://cloud.example.org; }}
+  }}
+}}
+"""
+
+
+def has_certificate(internet, home, name):
+    """Whether browsers accept this home for a name, wherever the name points."""
+    return internet.visitor.get(f"https://{name}/", "--resolve", f"{name}:443:{home.public_address}").status == 200
+
+
+def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
+    internet.start_stun()
+    edge = tunnels.Cloudflare(internet)
+    home = internet.add_home("home", nodes=3, forward=(), upnp=True)
+    parents = internet.add_home("parents", cgnat=True, forward=())
+    internet.start()
+    home.publish(site("first", megabytes=3))
+    me, mother = Reader(home), Reader(parents)
+    with provider_at(internet, "cloudflare", "api.cloudflare.com") as provider, tunnels.systemd(home, parents):
+        me.paste(block("homes.md", "tunnel add cloudflare"), {"Paste the token": tunnels.token()})
+        settings = block("homes.md", "home_names = { home")
+        me.add_settings(settings.replace("YOUR-API-TOKEN", provider.credentials["token"]))
+        code = me.invite(block("homes.md", "home invite parents --address home.example.org"))
+        internet.wait_until(lambda: internet.visitor.get("http://home.example.org/").status == 200, "the name works")
+
+        parents.line.shape(delay=0.15, mbits=4)
+        with leader_dies(home, has_carried(parents, 2000), "the join has begun"):
+            status, output = mother.join(block("homes.md", "sudo bramble home join -"), code)
+        if status != 0:
+            status, output = mother.join(block("homes.md", "sudo bramble home join -"), code)
+        assert status == 0, output
+        parents.line.shape(delay=0.025, mbits=4)
+        internet.wait_until(lambda: parents.public_address in edge.connectors(), "the Pi takes visitors", PATIENCE)
+        assert parents.http().body == b"first"
+        wait_served(internet, URL, "first", home, parents)
+        tunnels.wait_connected(parents)
+        for reader in (me, mother):
+            output = reader.paste(block("homes.md", "tunnel list"))
+            assert "parents" in output and "connected" in output, output
+        assert edge.downloads() == 2
+
+        with leader_dies(home, has_carried(parents, 1_000_000), "a third of the release has crossed"):
+            parents.publish(site("second", megabytes=3))
+            wait_served(internet, URL, "second", home, parents)
+
+        internet.cut(home)
+        wait_served(internet, URL, "second", parents)
+        parents.publish(site("third"))
+        internet.change_address(home)
+        internet.restore()
+        internet.wait_until(lambda: provider.records("home.example.org") == [home.public_address], "the name follows")
+        internet.dns.flush_cache()
+        wait_served(internet, URL, "third", home, parents)
+
+
+def test_a_pi_stands_by_for_a_vps_and_route_53_switches(internet):
+    internet.start_stun()
+    pebble = internet.start_pebble()
+    vps = internet.add_vps("vps", {"floating": {"addresses": None}})
+    pi = internet.add_home("pi", nodes=3, forward=(), upnp=True)
+    vps.start()
+    internet.start(pi)
+    vps.wait_until(vps.nodes[0].status, "it runs")
+    on_vps, on_pi = Reader(vps), Reader(pi)
+    with provider_at(internet, "route53", "route53.amazonaws.com") as provider:
+        on_vps.write("public/index.html", "first")
+        on_vps.paste(block("homes.md", "floating.addresses"))
+        settings = block("homes.md", "YOUR-ACCESS-KEY-ID") + f'issuer = "{pebble.directory}"\n'
+        settings = settings.replace("YOUR-ACCESS-KEY-ID", provider.credentials["access_key_id"])
+        on_vps.add_settings(settings.replace("YOUR-SECRET-ACCESS-KEY", provider.credentials["secret_access_key"]))
+        code = on_vps.invite(block("homes.md", "home invite pi").replace("203.0.113.7", vps.public_address))
+        wait_served(internet, URL, "first", vps)
+
+        status, output = on_pi.join(block("homes.md", "set internet.forward_ports true"), code)
+        assert status == 0, output
+        with leader_dies(pi, lambda: pebble.orders() > 1, "the Pi has ordered its certificate"):
+            internet.wait_until(lambda: has_certificate(internet, pi, NAME), "the Pi has a certificate", PATIENCE)
+        internet.wait_until(lambda: "pi" in pi.json("dns")["names"][0]["standby"], "the Pi is a standby", PATIENCE)
+        assert "standby" in on_pi.paste(block("homes.md", "check --outside"))
+
+        orders = pebble.orders()
+        internet.cut_between(vps, pi)
+        internet.stays_true(lambda: provider.records(NAME) == [vps.public_address], "the name stays", 40)
+        internet.restore()
+        on_vps.paste("sudo bramble config set dns.fail_back 5s")
+        internet.wait_until(lambda: "5s" in pi.bramble("config", "get", "dns.fail_back"), "it crosses", PATIENCE)
+
+        def is_challenged():
+            return "challenge" in str(provider.records(f"_bramble.{NAME}", "TXT"))
+
+        internet.wait_until(lambda: not is_challenged(), "all is quiet")
+        with leader_dies(pi, is_challenged, "the Pi has challenged the VPS"):
+            internet.cut(vps)
+            internet.wait_until(lambda: provider.records(NAME) == [pi.public_address], "the name moves", PATIENCE)
+        internet.dns.flush_cache()
+        wait_served(internet, URL, "first", pi)
+
+        pi.publish(site("second"))
+        internet.restore()
+        internet.wait_until(lambda: provider.records(NAME) == [vps.public_address], "the name returns", PATIENCE)
+        internet.dns.flush_cache()
+        wait_served(internet, URL, "second", vps)
+        assert pebble.orders() == orders
+
+
+def test_a_cdn_falls_back_on_a_cloud_server_that_only_follows(internet):
+    pebble = internet.start_pebble()
+    home, cloud = internet.add_home("home", nodes=3), internet.add_vps("cloud")
+    for place in (home, cloud):
+        internet.dns.set(f"{place.name}.example.org", "A", place.public_address)
+    internet.start()
+    home.publish(site("first", megabytes=3))
+    home.bramble("config", "set", "https.issuer", pebble.directory)
+    me, on_cloud = Reader(home), Reader(cloud)
+
+    code = me.invite(block("homes.md", "home invite cloud"))
+    cloud.line.shape(delay=0.025, mbits=4)
+    with leader_dies(home, has_carried(cloud, 1_000_000), "a third of the first copy has crossed"):
+        status, output = on_cloud.join(block("homes.md", "--address cloud.example.org"), code)
+        assert status == 0, output
+        wait_served(internet, "http://cloud.example.org/", "first", cloud)
+    with leader_dies(home, pebble.orders, "a certificate is ordered"):
+        me.paste(block("homes.md", "set https.names"))
+        for place in (home, cloud):
+            wait_served(internet, f"https://{place.name}.example.org/", "first", place)
+    checked = internet.visitor.run("sh", "-ec", block("homes.md", "curl --fail --include"))
+    assert re.findall(r"x-served-from: (\w+)", checked.stdout.lower()) == ["home", "cloud"], checked
+
+    cdn = internet.add_host("cdn", NAME)
+    certificate, key = internet.certificate(NAME)
+    settings = CDN.format(folder=cdn.directory, roots=internet.trusted, certificate=certificate, key=key)
+    cdn.start("nginx", "-p", cdn.directory, "-e", "stderr", "-c", cdn.write("nginx.conf", settings), port=443)
+    home.publish(site("second"))
+    wait_served(internet, URL, "second", home)
+    wait_served(internet, "https://cloud.example.org/", "second", cloud)
+    assert cloud.nodes[0].run("rollback").returncode == 1
+
+    internet.cut(home)
+    answer = internet.visitor.get(URL, timeout=60)
+    assert (answer.headers["x-served-from"], answer.body) == ("cloud", b"second")
+    cloud.nodes[0].kill()
+    cloud.nodes[0].start(write=False)
+    wait_served(internet, URL, "second", cloud)
+    internet.restore()
+    wait_served(internet, URL, "second", home)
+
+
+def test_the_script_tells_visitors_which_home_answers(internet, tmp_path):
+    home, parents = internet.add_home("home"), internet.add_home("parents")
+    internet.start()
+    page = block("homes.md", "served-from")
+    home.publish({"index.html": page})
+    internet.link(home, parents)
+    wait_served(internet, f"http://{parents.public_address}/", page, parents)
+    with Chromium(internet.visitor.namespace, str(tmp_path), {NAME: parents.public_address}) as browser:
+        browser.open(f"http://{NAME}/")
+        shown = internet.wait_until(lambda: browser.run("return document.body.innerText.trim()"), "there is a text")
+    assert shown == "Served by the Pi at my parents' house"

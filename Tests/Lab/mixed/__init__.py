@@ -1,0 +1,1 @@
+"""Clusters of this version and an earlier one, which BRAMBLE_OLD names."""

@@ -1,0 +1,223 @@
+"""A cluster of this version and an earlier one, which BRAMBLE_OLD names. `make test-mixed` runs these tests.
+
+Every test runs in both directions: the first node acts, and the second one has to follow.
+"""
+
+import os
+import subprocess
+
+import pytest
+from backups import creating as backups
+from cluster.test_state import wait_app
+from dashboard.test_first_password import assert_closed, gather
+from deploy.bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
+from deploy.webhook_samples import github
+from harness.button import Button
+from harness.dashboard import PASSWORD
+from harness.dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
+from harness.garage import garage
+from harness.programs import SETTINGS as APP
+from harness.programs import ask, running
+from lab import Lab
+from node import BRAMBLE
+from sharing.test_connections import SHARED, wait_answering, wait_shared
+from test_maintenance import command
+from test_pairing import KEYLESS, close, one_cluster, pairing
+from test_releases import all_serve, publish
+from test_upload import curl, known, new_token, pack
+
+
+@pytest.fixture(params=["old to new", "new to old"])
+def mixed(request):
+    """A lab of three nodes that have not started, with one of each version. The third has the second one's."""
+    with Lab(3, SHARED) as lab:
+        first, *others = lab.nodes
+        for node in [first] if request.param == "old to new" else others:
+            node.program = os.environ["BRAMBLE_OLD"]
+        yield lab, first, others[0]
+
+
+def test_publishing_and_rollback(mixed):
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    for text in ("one", "two"):
+        publish(first, text)
+        all_serve(lab, text)
+    assert command(second, "rollback").returncode == 0
+    all_serve(lab, "one")
+    assert second.stop() == 0
+    publish(first, "three")
+    all_serve(lab, "three", first)
+    second.start()
+    all_serve(lab, "three")
+
+
+def test_tokens(mixed):
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    token = new_token(first)
+    lab.wait_until(lambda: known(second) == ["laptop"], "it has the token")
+    pack(lab, "uploaded")
+    assert curl(lab, second, token, "-T", "site.zip")[0] == 200
+    all_serve(lab, "uploaded")
+    assert command(first, "token", "revoke", "laptop").returncode == 0
+    lab.wait_until(lambda: known(second) == [], "the token is gone")
+    assert curl(lab, second, token, "-T", "site.zip")[0] == 401
+
+
+def test_drains(mixed):
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    assert command(first, "drain", second.name).returncode == 0
+    wait_answering(lab, lab.backups(second))
+    assert second.stop() == 0
+    assert command(first, "resume", second.name).returncode == 0
+    second.start()
+    wait_answering(lab, lab.nodes)
+
+
+def test_apps_and_their_drains(mixed):
+    lab, first, second = mixed
+    with running(lab) as (_, programs):
+        for verb, state in [("drain", "draining"), ("resume", "up")]:
+            assert command(first, verb, "--app", "guestbook", second.name).returncode == 0
+            wait_app(lab, second, state)
+        for node in lab.backups(second):
+            programs[node.name].kill()
+        assert ask(lab, address=first.address)["app"] == second.name
+
+
+def test_an_app_that_was_resumed_under_the_other_version_stays_in_service(mixed):
+    lab, first, second = mixed
+
+    def restart(program: str) -> None:
+        assert first.stop() == 0
+        first.program = program
+        first.start(write=False)
+        wait_shared(lab)
+
+    with running(lab):
+        own = first.program
+        assert command(first, "drain", "--app", "guestbook").returncode == 0
+        restart(second.program)
+        wait_app(lab, first, "draining")
+        assert command(first, "resume", "--app", "guestbook").returncode == 0
+        restart(own)
+        wait_app(lab, first, "up")
+
+
+@pytest.mark.parametrize("how", ["kill", "stop"])
+def test_takeovers(mixed, how):
+    lab, first, _ = mixed
+    lab.start(first)
+    lab.wait_formed(first)
+    publish(first, "stays")
+    others = lab.backups(first)
+    lab.start(*others)
+    all_serve(lab, "stays")
+    assert wait_shared(lab) is first
+    getattr(first, how)()
+    wait_shared(lab, *others)
+    wait_answering(lab, others)
+    assert lab.http("/").body == b"stays"
+
+
+def test_a_node_changes_its_version_and_keeps_its_data(mixed):
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    publish(first, "kept")
+    new_token(first)
+    all_serve(lab, "kept")
+    for node in lab.nodes:
+        assert node.stop() == 0
+    first.program = second.program
+    first.start()
+    lab.wait_formed(first)
+    all_serve(lab, "kept", first)
+    assert known(first) == ["laptop"]
+
+
+def test_an_older_node_passes_on_passwords_and_scoped_tokens_and_accepts_neither(mixed):
+    lab, first, second = mixed
+    new, old = (second, first) if first.program == os.environ["BRAMBLE_OLD"] else (first, second)
+    lab.start()
+    wait_shared(lab)
+    setting = new.command("password", "--admin", "--socket", new.socket_path)
+    subprocess.run(setting, input=PASSWORD, text=True, timeout=60, check=True)
+    tokens = {scope: scoped_token(new, scope) for scope in ("site", "read", "admin")}
+    new_token(new)
+    lab.wait_until(lambda: known(old) == ["laptop"], "it has the one token that it understands")
+    pack(lab, "uploaded")
+    assert [curl(lab, old, token, "-T", "site.zip")[0] for token in tokens.values()] == [401] * 3
+    refused = new.run_command("token", "new", "--name", "x", "--scope", "read", "--socket", old.socket_path)
+    assert refused.returncode == 1 and "older" in refused.stderr
+
+    session = sign_in(new)
+    for node in lab.nodes:
+        assert node.stop() == 0
+    old.program = new.program
+    old.start()
+    assert (role(old, session), role(old, tokens["read"])) == ("admin", "read")
+
+
+def test_only_newer_nodes_follow_a_source_and_older_ones_serve_its_releases(mixed):
+    lab, _, _ = mixed
+    newer = [node for node in lab.nodes if node.program == BRAMBLE]
+    with garage(lab) as server:
+        lab.start()
+        wait_shared(lab)
+        upload(server, {"index.html": "one"})
+        add_source(newer[0], server.fields(marker=MARKER), "3600s")
+        sample = github(webhook(newer[0])["secret"])
+        all_serve(lab, "one")
+        for node in newer:
+            upload(server, {"index.html": node.name})
+            assert lab.http(HOOK, node.address, "POST", sample.headers, body=sample.body).status == 200
+            all_serve(lab, node.name)
+            lab.wait_until(lambda node=node: source(node)["state"] == "live", "the status says so")
+        assert len({request.client[0] for request in server.proxy.requests}) == 1
+        for node in lab.nodes:
+            assert set(node.status().members.values()) == {"alive"}
+
+
+def test_an_update_does_not_open_a_cluster_that_nobody_has_used():
+    with new_cluster(2) as lab:
+        for node in lab.nodes:
+            node.program = os.environ["BRAMBLE_OLD"]
+        gather(*lab.nodes)
+        close(lab, *lab.nodes)
+        for node in lab.nodes:
+            assert node.stop() == 0
+            node.program = BRAMBLE
+            power_on(node)
+            assert_closed(node, "existing_cluster")
+
+
+def test_a_backup_names_an_older_node_whose_apps_state_it_lacks(tmp_path):
+    with Lab(2) as lab:
+        new, old = lab.nodes
+        old.program = os.environ["BRAMBLE_OLD"]
+        with backups.cluster_with_apps(lab, APP) as helpers:
+            os.makedirs(helpers[new].state_of("guestbook"))
+            backups.key_file(new, tmp_path)
+            report = backups.create(new, tmp_path / "backup", status=4)
+            assert report["missing"] == ["The state of the apps on n2 is missing: n2 runs an older version of Bramble."]
+            assert report["state_folders"] == 1
+
+
+def test_an_old_member_admits_a_node_whose_button_was_pressed(single):
+    old, new = single.nodes[0], single.add_node(KEYLESS)
+    old.program = os.environ["BRAMBLE_OLD"]
+    with Button(new) as button:
+        new.start()
+        button.wait_ready()
+        button.press()
+        single.wait_until(lambda: new.status().signal == "button_pressed", "it marks its announcements")
+        old.start()
+        (asking,) = single.wait_until(lambda: pairing(old)["asking"], "the old version reads them")
+        assert command(old, "admit", asking["fingerprint"]).returncode == 0
+        single.wait_until(lambda: one_cluster(single, old, new), "it is a member")

@@ -1,0 +1,1 @@
+"""Publishing sites: hosts and uploads."""

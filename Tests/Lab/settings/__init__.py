@@ -1,0 +1,1 @@
+"""The cluster's settings and shared files."""
