@@ -1,6 +1,7 @@
 """What the lab's tests share."""
 
 import fcntl
+import functools
 import os
 import shutil
 import sys
@@ -14,6 +15,7 @@ from bench.arithmetic import MILLISECOND  # noqa: E402
 from bench.weather import Weather  # noqa: E402
 from bounds import ends_within  # noqa: E402
 from harness.internet import Internet  # noqa: E402
+from harness.published_programs import make_program  # noqa: E402
 from lab import Lab  # noqa: E402
 from node import BRAMBLE  # noqa: E402
 
@@ -85,6 +87,12 @@ def internet():
     """A small Internet, with no homes yet."""
     with Internet() as made:
         yield made
+
+
+@pytest.fixture
+def program(tmp_path):
+    """Makes folders with versions of an app's program."""
+    return functools.partial(make_program, tmp_path)
 
 
 @pytest.fixture

@@ -8,6 +8,7 @@ import time
 
 import pytest
 
+from harness.small_disks import on_a_disk_of
 from lab import FLOATING, Lab
 from namespace import within
 from node import Node, toml
@@ -277,13 +278,6 @@ def test_two_nodes_with_one_identity():
         assert re.search(r"this node's ID|copied|duplicate", logs, re.IGNORECASE), lab.describe()
         for node in lab.nodes:
             neither_crashes_nor_loops(lab, node)
-
-
-def on_a_disk_of(node: Node, size: str, filled: str = "0") -> tuple[str, ...]:
-    """Runs the daemon with its data on a disk of its own, which no other process sees and which goes with it."""
-    os.makedirs(node.data_path, exist_ok=True)
-    script = f'mount -t tmpfs -o size={size},mode=755 tmpfs "$0" && head -c {filled} /dev/zero > "$0/filler" && exec "$@"'
-    return ("unshare", "--mount", "--propagation", "private", "sh", "-c", script, node.data_path)
 
 
 def test_there_is_no_room_for_the_identity(single):

@@ -3,9 +3,9 @@
 import json
 import subprocess
 
+from harness.releases import all_serve, page, publish, releases, run, write
 from lab import Lab
 from node import Node
-from test_releases import all_serve, page, publish, releases, run, write
 
 
 def browse(lab: Lab, jar: str, node: Node, path: str) -> tuple[str, dict[str, str]]:

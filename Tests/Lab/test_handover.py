@@ -2,8 +2,6 @@
 began, and are finished there."""
 
 import os
-import socket
-import subprocess
 import sys
 import threading
 import time
@@ -12,13 +10,13 @@ import pytest
 
 import refusing
 from bench.asker import Asker
+from harness.commands import command
+from harness.downloads import Download, large_file
+from harness.floating import FLOATING6, RATE, active, moved, resign, rules
 from lab import FLOATING, Lab
-from namespace import ip, socket_in
+from namespace import ip
 from spinning import thread_called
-from test_maintenance import command, large_file
 
-FLOATING6 = "fd77::250"
-RATE = 150  # new connections a second. A debug build manages about 650 on a core, and tests share the cores
 LOAD_SECONDS = 5
 
 
@@ -27,63 +25,6 @@ def lab():
     """Three nodes of which only the leader answers. With sharing, its rules keep the connections (see sharing/)."""
     with Lab(3, {"floating": {"share": False}}) as made:
         yield made
-
-
-class Download:
-    """A client that has begun to read a large file from a floating address, and reads on when it is told to."""
-
-    def __init__(self, lab: Lab, address: str = FLOATING):
-        family = socket.AF_INET6 if ":" in address else socket.AF_INET
-        self.wire = socket_in(lab.client, family, socket.SOCK_STREAM)
-        self.wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        self.wire.settimeout(30)
-        self.wire.connect((address, 80))
-        self.wire.sendall(b"GET /large HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
-        self.received = self.wire.recv(1000)
-
-    @property
-    def served_by(self) -> str:
-        """The node that sends it."""
-        head = self.received.split(b"\r\n\r\n", 1)[0].decode().lower()
-        return head.split("x-served-by: ")[1].split("\r\n")[0]
-
-    def finish(self) -> bytes:
-        """Reads the rest, as fast as it can."""
-        self.wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)
-        while piece := self.wire.recv(65536):
-            self.received += piece
-        self.wire.close()
-        return self.received.split(b"\r\n\r\n", 1)[1]
-
-
-def rules(node, table: str = "netdev bramble-7373") -> str:
-    """What the packet filter of a node has now in one of Bramble's tables: in that for moves, if not named."""
-    done = subprocess.run(
-        ["nsenter", f"--net=/run/netns/{node.namespace}", "--", "nft", "--stateless", "list", "table", *table.split()],
-        capture_output=True, text=True, check=False)
-    return done.stdout
-
-
-def active(lab, address: str = FLOATING):
-    """The node that is Active for an address, by its own account: a former holder may still have it."""
-    found = [node for node in lab.nodes if node.running and node.status().states.get(address) == "active"]
-    return found[0] if len(found) == 1 else None
-
-
-def moved(lab, before, address: str = FLOATING):
-    """Waits until another node is Active, and answers it."""
-    def other():
-        now = active(lab, address)
-        return now if now and now is not before else None
-
-    return lab.wait_until(other, f"another node is Active for {address}")
-
-
-def resign(lab, node, address: str = FLOATING):
-    """Has a node give up the address, and answers who has it then."""
-    done = command(node, "resign")
-    assert done.returncode == 0, done.stderr
-    return moved(lab, node, address)
 
 
 def patient(lab, timeout: str) -> None:

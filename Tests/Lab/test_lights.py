@@ -2,23 +2,13 @@
 
 import itertools
 import re
-import time
 
+from harness.clock import WITH_THE_TIME, hours
+from harness.drawn_lights import drawn, shown
 from lab import Lab
 from lights import DARK, table
 
 RESET = "\x1b[0m\x1b[K"
-
-
-def drawn(node) -> list[str]:
-    """The lines of lamps that a daemon has drawn, without the colours: ● lit, ○ dark; green, yellow, red, ACT."""
-    lines = [line for line in node.log().replace("\r", "\n").splitlines() if "●" in line or "○" in line]
-    return ["".join(lamp for lamp in line if lamp in "●○") for line in lines]
-
-
-def shown(node) -> str:
-    """What the lamps show now; nothing before a daemon has drawn them, which may be after it answers."""
-    return (drawn(node) or [""])[-1]
 
 
 def test_the_terminal_shows_the_lights_of_leader_and_member():
@@ -75,16 +65,6 @@ def test_one_that_does_not_answer_is_told_of(formed):
     assert status == 1 and ("didn't answer within 3 seconds" in text or "doesn't answer, so it can't blink" in text), text
     status, text = identify(first, "nobody")
     assert status == 1 and leader.name in text, text
-
-
-# A systemd-timesyncd that has set the clock, as far as a node can see.
-WITH_THE_TIME = ("unshare", "--mount", "sh", "-ec", "mount -t tmpfs tmpfs /run; mkdir -p /run/systemd/timesync; "
-                 "touch /run/systemd/timesync/synchronized; exec \"$@\"", "sh")
-
-
-def hours(before: int, after: int) -> str:
-    """Quiet hours around this one, or elsewhere on the day, in UTC."""
-    return "-".join(time.strftime("%H:%M", time.gmtime(time.time() + shift * 3600)) for shift in (before, after))
 
 
 def test_by_night_the_lights_are_dark_until_a_person_asks(single):

@@ -1,43 +1,17 @@
 """Drain, resume, resign: a node goes out of service, and nobody notices."""
 
 import json
-import os
-import pty
 import shutil
 import socket
 import threading
 
 import pytest
 
+from harness.commands import at_terminal, command
+from harness.downloads import large_file
 from lab import FLOATING
 from namespace import ip, socket_in
 from node import NoAnswer
-
-
-def command(node, *arguments: str, timeout: float = 90):
-    """Runs a command that asks this node's daemon."""
-    return node.run_command(*arguments, "--socket", node.socket_path, timeout=timeout)
-
-
-def at_terminal(node, *arguments: str, typed: str = "") -> tuple[int, str]:
-    """Runs a command as somebody does who sits at a terminal, and answers its question so; the status, and what was seen."""
-    child, terminal = pty.fork()
-    if child == 0:
-        line = node.command(*arguments, "--socket", node.socket_path)
-        os.execvpe(line[0], line, node.environment())
-    seen, asked = b"", False
-    while True:
-        try:
-            piece = os.read(terminal, 4096)
-        except OSError:  # the command has ended, and nobody has the other side any more
-            break
-        seen += piece
-        if b"[y/N]" in seen and not asked:
-            asked = True
-            os.write(terminal, typed.encode())
-    _, status = os.waitpid(child, 0)
-    os.close(terminal)
-    return os.waitstatus_to_exitcode(status), " ".join(seen.decode().split())
 
 
 def drained(lab, node, others):
@@ -64,15 +38,6 @@ class Slow:
             self.received += piece
         self.wire.close()
         return self.received.split(b"\r\n\r\n", 1)[1]
-
-
-def large_file(nodes, size: int = 1 << 20) -> bytes:
-    """Puts one large file into the site of each node."""
-    content = os.urandom(size)
-    for node in nodes:
-        with open(os.path.join(node.site_path, "large"), "wb") as file:
-            file.write(content)
-    return content
 
 
 @pytest.mark.parametrize("where", ["here", "elsewhere"])

@@ -6,9 +6,9 @@ import signal
 
 import pytest
 
+from harness.commands import command
 from lab import FLOATING, new_key
 from multicast import NAME, Named, client, stranger
-from test_maintenance import command
 
 OTHER = "10.77.0.251"
 FLOATING6 = "fd77::250"

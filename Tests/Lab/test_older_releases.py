@@ -2,21 +2,15 @@
 
 import os
 
+from harness.releases import WELCOME, all_serve, page, publish, releases, run, write
+from harness.small_disks import start_on_small_disk
 from lab import Lab
 from node import Node
-from test_releases import WELCOME, all_serve, page, publish, releases, run, write
 
 
 def entry(node: Node, number: int) -> dict:
     """What a node says of a release."""
     return next((release for release in releases(node) if release.get("number") == number), {})
-
-
-def start_on_small_disk(node: Node, megabytes: int) -> None:
-    """Starts a node whose data is on a disk of this size, which is there as long as the daemon runs."""
-    os.makedirs(node.data_path, exist_ok=True)
-    script = f'mount -t tmpfs -o size={megabytes}m tmpfs "{node.data_path}" && exec "$@"'
-    node.start(through=("unshare", "--mount", "--propagation", "private", "sh", "-c", script, "sh"))
 
 
 def free_megabytes(node: Node) -> float:

@@ -6,27 +6,10 @@ import time
 
 import pytest
 
+from harness.cables import add_link, cut, mend
+from harness.floating import VIRTUAL_MAC, neighbour
 from lab import FLOATING, Lab
 from namespace import ip, socket_in
-
-VIRTUAL_MAC = "00:00:5e:00:01:33"
-
-
-def add_link(node, name: str = "eth1") -> None:
-    """Gives a node a second cable whose other end is in its own namespace, too."""
-    ip("link", "add", name, "type", "veth", "peer", "name", f"{name}far", inside=node.namespace)
-    for end in (name, f"{name}far"):
-        ip("link", "set", end, "up", inside=node.namespace)
-
-
-def cut(node, name: str = "eth1") -> None:
-    """Takes the link of the second cable away."""
-    ip("link", "set", f"{name}far", "down", inside=node.namespace)
-
-
-def mend(node, name: str = "eth1") -> None:
-    """Gives it back."""
-    ip("link", "set", f"{name}far", "up", inside=node.namespace)
 
 
 def floating(lab, **settings) -> None:
@@ -38,12 +21,6 @@ def floating(lab, **settings) -> None:
 def warnings(node) -> str:
     """What the node tells people."""
     return " ".join(node.status().report["warnings"])
-
-
-def neighbour(lab, address: str = FLOATING) -> str:
-    """The MAC address by which the client knows an address."""
-    entries = json.loads(ip("-j", "neighbour", "show", address, inside=lab.client) or "[]")
-    return entries[0].get("lladdr", "") if entries else ""
 
 
 def test_a_leader_that_loses_a_tracked_link_leaves_the_address_to_others(lab):

@@ -2,10 +2,10 @@
 
 import pytest
 
+from harness.releases import all_serve, page, publish
 from lab import FLOATING, Lab
 from namespace import firewall
 from node import Node
-from test_releases import all_serve, page, publish
 
 RELEASES = 7374
 # A node probes open ports once a minute, and warns after two failed probes. That takes up to 80 s.

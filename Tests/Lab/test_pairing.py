@@ -4,35 +4,10 @@ import os
 
 import pytest
 from dhcp import Dnsmasq
+from harness.commands import ask
+from harness.leases import unconfigured, wait_leased
+from harness.pairing import KEYLESS, close, fingerprints, one_cluster, pairing
 from lab import FLOATING, Lab
-from test_auto_address import unconfigured, wait_leased
-
-KEYLESS = {"cluster": {"key": None}}
-
-
-def ask(node, *arguments: str):
-    """Runs a command that asks this node's daemon."""
-    return node.run_command(*arguments, "--socket", node.socket_path, timeout=60)
-
-
-def pairing(node) -> dict:
-    return node.status().report["pairing"]
-
-
-def fingerprints(lab, *nodes) -> set[str]:
-    """The cluster keys that nodes have."""
-    return {node.status().report["cluster"]["key_fingerprint"] for node in nodes or lab.nodes}
-
-
-def one_cluster(lab, *nodes) -> bool:
-    names = sorted(node.name for node in nodes)
-    return len(fingerprints(lab, *nodes)) == 1 and all(node.status().alive == names for node in nodes)
-
-
-def close(lab, *nodes) -> None:
-    for node in nodes:
-        done = ask(node, "pair", "close")
-        assert done.returncode == 0, done.stderr
 
 
 @pytest.fixture

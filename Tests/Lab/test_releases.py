@@ -4,33 +4,10 @@ import json
 import os
 import subprocess
 
+from harness.releases import WELCOME, all_serve, page, publish, releases, run, write
 from lab import Lab, new_key
 from namespace import firewall
-from node import PROJECT, NoAnswer, Node
-
-# What every new card serves.
-WELCOME = os.path.join(PROJECT, "overlays/rootfs/usr/share/bramble/site")
-
-
-def write(path: str, text: str) -> None:
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    with open(path, "w", encoding="utf-8") as file:
-        file.write(text)
-
-
-def page(lab: Lab, node: Node) -> bytes:
-    """What a node answers at its own address; nothing while it does not serve the site."""
-    answer = lab.http("/", address=node.address)
-    return answer.body if answer.status == 200 else b""
-
-
-def publish(node: Node, text: str) -> None:
-    write(f"{node.site_path}/index.html", text)
-    node.reload()
-
-
-def all_serve(lab: Lab, text: str, *nodes: Node) -> None:
-    lab.wait_until(lambda: all(page(lab, node) == text.encode() for node in nodes or lab.nodes), f"all serve {text}")
+from node import NoAnswer, Node
 
 
 def test_a_change_on_one_node_is_on_all(formed):
@@ -319,19 +296,9 @@ def test_a_folder_is_brought_up_to_date_before_it_is_edited(formed):
     assert page(lab, other) == b"new"
 
 
-def releases(node: Node) -> list[dict]:
-    """The node's list of releases."""
-    return node.status().report["site"].get("releases") or []
-
-
 def numbers(node: Node) -> list[int | None]:
     """The numbers of the releases on a node's list."""
     return [release.get("number") for release in releases(node)]
-
-
-def run(node: Node, *arguments: str) -> int:
-    """The exit status of a command for this node's daemon."""
-    return node.run_command(*arguments, "--socket", node.socket_path).returncode
 
 
 def contents(node: Node) -> set[str]:

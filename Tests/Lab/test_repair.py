@@ -2,9 +2,9 @@
 
 import hashlib
 
+from harness.releases import page, run, write
 from lab import Lab
 from node import Node
-from test_releases import page, run, write
 
 CONTENT = bytes(range(256)) * 2000
 

@@ -1,35 +1,11 @@
 """What earlier versions have left on a node's disk is there for this one."""
 
-import hashlib
 import os
 import shutil
 
+from harness.old_store import write, write_store
 from lab import Lab
 from node import Node
-
-
-def write(path: str, content: bytes) -> None:
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    with open(path, "wb") as file:
-        file.write(content)
-
-
-def write_store(store: str, *sites: dict[str, bytes]) -> list[str]:
-    """Writes a store as version 6b67471 had it after these sites, one after the other, byte for byte but for its cache, which
-    may be missing: the last one is active. Answers the names of the releases."""
-    releases = []
-    for site in sites:
-        manifest = f"bramble-manifest 1 entries {len(site)}\n"
-        for path, content in sorted(site.items()):
-            name = hashlib.sha256(content).hexdigest()
-            write(f"{store}/objects/{name[:2]}/{name[2:]}", content)
-            manifest += f"{name} {len(content)} {path}\n"
-        releases.append(hashlib.sha256(manifest.encode()).hexdigest())
-        write(f"{store}/releases/{releases[-1]}", manifest.encode())
-    write(f"{store}/active", "".join(f"{release}\n" for release in reversed(releases)).encode())
-    write(f"{store}/format", b"bramble-store 1\n")
-    os.makedirs(f"{store}/tmp")
-    return releases
 
 
 def page(node: Node) -> bytes:

@@ -10,9 +10,9 @@ from card_updates import Bundle, Workshop, slots
 from cards import BOOT, customized, floating_address, page, switch_on
 from dhcp import Dnsmasq
 from guest import INTERVAL, Bench, Guest
+from guestbook import PROGRAM, SETTINGS
 from node import NoAnswer
 from prober import Prober
-from test_apps import PROGRAM, SETTINGS
 from write_log import RecordedBench, Recording
 
 PAGE = "Our own page"

@@ -9,14 +9,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from guestbook import SETTINGS, asked, publish
 from lab import FLOATING
 from machine import Machine, Rack
 from namespace import socket_in
 from node import PROJECT, toml
 from prober import Prober
 from reader import Reader, block
-from test_apps import SETTINGS, asked, publish
-from test_package import repacked
+from repack import repacked
 
 CLIENT = "10.77.0.200"
 # Far more than the sockets buffer.

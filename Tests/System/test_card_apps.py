@@ -8,7 +8,7 @@ import pytest
 from cards import BOOT, failed_units, floating_address, image
 from dhcp import Dnsmasq
 from guest import Bench
-from test_apps import PROGRAM, SETTINGS
+from guestbook import PROGRAM, SETTINGS
 
 pytestmark = pytest.mark.card
 

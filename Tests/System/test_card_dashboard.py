@@ -9,9 +9,9 @@ from cards import BOOT, failed_units, image, leader, switch_on
 from dashboard.start import choose_password, drop_site, expect_progress, make_it_yours, see_site
 from dhcp import Dnsmasq
 from guest import Bench, Guest
+from guestbook import packed_program
 from harness.api_client import call, result
 from harness.dashboard import PASSWORD, PORT, Dashboard, browser, expect
-from test_dashboard import packed_program
 
 pytestmark = pytest.mark.card
 

@@ -4,12 +4,12 @@ import os
 import subprocess
 
 import pytest
+from access_point import ACCESS_POINT
 from cards import BOOT, failed_units, floating_address, image, switch_on
 from cluster.imager import NAME, PASSWORD, WIFI_KEY, written_by
 from dhcp import Dnsmasq
 from guest import Bench, Guest
 from harness.api_client import call
-from test_card_wifi import ACCESS_POINT
 
 pytestmark = pytest.mark.card
 

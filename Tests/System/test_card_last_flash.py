@@ -14,9 +14,9 @@ from cards import BOOT, floating_address, image, page, switch_on
 from computer import Owner
 from dhcp import Dnsmasq
 from guest import Bench, Guest
+from guestbook import PROGRAM, SETTINGS
 from harness.cluster_settings import protection
 from node import BRAMBLE, PROJECT
-from test_apps import PROGRAM, SETTINGS
 
 sys.path.append(os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402

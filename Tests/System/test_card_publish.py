@@ -7,8 +7,7 @@ from cards import BOOT, customized, floating_address, page, switch_on
 from computer import Owner
 from dhcp import Dnsmasq
 from guest import Bench
-from test_manual import page as manual
-from test_manual import write
+from manual_steps import page as manual, write
 
 pytestmark = pytest.mark.card
 

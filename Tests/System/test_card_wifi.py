@@ -2,22 +2,12 @@
 
 import pytest
 
+from access_point import ACCESS_POINT, PASSPHRASE
 from cards import BOOT, customized, switch_on
 from dhcp import Dnsmasq
 from guest import Bench
 
 pytestmark = pytest.mark.card
-
-PASSPHRASE = "correct horse battery"
-# An access point in a namespace of its own, on the second of two radios.
-ACCESS_POINT = f"""
-printf 'network={{\\n ssid="Home"\\n mode=2\\n frequency=2412\\n key_mgmt=WPA-PSK\\n proto=RSN\\n pairwise=CCMP\\n psk="{PASSPHRASE}"\\n}}\\n' >/run/ap.conf
-modprobe mac80211_hwsim radios=2
-ip netns add ap
-iw phy "$(cat /sys/class/net/wlan1/phy80211/name)" set netns name ap
-ip netns exec ap wpa_supplicant -B -i wlan1 -c /run/ap.conf
-ip netns exec ap ip address add 10.78.0.1/24 dev wlan1
-"""
 
 
 def test_a_card_with_a_network_joins_it(tmp_path):

@@ -1,12 +1,11 @@
 """What the dashboard needs from systemd: its ports stay reserved, and its child processes work in the sandbox."""
 
-import io
 import os
 import signal
-import tarfile
 from pathlib import Path
 
 import pytest
+from guestbook import SETTINGS, packed_program
 from harness.api_client import HTTPS_PORT
 from harness.dashboard import PASSWORD, PORT
 from harness.dashboard_access import call, sign_in
@@ -14,8 +13,7 @@ from harness.dashboard_uploads import succeeds
 from harness.tunnels import token
 from machine import Machine
 from node import toml
-from test_app_isolation import App, start
-from test_apps import PROGRAM, SETTINGS
+from shell_app import App, start
 
 # Listens with each combination of the options that share a port, in IPv4 and IPv6, and prints the outcomes.
 LISTEN = """
@@ -53,18 +51,6 @@ def session(machine: Machine) -> str:
     """Sets the admin password, and returns a bearer token."""
     machine.run("sh", "-c", f"echo {PASSWORD} | bramble password --admin", check=True)
     return sign_in(machine)
-
-
-def packed_program(padding: int = 0) -> bytes:
-    """An archive with the program of test_apps.py, which also logs a greeting, and a file of so many zeros."""
-    program = PROGRAM.replace("$| = 1;", '$| = 1; print "Hello from ", `hostname`;')
-    output = io.BytesIO()
-    with tarfile.open(fileobj=output, mode="w:gz") as archive:
-        for name, content in {"run": program.encode(), "padding": bytes(padding)}.items():
-            entry = tarfile.TarInfo(name)
-            entry.size, entry.mode = len(content), 0o755
-            archive.addfile(entry, io.BytesIO(content))
-    return output.getvalue()
 
 
 @pytest.mark.short

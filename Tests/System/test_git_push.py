@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from computer import Computer
 from machine import Machine
-from test_manual import has, make_user, page, write
-from test_package import repacked
+from manual_steps import has, make_user, page, write
+from repack import repacked
 
 REPOSITORY = "/var/lib/bramble/site.git"
 HOOK = f"{REPOSITORY}/hooks/pre-receive"

@@ -3,9 +3,9 @@
 import json
 
 import pytest
+from guestbook import PROGRAM, SETTINGS, publish
 from machine import Machine
 from node import toml
-from test_apps import PROGRAM, SETTINGS, publish
 
 # What systemd-nspawn exits with when the container asks for a restart, so that its service manager starts it again.
 WANTS_RESTART = 133

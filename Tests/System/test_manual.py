@@ -7,34 +7,12 @@ from pathlib import Path
 import pytest
 from computer import Computer
 from machine import Machine
+from manual_steps import has, make_user, page, write
 from node import PROJECT
 
 sys.path.append(os.path.join(PROJECT, "Tests", "Manual"))
 
 from blocks import block  # noqa: E402
-from pages import Page  # noqa: E402
-
-
-def page(name: str) -> Page:
-    return Page(Path(PROJECT, "docs", name))
-
-
-def has(machine: Machine, path: str, words: bytes) -> bool:
-    answer = machine.lab.http(path, address=machine.address)
-    return answer.status == 200 and words in answer.body
-
-
-def write(path: Path, title: str) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(f"<title>{title}</title>", encoding="utf-8")
-
-
-def make_user(computer: Computer, name: str) -> None:
-    """An ordinary user, who has done what the page on commands says."""
-    computer.machine.run("useradd", "--create-home", "--shell", "/bin/bash", name, check=True)
-    computer.let_in(name, f"/home/{name}")
-    join = block("commands.md", "usermod")
-    computer.machine.run("env", f"USER={name}", "sh", "-ec", join, check=True)
 
 
 @pytest.mark.parametrize("heading", ["On Pis with the card image", "On Pis with the package"])

@@ -9,6 +9,7 @@ import pytest
 from lab import FLOATING
 from machine import Machine
 from multicast import NAME, Names
+from repack import repacked
 
 # What systemd, the journal and apt themselves write while a machine runs.
 _OF_THE_SYSTEM = re.compile(r"/(var/(log|cache|tmp|lib/(apt|dpkg|systemd|private))|run|tmp|proc|sys|dev|root)(/|$)")
@@ -26,20 +27,6 @@ def files(machine: Machine) -> dict[str, str]:
     lines = machine.run("find", "/", "-xdev", "-printf", r"%p\t%y %m %u %g\n", check=True).stdout.splitlines()
     found = dict(line.split("\t", 1) for line in lines)
     return {path: kind for path, kind in found.items() if not _OF_THE_SYSTEM.match(path) and not _BACKUPS.match(path)}
-
-
-def repacked(deb: str, version: str, directory: str) -> str:
-    """The same package with another version."""
-    tree = os.path.join(directory, "tree")
-    subprocess.run(["dpkg-deb", "--raw-extract", deb, tree], check=True)
-    control = os.path.join(tree, "DEBIAN", "control")
-    with open(control, encoding="utf-8") as file:
-        text = re.sub(r"(?m)^Version: .*$", f"Version: {version}", file.read())
-    with open(control, "w", encoding="utf-8") as file:
-        file.write(text)
-    path = os.path.join(directory, f"bramble_{version}_amd64.deb")
-    subprocess.run(["dpkg-deb", "--root-owner-group", "-Znone", "--build", tree, path], check=True, stdout=subprocess.DEVNULL)
-    return path
 
 
 def test_it_is_clean(deb):

@@ -4,10 +4,10 @@ import json
 from collections.abc import Iterator
 
 import pytest
-from deploy.test_git import HUGO_SITE, HUGO_THEME
 from harness.gitea import Gitea
+from harness.hugo_site import HUGO_SITE, HUGO_THEME
 from machine import Machine
-from test_manual import has
+from manual_steps import has
 
 
 @pytest.fixture

@@ -4,9 +4,9 @@ import json
 from pathlib import Path
 
 import pytest
+from guestbook import SETTINGS, asked, publish
 from machine import Machine
 from node import toml
-from test_apps import SETTINGS, asked, publish
 
 # Sends a line and its standard input to the helper, and prints the response.
 CLIENT = (

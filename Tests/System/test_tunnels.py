@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from machine import Machine
-from test_app_isolation import PROGRAM, App
+from shell_app import PROGRAM, App
 
 UNIT = "bramble-tunnel@own"
 TOKEN = "hunter2hunter2"

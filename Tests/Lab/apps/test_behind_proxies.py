@@ -2,16 +2,16 @@
 
 import contextlib
 import json
-import subprocess
 import sys
 
 import pytest
 from dhcp import Dnsmasq
+from harness.commands import process
 from harness.issuer import ADDRESS as CLIENT
+from harness.leases import unconfigured, wait_leased
 from harness.programs import ask, running, well
 from lab import Lab
 from node import toml
-from test_auto_address import unconfigured, wait_leased
 
 DJANGO = """
 import sys
@@ -36,17 +36,6 @@ GENERIC = {"X-User": "ann", "X-Email": "ann@example.org", "X-Groups": "admins"}
 GENERIC |= {"X-Auth-User": "ann", "X-Auth-Username": "ann"}
 UNDERSCORED = {"X_User": "root"}
 API_CREDENTIALS = {"X-User-Id": "7", "X-User-Email": "ann@example.org", "X-Auth-Token": "abc"}
-
-
-@contextlib.contextmanager
-def process(node, *command):
-    inside = ["nsenter", f"--net=/run/netns/{node.namespace}", "--", *command]
-    child = subprocess.Popen(inside, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        yield child
-    finally:
-        child.kill()
-        child.wait()
 
 
 def seen(lab, headers):

@@ -2,10 +2,10 @@
 
 import pytest
 from apps.patroni import POSTGRESQL, databases
+from harness.commands import command
+from harness.floating import active
 from lab import FLOATING, Lab
 from node import toml
-from test_handover import active
-from test_maintenance import command
 
 SERVICE = """
 [[service]]

@@ -7,10 +7,9 @@ import sys
 import h2.config
 import h2.connection
 import h2.events
-from apps.test_behind_proxies import process
+from harness.commands import process, shell
 from harness.http2_wire import secure_socket
 from node import toml
-from test_upload import shell
 
 # It sends the request's cookie back, or never reads what comes for /slow.
 APP = r"""

@@ -4,11 +4,11 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from apps.test_load import TURNS, crowd
-from harness.programs import LONG_CONNECT_TIMEOUT, Program, running, well
+from harness.commands import command
+from harness.crowd import crowd
+from harness.programs import LONG_CONNECT_TIMEOUT, TURNS, Program, running, well
+from harness.sharing import SHARED, wait_shared
 from lab import Lab
-from sharing.test_connections import SHARED, wait_shared
-from test_maintenance import command
 
 
 def test_everything_is_restarted_one_by_one_and_no_form_is_lost():

@@ -7,11 +7,11 @@ import subprocess
 
 import pytest
 from harness.certificates import make_certificate
+from harness.commands import shell
 from harness.programs import LONG_CONNECT_TIMEOUT, SETTINGS, Program, ask, running, well
 from lab import FLOATING, TEST_SITE, Lab
 from namespace import firewall, ip
 from node import toml
-from test_upload import shell
 
 CLOUD = "10.77.0.200:8000"
 

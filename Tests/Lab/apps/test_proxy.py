@@ -9,12 +9,12 @@ import subprocess
 import time
 
 import pytest
-from apps.test_load import crowd
+from harness.crowd import crowd
+from harness.private_pages import hash_of
 from harness.programs import LONG_CONNECT_TIMEOUT, SETTINGS, Program, ask, running, well
 from harness.raw_http import exchange, replies, until
 from lab import FLOATING, Lab
 from namespace import socket_in
-from web.test_private_pages import hash_of
 
 
 def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):

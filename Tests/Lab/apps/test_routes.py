@@ -3,11 +3,11 @@
 import sys
 
 import pytest
-from apps.test_behind_proxies import process
 from harness.chromium import Chromium
+from harness.commands import process
+from harness.private_pages import hash_of
 from harness.programs import ask, running
 from lab import FLOATING
-from web.test_private_pages import hash_of
 
 ROUTES = """
 [[app]]

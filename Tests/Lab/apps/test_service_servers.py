@@ -6,8 +6,8 @@ import subprocess
 import time
 
 import pytest
-from apps.test_behind_proxies import process
-from apps.test_services import program, started, who
+from harness.commands import process
+from harness.services import program, started, who
 from lab import FLOATING
 from namespace import ip
 from node import toml

@@ -1,65 +1,17 @@
 """TCP services that only some nodes have, behind the floating address: here a program that tells where it is."""
 
 import collections
-import contextlib
 import errno
 import socket
-import subprocess
-import sys
 import time
 
 import pytest
+from harness.commands import command
+from harness.floating import FLOATING6, active, resign
+from harness.services import SETTINGS, connected, program, started, who
 from lab import FLOATING, Lab
-from namespace import ip, socket_in
-from node import NoAnswer, toml
-from test_handover import FLOATING6, active, command, resign
-
-# A service at another port than on the nodes, and one that isn't there.
-SETTINGS = """
-[[service]]
-port = 5000
-to = 6000
-
-[[service]]
-port = 5001
-"""
-PROGRAM = """
-import contextlib, socket, sys, threading
-server = socket.create_server((sys.argv[1], 6000), family=socket.AF_INET6 if ":" in sys.argv[1] else socket.AF_INET)
-def serve(client):
-    with client, contextlib.suppress(OSError):
-        client.sendall(sys.argv[2].encode() + b"\\n")
-        while text := client.recv(100):
-            client.sendall(text)
-while True:
-    threading.Thread(target=serve, args=server.accept()[:1]).start()
-"""
-
-
-@contextlib.contextmanager
-def program(node, address: str):
-    """The program on a node, which listens at this address alone."""
-    child = subprocess.Popen(
-        ["nsenter", f"--net=/run/netns/{node.namespace}", "--", sys.executable, "-c", PROGRAM, address, node.name]
-    )
-    try:
-        yield
-    finally:
-        child.kill()
-        child.wait()
-
-
-def who(place: str, port: int = 5000, address: str = FLOATING) -> str:
-    """The name of the node that one gets to from a namespace."""
-    with socket_in(place, socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_STREAM) as wire:
-        wire.settimeout(5)
-        try:
-            wire.connect((address, port))
-            return wire.recv(100).decode().strip()
-        except ConnectionRefusedError:
-            return "refused"
-        except OSError as error:
-            raise NoAnswer(f"{address}:{port}: {error}") from error
+from namespace import ip
+from node import toml
 
 
 def test_connections_go_where_the_service_is():
@@ -96,28 +48,6 @@ def test_connections_go_where_the_service_is():
             lab.wait_until(lambda: not first.status().report["services"][0]["nodes"], "no node has it")
             lab.stays_true(lambda: not first.status().report["services"][0]["nodes"], "it gets no connections", 2)
         assert b'bramble_service_nodes{port="5001"} 0' in lab.http("/.bramble/metrics", address=first.address).body
-
-
-def started(lab):
-    """Starts all nodes with the services, and answers the leader."""
-    for node in lab.nodes:
-        node.write_configuration(toml(node.configuration) + SETTINGS)
-        node.start(write=False)
-    return lab.wait_settled()
-
-
-@contextlib.contextmanager
-def connected(lab, places: list[str], home):
-    """A connection from each of these namespaces to the service on `home`."""
-    with contextlib.ExitStack() as stack:
-        lab.wait_until(lambda: all(n.status().report["services"][0]["nodes"] for n in lab.nodes), "all know of it")
-        lab.wait_until(lambda: {who(place) for place in places} == {home.name}, "all get there")
-        wires = [stack.enter_context(socket_in(place, socket.AF_INET, socket.SOCK_STREAM)) for place in places]
-        for wire in wires:
-            wire.settimeout(30)
-            wire.connect((FLOATING, 5000))
-            assert wire.recv(100)
-        yield wires
 
 
 def test_connections_stay_open_when_the_address_moves(lab):

@@ -2,10 +2,10 @@
 
 import re
 
+from harness.commands import command
 from harness.programs import SETTINGS, Program, running
 from lab import FLOATING
 from node import toml
-from test_maintenance import command
 
 
 def copies(node) -> dict[str, dict]:

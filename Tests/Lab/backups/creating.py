@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from apps.test_programs import System
+from harness.commands import command
 from harness.dashboard_uploads import make_folder
+from harness.published_programs import System
 from harness.storage_helper import StorageHelper
 from lab import Lab
 from node import Node, toml
-from test_maintenance import command
 
 SITE = {"index.html": b"<p>two</p>" * 200, "grüße/" * 20 + "a b.txt": b"long", "empty": b"", "twin": b"long"}
 APPS = """

@@ -9,10 +9,10 @@ from pathlib import Path
 
 from harness.cluster_settings import run
 from harness.dashboard_access import PLACEHOLDER
+from harness.releases import write
 from harness.storage_helper import StorageHelper
 from lab import Lab
 from node import Node
-from test_releases import write
 
 
 def command(node: Node, *words: str) -> dict | list:

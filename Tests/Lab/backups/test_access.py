@@ -7,14 +7,12 @@ import sys
 import pytest
 from backups.creating import SITE, create, files_in, key_file, publish, succeeds, unpack
 from backups.restoring import page
-from dashboard.test_settings_api import edits
 from harness.api_client import call, error_code, result
 from harness.cluster_settings import values
+from harness.commands import MEMBER, at_terminal, command
 from harness.dashboard import READ_ONLY_PASSWORD, set_password
-from harness.dashboard_access import scoped_token, sign_in
+from harness.dashboard_access import edits, scoped_token, sign_in
 from node import Node
-from settings.test_shared_files import MEMBER
-from test_maintenance import at_terminal, command
 
 pytestmark = pytest.mark.deploy
 PUBLISH_SUFFIX = ".publish"

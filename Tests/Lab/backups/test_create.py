@@ -10,7 +10,6 @@ import sys
 from pathlib import Path
 
 import pytest
-from apps.test_programs import program  # noqa: F401
 from backups.creating import (
     SITE,
     cluster_with_apps,
@@ -73,7 +72,7 @@ def test_a_pc_opens_a_backup_without_bramble(node, tmp_path):
     assert json.loads((backup.parent / last).read_text()) == end
 
 
-def test_apps_state_comes_from_every_node_and_one_that_is_off_or_dies_is_named(lab, program, tmp_path):  # noqa: F811
+def test_apps_state_comes_from_every_node_and_one_that_is_off_or_dies_is_named(lab, program, tmp_path):
     first, second, third = lab.nodes
     with cluster_with_apps(lab) as helpers:
         key = key_file(first, tmp_path)

@@ -8,21 +8,21 @@ import sys
 from pathlib import Path
 
 import pytest
-from apps.test_programs import RUN, System
 from backups.restoring import back_up, command, fill_state, flash, page, publish, state, storage, wait_serving, waiting
-from certificates.test_public_names import orders
 from harness.alert_services import inline_table, stand_ins
+from harness.clock import WITH_THE_TIME
 from harness.cluster_settings import PLUM, config, get, values, warnings
+from harness.commands import shell
 from harness.dashboard import PASSWORD, READ_ONLY_PASSWORD, set_password
 from harness.dashboard_access import role, scoped_token, sign_in
 from harness.issuer import DIRECTORY, Issuer
 from harness.programs import PROGRAM
+from harness.public_names import orders
+from harness.published_programs import RUN, System
+from harness.releases import write
 from lab import FLOATING, Lab, new_key
 from node import PROJECT, Node
 from terminal import Terminal
-from test_lights import WITH_THE_TIME
-from test_releases import write
-from test_upload import shell
 
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402

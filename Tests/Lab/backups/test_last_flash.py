@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 from backups.restoring import fill_state, page, publish, state
-from backups.test_restore_tars import CARD, STATE, make_tar, start_blank
+from backups.tars import CARD, STATE, make_tar, start_blank
+from harness.releases import write
 from harness.storage_helper import StorageHelper
 from node import PROJECT
-from test_releases import write
 
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402
@@ -35,7 +35,7 @@ def test_the_old_settings_reach_the_image_and_the_apps_state_a_running_cluster(s
     shutil.copytree(node.data_path, root / "var/lib/bramble")
     write(f"{root}/{CARD}", SETTINGS)
     fill_state(f"{root}/{STATE}", "entries")
-    make_tar(root)
+    make_tar(root, block("restore.md", "tar --create"))
 
     image = ".build/arm64/bramble-1-arm64.img"
     paste(f"mkdir -p .build/arm64; truncate -s 8M {image}; touch {image}.xz; mformat -T 8192 -i {image}@@4M ::")

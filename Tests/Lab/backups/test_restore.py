@@ -25,10 +25,10 @@ from dhcp import Dnsmasq
 from harness.cluster_settings import PEAR, PLUM, config, get, history, run, status_at, values, warnings
 from harness.dashboard import PASSWORD, PORT, set_password
 from harness.dashboard_access import call, new_cluster, role, scoped_token, sign_in, try_password
-from homes.test_sync import BLOG
+from harness.leases import unconfigured, wait_leased
+from harness.linked_sites import BLOG
 from lab import Lab, new_key
 from node import PROJECT, Node
-from test_auto_address import unconfigured, wait_leased
 
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402

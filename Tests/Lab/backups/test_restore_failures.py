@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 from backups.restoring import back_up, command, flash, page, publish, refusal, storage, wait_serving
 from harness.cluster_settings import config, get, values
-from homes.test_sync import BLOG
+from harness.linked_sites import BLOG
+from harness.small_disks import on_a_disk_of
 from lab import new_key
 from terminal import Terminal
-from test_bad_input import on_a_disk_of
 
 pytestmark = pytest.mark.deploy
 GUESTBOOK = '{ path = "/guestbook", port = 8000 }'

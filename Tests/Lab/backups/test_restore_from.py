@@ -7,8 +7,8 @@ import shlex
 import sys
 
 import pytest
+from backups.nightly import FOREIGN, confirm_key, fails, start, started, succeed, wait_good
 from backups.restoring import command, flash, page, publish, wait_serving
-from backups.test_nightly import FOREIGN, confirm_key, fails, start, started, succeed, wait_good
 from harness.api_client import call, result
 from harness.cluster_settings import config, get, run, values
 from harness.dashboard_access import scoped_token

@@ -4,8 +4,8 @@ import pytest
 from backups.restoring import back_up, command, flash, page, publish, wait_serving
 from harness.cluster_settings import PLUM, config, get, run, status_at
 from harness.gitea import Gitea
+from harness.linked_sites import tokens, wait_page
 from harness.sandboxes import Sandboxes
-from homes.test_sync import tokens, wait_page
 from lab import new_key
 
 pytestmark = pytest.mark.deploy

@@ -10,42 +10,22 @@ import tarfile
 from pathlib import Path
 
 import pytest
-from backups.restoring import command, fill_state, flash, page, publish, refusal, state, wait_serving
+from backups.restoring import command, fill_state, page, publish, refusal, state
+from backups.tars import CARD, PACKAGE, STATE, make_tar, start_blank
 from harness.cluster_settings import get, protection, status_at, write_file
+from harness.commands import shell
 from harness.dashboard_access import role, sign_in
 from harness.data_folder import FOLDER, HOST, NAME
+from harness.old_store import write_store
+from harness.releases import write
 from harness.storage_helper import StorageHelper
-from lab import new_key
-from node import BRAMBLE, BRAMBLE_OLD, PROJECT, Node, toml
-from test_releases import write
-from test_upgrade import write_store
-from test_upload import curl, shell
+from harness.uploads import curl
+from node import BRAMBLE, BRAMBLE_OLD, PROJECT, toml
 
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402
 
 pytestmark = pytest.mark.deploy
-CARD, PACKAGE = "boot/firmware/bramble.toml", "etc/bramble/bramble.toml"
-STATE = "var/lib/private/bramble-app/guestbook"
-
-
-def make_tar(root: Path) -> str:
-    """Runs the manual's command, with `root` as the old machine's root folder. Returns the tar's path."""
-    (root / "usr").mkdir()
-    for name in ("bin", "lib", "lib64"):
-        (root / name).symlink_to(f"usr/{name}")
-    inside = 'mount --bind -o ro /usr "$0/usr" && exec chroot "$0" "$@"'
-    ssh = f'ssh() {{ shift; unshare --mount sh -c {shlex.quote(inside)} {root} "$@"; }}\n'
-    subprocess.run(["bash", "-ec", ssh + block("restore.md", "tar --create")], cwd=root.parent, check=True, timeout=60)
-    return f"{root.parent}/old-pi.tar"
-
-
-def start_blank(node: Node, environment: dict[str, str] | None = None) -> None:
-    """Starts today's program on a new card."""
-    flash(node, new_key())
-    node.program = BRAMBLE
-    node.start(environment=environment)
-    wait_serving(node)
 
 
 @pytest.mark.parametrize(
@@ -72,7 +52,7 @@ def test_the_manuals_commands_move_a_single_pi(single, program, place):
     write(f"{root}/var/lib/bramble/apps/shop/current/run", "#!/bin/sh\n")
     fill_state(f"{root}/{STATE}", "entries")
     write(f"{root}/{STATE}/store/format", "of the app")
-    make_tar(root)
+    make_tar(root, block("restore.md", "tar --create"))
 
     with StorageHelper(node) as helper:
         start_blank(node, helper.environment)

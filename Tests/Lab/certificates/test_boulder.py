@@ -6,10 +6,10 @@ import time
 
 from certificates import boulder
 from certificates.boulder import Boulder
-from certificates.test_public_names import in_charge, start_one, wait_shown, wait_told, warnings
-from cluster.test_command_inputs import on_node
 from harness import issuer as pebble
+from harness.commands import on_node
 from harness.issuer import ADDRESS, Issuer
+from harness.public_names import in_charge, start_one, wait_shown, wait_told, warnings
 from lab import FLOATING
 from node import PROJECT
 

@@ -2,7 +2,7 @@
 
 import json
 
-from test_upload import shell
+from harness.commands import shell
 
 MAKE = """
 new="openssl req -x509 -days 90 -nodes -newkey"

@@ -2,13 +2,11 @@
 
 import os
 
+from harness.commands import shell
 from harness.issuer import ADDRESS, DIRECTORY, Issuer
+from harness.public_names import NAME, in_charge, orders, start_one, wait_shown, wait_told, warnings
 from lab import FLOATING, Lab
 from node import Node
-from test_lights import WITH_THE_TIME
-from test_upload import shell
-
-NAME = "www.example.org"
 
 
 def start(lab: Lab, issuer: Issuer, *names: str) -> None:
@@ -18,10 +16,6 @@ def start(lab: Lab, issuer: Issuer, *names: str) -> None:
         start_one(node, issuer)
 
 
-def start_one(node: Node, issuer: Issuer) -> None:
-    node.start(through=WITH_THE_TIME, environment={"SSL_CERT_FILE": issuer.trusted})
-
-
 def shared(node: Node) -> bytes:
     """What a node has on its disk of all that the nodes share."""
     try:
@@ -29,26 +23,6 @@ def shared(node: Node) -> bytes:
             return file.read()
     except FileNotFoundError:
         return b""
-
-
-def orders(issuer: Issuer) -> int:
-    return issuer.log().count("Added order ")
-
-
-def in_charge(*nodes: Node) -> Node:
-    return min(nodes, key=lambda node: node.status().node_id)
-
-
-def wait_shown(issuer: Issuer, node: Node, name: str) -> None:
-    issuer.lab.wait_until(lambda: issuer.certificate(node.address, name), f"{node.name} shows {name}", timeout=120)
-
-
-def wait_told(lab: Lab, node: Node, text: str) -> None:
-    lab.wait_until(lambda: text in warnings(node), f"{node.name} tells people")
-
-
-def warnings(node: Node) -> str:
-    return " ".join(node.status().report["warnings"])
 
 
 def test_every_node_gets_the_certificate_and_answers_for_it(lab):

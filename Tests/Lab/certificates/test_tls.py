@@ -5,8 +5,8 @@ import ssl
 import time
 
 import pytest
+from harness.downloads import large_file
 from namespace import socket_in
-from test_maintenance import large_file
 
 # Hides the instructions for AES and GCM from BoringSSL on x86-64. It is a mask of CPUID's bits.
 WITHOUT_AES = {"OPENSSL_ia32cap": "~0x200000200000000:0"}

@@ -9,10 +9,11 @@ from pathlib import Path
 import pytest
 from harness.button import Button
 from harness.cluster_settings import no_request_fails
+from harness.commands import ask
+from harness.pairing import KEYLESS, close, fingerprints, one_cluster, pairing
 from harness.system_helper import Helper
 from lab import Lab
 from node import Node
-from test_pairing import KEYLESS, ask, close, fingerprints, one_cluster, pairing
 
 
 def events(node: Node) -> str:

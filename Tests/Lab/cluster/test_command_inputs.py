@@ -5,16 +5,8 @@ import os
 import signal
 import subprocess
 
-from apps.test_programs import RUN, cluster
-from node import BRAMBLE
-from test_upload import shell
-
-
-def on_node(lab, script, **variables):
-    """Runs a script in the lab's folder, where `bramble` reaches the first node."""
-    node = lab.nodes[0]
-    function = f'bramble() {{ nsenter --net=/run/netns/{node.namespace} {BRAMBLE} "$@" --config n1/bramble.toml; }}\n'
-    return shell(lab, function + script, **variables)
+from harness.commands import on_node, shell
+from harness.published_programs import RUN, cluster
 
 
 def test_a_program_comes_from_a_relative_folder_an_archive_or_a_pipe(single):

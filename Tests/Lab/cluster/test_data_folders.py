@@ -6,10 +6,11 @@ import tarfile
 
 import pytest
 from harness.cluster_settings import get, status_at
+from harness.commands import shell
 from harness.dashboard_access import role, sign_in
 from harness.data_folder import FOLDER, HOST, NAME, command
+from harness.uploads import curl
 from lab import FLOATING
-from test_upload import curl, shell
 
 
 @pytest.mark.parametrize("name", sorted(os.listdir(FOLDER)))

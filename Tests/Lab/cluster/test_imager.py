@@ -6,13 +6,14 @@ from pathlib import Path
 
 import pytest
 from cluster.imager import NAME, PASSWORD, WIFI_KEY, WIFI_PASSPHRASE, Card, written_by
-from dashboard.test_first_password import wait_verdict
 from harness.cluster_settings import admit, get, warnings
+from harness.commands import ask
 from harness.dashboard import set_password
 from harness.dashboard_access import new_cluster, power_on, try_password
+from harness.first_password import wait_verdict
+from harness.pairing import close, one_cluster
 from lab import Lab
 from node import Node, toml
-from test_pairing import ask, close, one_cluster
 
 REPORT, WIFI = "boot/imager-report.txt", "data/imager/wpa_supplicant.conf"
 

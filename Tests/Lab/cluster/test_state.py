@@ -3,23 +3,10 @@
 import json
 import time
 
-from harness.programs import running
+from harness.commands import command
+from harness.programs import running, wait_app
+from harness.uploads import known, new_token
 from lab import Lab
-from test_maintenance import command
-from test_upload import known, new_token
-
-
-def app_states(node) -> dict[str, str]:
-    """The state of the first app on each node, as this node sees it."""
-    apps = node.status().report.get("apps") or [{"copies": []}]
-    return {copy["name"]: copy["state"] for copy in apps[0]["copies"]}
-
-
-def wait_app(lab, node, state: str) -> None:
-    """Waits until all nodes see the app on this node in this state."""
-    lab.wait_until(
-        lambda: all(app_states(other).get(node.name) == state for other in lab.nodes), f"the app is {state} there"
-    )
 
 
 def test_an_app_is_drained_and_resumed_on_a_node_that_is_off():

@@ -10,6 +10,9 @@ from harness.system_helper import Helper
 from lab import FLOATING, Answer, Lab
 from node import Node
 
+HOSTILE = '<img src=x onerror="alert(1)">\x1b[2J\u202e'
+ESCAPED = '<img src=x onerror="alert(1)">\\u{1b}[2J\\u{202e}'
+
 
 @contextlib.contextmanager
 def with_helpers(lab: Lab, sections: str = "") -> Iterator[dict[Node, Helper]]:

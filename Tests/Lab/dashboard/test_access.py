@@ -10,12 +10,13 @@ from pathlib import Path
 
 import pytest
 from harness.cluster_settings import config
+from harness.commands import ask
 from harness.dashboard import PASSWORD, PORT, READ_ONLY_PASSWORD, expect, open_dashboard, set_password
 from harness.dashboard_access import call, role, scoped_token, sign_in, try_password
-from homes.test_sync import linked, tokens
+from harness.linked_sites import linked, tokens
+from harness.pairing import fingerprints
+from harness.uploads import curl, new_token, pack
 from node import PROJECT
-from test_pairing import ask, fingerprints
-from test_upload import curl, new_token, pack
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 

@@ -3,9 +3,9 @@
 import pytest
 from dashboard.nodes import Client
 from harness.dashboard import expect, open_dashboard
+from harness.pairing import KEYLESS, close, one_cluster, pairing
+from harness.private_pages import hash_of, protect
 from lab import Lab
-from test_pairing import KEYLESS, close, one_cluster, pairing
-from web.test_private_pages import hash_of, protect
 
 pytestmark = pytest.mark.dashboard
 

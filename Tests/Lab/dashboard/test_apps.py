@@ -6,10 +6,10 @@ import shutil
 from pathlib import Path
 
 import pytest
-from apps.test_programs import RUN, cluster, program  # noqa: F401
 from harness.dashboard import expect, open_dashboard
 from harness.dashboard_uploads import MARKUP, choose, confirm, drop
 from harness.programs import ask
+from harness.published_programs import RUN, cluster
 from harness.system_helper import Helper
 
 pytestmark = pytest.mark.dashboard
@@ -21,7 +21,7 @@ def helpers(lab):
         yield {node: stack.enter_context(Helper(node)) for node in lab.nodes}
 
 
-def test_a_program_is_published_drained_and_rolled_back_through_a_takeover(lab, helpers, program):  # noqa: F811
+def test_a_program_is_published_drained_and_rolled_back_through_a_takeover(lab, helpers, program):
     def version(name: str, run: str = RUN) -> Path:
         # Browsers don't pass links on.
         folder = Path(program(name, run))

@@ -8,44 +8,17 @@ from pathlib import Path
 
 import pytest
 from harness.cluster_settings import config
+from harness.commands import ask
 from harness.dashboard import PASSWORD, set_password
-from harness.dashboard_access import boot_card, call, new_cluster, power_on, ready_call, role, sign_in, try_password
+from harness.dashboard_access import boot_card, new_cluster, power_on, role, sign_in, try_password
 from harness.data_folder import FOLDER
+from harness.first_password import assert_closed, claim, gather, verdict, wait_verdict
+from harness.pairing import close, one_cluster, pairing
+from harness.releases import publish, write
 from node import Node
-from test_pairing import ask, close, one_cluster, pairing
-from test_releases import publish, write
 
 pytestmark = pytest.mark.dashboard
 AN_HOUR = 3600
-
-
-def verdict(node: Node) -> str:
-    """Whether a browser may set the password: "open", "has password" or the reason against it."""
-    status = call(node, "GET", "/api/setup")[1]
-    if status["has_password"]:
-        return "has password"
-    return "open" if status["can_set_first_password"] else status["reason"]
-
-
-def wait_verdict(node: Node, expected: str) -> None:
-    node.lab.wait_until(lambda: verdict(node) == expected, f"{node.name} says {expected}")
-
-
-def claim(node: Node, password: str = PASSWORD) -> tuple[int, dict]:
-    return ready_call(node, "POST", "/api/setup", body={"password": password})
-
-
-def assert_closed(node: Node, reason: str, advice: str = "admin-password.txt") -> None:
-    wait_verdict(node, reason)
-    status, answer = claim(node)
-    assert (status, answer["error"]["code"]) == (403, "setup_closed") and advice in answer["error"]["message"]
-
-
-def gather(*nodes: Node, seconds_ago: int = 0) -> None:
-    """Powers nodes on, and waits until they have paired."""
-    for node in nodes:
-        power_on(node, seconds_ago)
-    nodes[0].lab.wait_until(lambda: one_cluster(nodes[0].lab, *nodes), "they have paired")
 
 
 def test_the_window_opens_when_any_machine_boots_and_not_when_a_daemon_restarts():

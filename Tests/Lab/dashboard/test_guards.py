@@ -8,9 +8,9 @@ from harness.api_client import HTTPS_PORT, call, connect, connect_tls, error_cod
 from harness.cluster_settings import config
 from harness.dashboard import PASSWORD, PORT, set_password
 from harness.dashboard_access import sign_in
+from harness.outside_client import put_client_outside
 from lab import FLOATING, Lab
 from node import NoAnswer
-from test_outsiders import put_client_outside
 
 pytestmark = [pytest.mark.dashboard, pytest.mark.xdist_group("dashboard-guards")]
 

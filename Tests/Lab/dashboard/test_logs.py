@@ -9,7 +9,7 @@ import zipfile
 from pathlib import Path
 
 import pytest
-from dashboard.nodes import Client, with_helpers
+from dashboard.nodes import ESCAPED, HOSTILE, Client, with_helpers
 from harness.certificates import make_certificate
 from harness.cluster_settings import PLUM, protection, run
 from harness.dashboard import PASSWORD, READ_ONLY_PASSWORD, set_password
@@ -19,9 +19,6 @@ from lab import Lab
 from node import Node
 
 pytestmark = pytest.mark.dashboard
-
-HOSTILE = '<img src=x onerror="alert(1)">\x1b[2J\u202e'
-ESCAPED = '<img src=x onerror="alert(1)">\\u{1b}[2J\\u{202e}'
 
 
 def output(node: Node, *words: str, typed: str = "") -> str:

@@ -5,13 +5,13 @@ import json
 import pytest
 from dashboard.nodes import Client, member, with_helpers
 from harness.cluster_settings import SHARED, no_request_fails, run
+from harness.commands import as_member
 from harness.dashboard import READ_ONLY_PASSWORD
+from harness.pairing import KEYLESS, close, one_cluster, pairing
+from harness.sharing import wait_shared
 from lab import Lab
 from node import BRAMBLE_OLD
-from settings.test_shared_files import as_member
-from sharing.test_connections import wait_shared
 from terminal import Terminal
-from test_pairing import KEYLESS, close, one_cluster, pairing
 
 pytestmark = pytest.mark.dashboard
 

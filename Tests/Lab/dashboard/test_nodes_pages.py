@@ -4,13 +4,12 @@ import os
 import zipfile
 
 import pytest
-from dashboard.nodes import member, with_helpers
-from dashboard.test_logs import ESCAPED, HOSTILE
+from dashboard.nodes import ESCAPED, HOSTILE, member, with_helpers
 from harness.dashboard import expect, open_dashboard
+from harness.pairing import KEYLESS, close, one_cluster, pairing
 from harness.programs import SETTINGS
 from lab import Lab
 from node import PROJECT
-from test_pairing import KEYLESS, close, one_cluster, pairing
 
 pytestmark = pytest.mark.dashboard
 

@@ -4,11 +4,11 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from dashboard.settings_page import fill, submit, unplug_leader
 from harness.cluster_settings import PRIVATE, add_pages, config, get, history, statuses, values, wait_value
-from harness.dashboard import PASSWORD, PORT, Dashboard, expect, open_dashboard
+from harness.dashboard import PASSWORD, PORT, expect, open_dashboard
 from harness.dashboard_access import role
-from lab import Lab
-from settings.test_shared_files import new_certificate, wait_served, wait_source
+from harness.own_certificate import new_certificate, wait_served, wait_source
 
 pytestmark = pytest.mark.dashboard
 NEW_ADDRESS = "10.77.0.251"
@@ -23,27 +23,6 @@ LOSE_REPLY = """() => {
     return new Promise(() => {});
   };
 }"""
-
-
-def fill(dashboard: Dashboard, texts: dict[str, str]) -> None:
-    """Types into the controls with these names."""
-    for name, text in texts.items():
-        dashboard.page.locator(f'[name="{name}"]').fill(text)
-
-
-def submit(dashboard: Dashboard, name: str) -> None:
-    """Waits for a dialog, presses its button, and waits until it has closed."""
-    dashboard.dialog.get_by_role("button", name=name, exact=True).click()
-    expect(dashboard.dialog).to_have_count(0)
-
-
-def unplug_leader(lab: Lab, dashboard: Dashboard) -> None:
-    """Pulls the leader's cable, waits until the page follows the next one, and plugs it in again."""
-    (leader,) = lab.holders()
-    lab.pull(leader)
-    dashboard.wait_live(lab.wait_until(lambda: [node for node in lab.holders() if node is not leader], "takeover")[0])
-    lab.replug(leader)
-    lab.wait_formed()
 
 
 def test_forms_entries_toml_and_history(formed):

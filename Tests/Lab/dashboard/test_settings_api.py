@@ -7,17 +7,13 @@ import pytest
 from dashboard.nodes import Client
 from harness.cluster_settings import config, get, history, refusal, run, values, wait_value, wait_warning, wait_well
 from harness.dashboard import READ_ONLY_PASSWORD
+from harness.dashboard_access import edits
 from lab import FLOATING, Lab
 
 pytestmark = pytest.mark.dashboard
 SECRET = "hunter2-hunter2"
 APP = {"path": "/book", "port": 8000, "env": {"KEY": SECRET}}
 NEW_ADDRESS = "10.77.0.251"
-
-
-def edits(changes: dict[str, object], **more: object) -> dict:
-    """The body of a change."""
-    return {"edits": [{"path": path, "value": value} for path, value in changes.items()], **more}
 
 
 def rows(api: Client) -> dict[str, dict]:

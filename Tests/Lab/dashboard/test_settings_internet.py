@@ -2,7 +2,7 @@
 
 import pytest
 from dashboard.nodes import Client
-from dashboard.test_settings import fill, submit, unplug_leader
+from dashboard.settings_page import fill, submit, unplug_leader
 from harness.cluster_settings import get, values, wait_value
 from harness.dashboard import expect, open_dashboard
 from harness.dns_failover import NAME, at_fake, at_knot, two_homes

@@ -8,11 +8,11 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from apps.test_programs import cluster, program, publish  # noqa: F401
 from harness.dashboard import PORT, set_password
 from harness.dashboard_access import scoped_token, sign_in
 from harness.dashboard_uploads import MARKUP, refusal, send, succeeds, unzipped, zipped
 from harness.programs import ask
+from harness.published_programs import cluster, publish
 from namespace import socket_in
 
 pytestmark = pytest.mark.dashboard
@@ -106,7 +106,7 @@ def test_bad_uploads_leave_the_site_and_free_their_slots(admin):
     assert refusal(node, token, "POST", "/api/site/archive", site[:5000]) == (413, "too_large")
 
 
-def test_a_token_publishes_its_own_app_as_the_command_does(single, program):  # noqa: F811
+def test_a_token_publishes_its_own_app_as_the_command_does(single, program):
     def packed(folder: str) -> bytes:
         return subprocess.run(["tar", "cz", "-C", folder, "."], capture_output=True, check=True).stdout
 

@@ -7,7 +7,7 @@ from dashboard.start import choose_password, drop_site, expect_progress, make_it
 from dhcp import Dnsmasq
 from harness.dashboard import PASSWORD, browser, expect
 from harness.dashboard_access import new_cluster, power_on
-from test_auto_address import lease
+from harness.leases import lease
 
 pytestmark = pytest.mark.dashboard
 

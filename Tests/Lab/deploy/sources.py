@@ -98,3 +98,9 @@ mkdir public && printf %s {text} > public/index.html && date +%s%N > public/time
     def runs(self) -> list[str]:
         """The text of each build that has begun."""
         return self._runs.read_text(encoding="utf-8").split()
+
+
+def source(node: Node, *words: str, typed: str = "", status: int = 0) -> str:
+    done = run(node, "source", *words, typed=typed)
+    assert done.returncode == status, done.stdout + done.stderr + node.lab.describe()
+    return " ".join((done.stdout + done.stderr).split())

@@ -5,12 +5,12 @@ import subprocess
 import sys
 
 import pytest
-from apps.test_programs import cluster, program  # noqa: F401
 from harness.dashboard_access import scoped_token
 from harness.programs import ask
+from harness.published_programs import cluster
+from harness.uploads import new_token
 from lab import FLOATING
 from node import PROJECT
-from test_upload import new_token
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
@@ -18,7 +18,7 @@ from blocks import block  # noqa: E402
 pytestmark = pytest.mark.deploy
 
 
-def test_only_a_token_for_the_app_publishes_its_program(single, program):  # noqa: F811
+def test_only_a_token_for_the_app_publishes_its_program(single, program):
     with cluster(single) as node:
         folder = program("guestbook-folder")
         archive = subprocess.run(["tar", "cz", "-C", folder, "."], capture_output=True, check=True).stdout

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from urllib.parse import quote
 
 import pytest
-from apps.test_programs import cluster, program  # noqa: F401
 from deploy.bucket_sources import MARKER, add_source, downloads, source, upload
+from harness.commands import command
 from harness.garage import Garage, Request, error, garage
 from harness.programs import ask
+from harness.published_programs import cluster
 from lab import Lab
-from test_maintenance import command
 
 pytestmark = pytest.mark.deploy
 
@@ -110,7 +110,7 @@ def test_a_bucket_that_fails_half_way_leaves_the_site(single, server):
     wait_page(single, "two")
 
 
-def test_a_bucket_can_hold_the_program_of_an_app(single, program):  # noqa: F811
+def test_a_bucket_can_hold_the_program_of_an_app(single, program):
     with garage(single) as server, cluster(single) as node:
         with os.scandir(program("one")) as entries:
             for entry in entries:

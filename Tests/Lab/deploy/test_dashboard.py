@@ -4,7 +4,6 @@ import re
 from pathlib import Path
 
 import pytest
-from apps.test_programs import RUN
 from harness.cluster_settings import config, protection
 from harness.dashboard import READ_ONLY_PASSWORD, expect, open_dashboard, set_password
 from harness.dashboard_access import sign_in
@@ -13,6 +12,7 @@ from harness.dashboard_uploads import MARKUP, confirm, succeeds, zipped
 from harness.garage import error, garage
 from harness.gitea import Gitea
 from harness.programs import PROGRAM
+from harness.published_programs import RUN
 
 pytestmark = pytest.mark.dashboard
 

@@ -5,23 +5,15 @@ import json
 import re
 
 import pytest
-from harness.cluster_settings import config, history, run, warnings
+from deploy.sources import source
+from harness.cluster_settings import config, history, warnings
 from harness.gitea import Gitea
+from harness.hugo_site import HUGO_SITE, HUGO_THEME
+from harness.linked_sites import linked
 from harness.sandboxes import Sandboxes
-from homes.test_sync import linked
 from lab import Lab
 
 pytestmark = pytest.mark.deploy
-
-HUGO_SITE = {
-    "hugo.toml": 'baseURL = "/"\ntitle = "Garden"\ntheme = "plain"\nenableGitInfo = true\n',
-    "content/plums.md": "---\ntitle: Plums\n---\nThey are *ripe*.\n",
-    "static/plum.jpg": "a picture",
-}
-HUGO_THEME = {
-    "layouts/index.html": "<h1>{{ .Site.Title }}</h1>",
-    "layouts/_default/single.html": "{{ .Content }}{{ .GitInfo.Subject }}",
-}
 
 
 @contextlib.contextmanager
@@ -31,12 +23,6 @@ def cluster(nodes):
             node.start(environment=stack.enter_context(Sandboxes(node)).environment)
         lab.wait_formed()
         yield lab, gitea
-
-
-def source(node, *words, typed="", status=0):
-    done = run(node, "source", *words, typed=typed)
-    assert done.returncode == status, done.stdout + done.stderr + node.lab.describe()
-    return " ".join((done.stdout + done.stderr).split())
 
 
 def public_key(node, *words):

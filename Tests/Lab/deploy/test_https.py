@@ -6,12 +6,12 @@ import os
 import pytest
 from deploy.bucket_sources import MARKER, upload
 from deploy.mirrors import add, tags, wait_state
-from deploy.sources import cluster_of
-from deploy.test_git import HUGO_SITE, HUGO_THEME, source
+from deploy.sources import cluster_of, source
 from deploy.tls_front import TLSFront
 from harness.certificates import make_certificate
 from harness.garage import BUCKET, KEY_ID, PROXY_PORT, S3_PORT, SECRET, garage
 from harness.gitea import HTTP_PORT, USER, Gitea
+from harness.hugo_site import HUGO_SITE, HUGO_THEME
 
 pytestmark = pytest.mark.deploy
 GIT, S3 = "git.example.org", "s3.example.org"

@@ -8,7 +8,7 @@ from deploy.bucket_sources import HOOK, MARKER, add_source, downloads, source, u
 from deploy.webhook_samples import github
 from harness.garage import Garage, garage
 from harness.internet import Internet
-from homes.test_sync import linked, page, wait_page
+from harness.linked_sites import linked, page, wait_page
 from lab import Lab
 
 pytestmark = pytest.mark.deploy

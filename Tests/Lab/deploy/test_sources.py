@@ -8,13 +8,13 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from apps.test_programs import RUN, SETTINGS, System
 from deploy.sources import BUILD, Builds, Cluster, cluster_of
 from harness.alert_services import inline_table, stand_ins
 from harness.cluster_settings import run, warnings
 from harness.gitea import USER, Gitea
 from harness.hugo_site import FILES
 from harness.programs import PROGRAM, ask
+from harness.published_programs import RUN, SETTINGS, System
 from lab import Lab
 from node import PROJECT, Node
 from terminal import Terminal

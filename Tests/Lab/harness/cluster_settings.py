@@ -10,11 +10,12 @@ import subprocess
 from collections.abc import Iterator
 
 from bench.asker import Asker
+from harness.commands import ask
+from harness.pairing import one_cluster, pairing
+from harness.releases import write
+from harness.sharing import wait_shared
 from lab import FLOATING, Lab
 from node import NoAnswer, Node, toml
-from sharing.test_connections import wait_shared
-from test_pairing import ask, one_cluster, pairing
-from test_releases import write
 
 # All nodes answer, as by default. The lab has one client, whose connections would otherwise all get to one node.
 SHARED = {"floating": {"share_by": "connection"}}

@@ -89,3 +89,8 @@ def boot_card(node: Node, contents: bytes, name: str = "admin-password.txt",
                           input=contents, capture_output=True, timeout=60, check=False)
     assert done.returncode == 0, done.stderr
     return done.stdout.decode().strip(), done.stderr.decode()
+
+
+def edits(changes: dict[str, object], **more: object) -> dict:
+    """The body of a change."""
+    return {"edits": [{"path": path, "value": value} for path, value in changes.items()], **more}

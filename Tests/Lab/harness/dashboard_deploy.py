@@ -4,13 +4,13 @@ import contextlib
 from collections.abc import Iterator
 from pathlib import Path
 
-from apps.test_programs import System
+from harness.clock import WITH_THE_TIME
 from harness.dashboard import Dashboard, expect
+from harness.published_programs import System
 from harness.sandboxes import Sandboxes
 from harness.storage_helper import StorageHelper
 from harness.system_helper import Helper
 from node import Node
-from test_lights import WITH_THE_TIME
 
 
 class Machine:

@@ -11,11 +11,11 @@ import os
 import sys
 import tarfile
 
-from certificates.test_public_names import start_one
 from harness.cluster_settings import PLUM
 from harness.dashboard import PASSWORD, READ_ONLY_PASSWORD, set_password
 from harness.dashboard_access import call, scoped_token, sign_in
 from harness.issuer import ADDRESS, DIRECTORY, Issuer
+from harness.public_names import start_one
 from lab import FLOATING, Lab
 from node import Node
 

@@ -21,6 +21,15 @@ FILES = {
     "themes/plain/assets/site.css": "h1 { color: rgb(0, 100, 0) }\n" + "p { margin: 1em }\n" * 100,
 }
 SECONDS = 60
+HUGO_SITE = {
+    "hugo.toml": 'baseURL = "/"\ntitle = "Garden"\ntheme = "plain"\nenableGitInfo = true\n',
+    "content/plums.md": "---\ntitle: Plums\n---\nThey are *ripe*.\n",
+    "static/plum.jpg": "a picture",
+}
+HUGO_THEME = {
+    "layouts/index.html": "<h1>{{ .Site.Title }}</h1>",
+    "layouts/_default/single.html": "{{ .Content }}{{ .GitInfo.Subject }}",
+}
 
 
 def build(folder: str, target: str) -> None:

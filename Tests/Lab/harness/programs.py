@@ -21,6 +21,7 @@ check = "/up"
 """
 # For tests with one copy left, in which a slow connection to it would be an error.
 LONG_CONNECT_TIMEOUT = SETTINGS + 'connect_timeout = "10s"\n'
+TURNS = SETTINGS + 'balance = "round-robin"\n'
 
 
 class Program:
@@ -85,3 +86,16 @@ def ask(lab: Lab, path: str = "/guestbook/", **options: object) -> dict:
     answer = lab.http(path, **options)
     assert answer.status == 200, (answer.status, answer.body[:300])
     return json.loads(answer.body)
+
+
+def app_states(node: Node) -> dict[str, str]:
+    """The state of the first app on each node, as this node sees it."""
+    apps = node.status().report.get("apps") or [{"copies": []}]
+    return {copy["name"]: copy["state"] for copy in apps[0]["copies"]}
+
+
+def wait_app(lab: Lab, node: Node, state: str) -> None:
+    """Waits until all nodes see the app on this node in this state."""
+    lab.wait_until(
+        lambda: all(app_states(other).get(node.name) == state for other in lab.nodes), f"the app is {state} there"
+    )

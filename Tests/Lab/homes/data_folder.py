@@ -14,7 +14,7 @@ import tarfile
 from harness.cluster_settings import PLUM, config
 from harness.internet import Internet
 from harness.internet_homes import BaseHome
-from homes.test_sync import ANN, BLOG, folder, tokens, wait_page
+from harness.linked_sites import ANN, BLOG, folder, tokens, wait_page
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "data_folders")
 

@@ -7,10 +7,10 @@ import socket
 import sys
 
 import pytest
-from apps.test_proxy import until
 from harness.internet import Internet
 from harness.internet_homes import Home
 from harness.programs import Program, ask, well
+from harness.raw_http import until
 from namespace import socket_in
 from node import PROJECT
 

@@ -4,27 +4,21 @@ import shlex
 import sys
 
 import pytest
-from certificates.test_public_names import in_charge, warnings
 from harness.dns_providers import FakeProvider
 from harness.internet import Internet
 from harness.internet_homes import BaseHome
 from harness.internet_servers import Pebble
+from harness.public_names import in_charge, warnings
 from harness.tunnels import Cloudflare, systemd, token, wait_connected
-from node import PROJECT, Node
-from test_upload import shell
+from homes.public_names import NAME, https, serial, wait_valid
+from node import PROJECT
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
 
 pytestmark = pytest.mark.homes
-NAME = "www.example.org"
 RECORD = f"_acme-challenge.{NAME}"
-
-
-def https(*names: str) -> dict:
-    """The settings that order these names from Pebble."""
-    return {"https": {"names": list(names), "issuer": Pebble.directory}}
 
 
 def rfc2136(internet: Internet) -> dict:
@@ -36,24 +30,6 @@ def rfc2136(internet: Internet) -> dict:
 def using(fake: FakeProvider) -> dict:
     """The settings that write to a stand-in."""
     return {"dns": {"provider": fake.kind, "server": fake.url, "secret": fake.credentials["token"]}}
-
-
-def serial(node: Node, name: str = NAME) -> str:
-    """The serial number of the certificate that a node shows for a name; empty if a browser would refuse it."""
-    command = f"openssl s_client -connect {node.address}:443 -servername {name} -verify_hostname {name}"
-    command += f" -verify_return_error -CAfile {node.lab.internet.trusted} </dev/null"
-    done = shell(node.lab, f'shown=$({command}) && echo "$shown" | openssl x509 -noout -serial')
-    return done.stdout.strip()
-
-
-def wait_valid(home: BaseHome, name: str = NAME, other_than: str = "", timeout: float = 180) -> str:
-    """Waits until all running nodes show the same valid certificate, and returns its serial number."""
-
-    def shown() -> str:
-        serials = {serial(node, name) for node in home.running}
-        return serials.pop() if len(serials) == 1 and other_than not in serials else ""
-
-    return home.internet.wait_until(shown, f"{home.name} has a certificate for {name}", timeout)
 
 
 def wait_warned(home: BaseHome, text: str, timeout: float = 120) -> None:

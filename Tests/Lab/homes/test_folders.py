@@ -7,8 +7,8 @@ import tarfile
 
 import pytest
 from harness.cluster_settings import get, status_at
+from harness.linked_sites import BLOG, page, tokens, wait_page
 from homes.data_folder import FOLDER, add_homes
-from homes.test_sync import BLOG, page, tokens, wait_page
 
 pytestmark = pytest.mark.homes
 

@@ -7,7 +7,7 @@ import urllib.parse
 import pytest
 from harness.dns_failover import NAME, PATIENCE, at_fake, at_knot, points_to, settings, wait_points_to, warns
 from harness.dns_providers import FakeProvider
-from homes.test_certificates import https, wait_valid
+from homes.public_names import https, wait_valid
 
 pytestmark = pytest.mark.homes
 KINDS = ["cloudflare", "route53", "duckdns", "dyndns2"]

@@ -8,26 +8,15 @@ from pathlib import Path
 import pytest
 from harness.cluster_settings import PEAR, PLUM, config, get, refusal, status_at
 from harness.internet_homes import BaseHome
+from harness.linked_sites import ANN, BLOG, folder, linked, page, tokens, wait_page
 from harness.links import entries
+from harness.releases import releases, write
+from harness.small_disks import start_on_small_disk
 from lab import new_key
 from node import Node
-from test_older_releases import start_on_small_disk
-from test_releases import releases, write
 
 pytestmark = pytest.mark.homes
-BLOG = "blog.example.org"
-ANN = 'protect."/private".users.ann'
 MB = 1 << 20
-
-
-def page(home: BaseHome, path: str = "/", host: str = "") -> bytes:
-    """What the home's first running node answers."""
-    return home.http(path, address=home.running[0].address, headers={"Host": host} if host else None).body
-
-
-def wait_page(home: BaseHome, text: str, host: str = "", timeout: float = 120) -> None:
-    """Waits until a home has this front page."""
-    home.internet.wait_until(lambda: page(home, host=host) == text.encode(), f"{home.name} has {text}", timeout)
 
 
 def warnings(node: Node) -> str:
@@ -42,27 +31,6 @@ def wait_warning(home: BaseHome, text: str) -> None:
         return all(text in warnings(node) for node in home.running)
 
     home.internet.wait_until(shown, f"{home.name} warns of {text}", 120)
-
-
-def folder(home: BaseHome, text: str) -> str:
-    """A new folder with a front page."""
-    write(f"{home.directory}/{text}/index.html", text)
-    return f"{home.directory}/{text}"
-
-
-def tokens(home: BaseHome) -> str:
-    """The list of tokens."""
-    return home.bramble("token", "list", "--json")
-
-
-def linked(internet, *options: str, nodes: int = 1) -> tuple[BaseHome, BaseHome]:
-    """Two homes that have the site "first". The second one has `nodes` nodes, and joined with `options`."""
-    home, parents = internet.add_home("home"), internet.add_home("parents", nodes=nodes, cgnat=True)
-    internet.start()
-    home.publish({"index.html": "first", "private/index.html": "secret"})
-    internet.link(home, parents, *options)
-    wait_page(parents, "first")
-    return home, parents
 
 
 def pictures(count: int) -> dict[str, bytes]:

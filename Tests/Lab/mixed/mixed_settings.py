@@ -24,10 +24,10 @@ from harness.cluster_settings import (
     warnings,
     write_file,
 )
+from harness.releases import all_serve, publish
+from harness.sharing import wait_answering, wait_shared
 from lab import Lab
 from node import BRAMBLE, BRAMBLE_OLD
-from sharing.test_connections import wait_answering, wait_shared
-from test_releases import all_serve, publish
 
 
 @pytest.fixture

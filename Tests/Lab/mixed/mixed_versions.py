@@ -8,23 +8,22 @@ import subprocess
 
 import pytest
 from backups import creating as backups
-from cluster.test_state import wait_app
-from dashboard.test_first_password import assert_closed, gather
 from deploy.bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
 from deploy.webhook_samples import github
 from harness.button import Button
+from harness.commands import command
 from harness.dashboard import PASSWORD
 from harness.dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
+from harness.first_password import assert_closed, gather
 from harness.garage import garage
+from harness.pairing import KEYLESS, close, one_cluster, pairing
 from harness.programs import SETTINGS as APP
-from harness.programs import ask, running
+from harness.programs import ask, running, wait_app
+from harness.releases import all_serve, publish
+from harness.sharing import SHARED, wait_answering, wait_shared
+from harness.uploads import curl, known, new_token, pack
 from lab import Lab
 from node import BRAMBLE
-from sharing.test_connections import SHARED, wait_answering, wait_shared
-from test_maintenance import command
-from test_pairing import KEYLESS, close, one_cluster, pairing
-from test_releases import all_serve, publish
-from test_upload import curl, known, new_token, pack
 
 
 @pytest.fixture(params=["old to new", "new to old"])

@@ -4,9 +4,9 @@ import json
 import os
 import subprocess
 
+from harness.uploads import curl, new_token
 from lab import Lab
 from node import NoAnswer, Node, toml
-from test_upload import curl, new_token
 
 BLOG = "blog.example.org"
 

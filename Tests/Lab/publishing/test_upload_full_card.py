@@ -2,9 +2,10 @@
 
 import os
 
-from test_bad_input import on_a_disk_of
-from test_releases import page
-from test_upload import curl, new_token, shell
+from harness.commands import shell
+from harness.releases import page
+from harness.small_disks import on_a_disk_of
+from harness.uploads import curl, new_token
 
 
 def test_the_answer_is_507(single):

@@ -6,13 +6,13 @@ import sys
 from pathlib import Path
 
 import pytest
-from certificates.test_https import authority
-from certificates.test_https import curl as ask
 from harness.certificates import make_certificate
+from harness.https import authority
+from harness.https import curl as ask
+from harness.outside_client import OUTSIDE, put_client_outside
+from harness.uploads import API, curl, new_token, pack
 from lab import FLOATING, Lab
 from node import PROJECT
-from test_outsiders import OUTSIDE, put_client_outside
-from test_upload import API, curl, new_token, pack
 
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 

@@ -9,24 +9,24 @@ import subprocess
 import time
 from collections.abc import Callable
 
-from apps.test_services import program
+from harness.cables import add_link, cut, mend
 from harness.certificates import make_certificate
+from harness.clock import WITH_THE_TIME
 from harness.cluster_settings import SHARED, add_pages, reload_file, run, write_file
+from harness.connections import answers, connect
+from harness.floating import active, resign
+from harness.git_clone import ENVIRONMENT, SCRIPTS, Clone
+from harness.hooks import heard, write_hook
 from harness.issuer import DIRECTORY, Issuer
 from harness.programs import SETTINGS as APP
 from harness.programs import Program, ask, well
+from harness.releases import write
+from harness.services import program
+from harness.sharing import wait_shared
+from harness.uploads import API, new_token
 from lab import FLOATING, Lab
 from namespace import socket_in
 from node import Node
-from sharing.test_connections import wait_shared
-from test_git_push import ENVIRONMENT, SCRIPTS, Clone
-from test_handover import active, resign
-from test_hooks import heard, write_hook
-from test_lights import WITH_THE_TIME
-from test_options import add_link, cut, mend
-from test_releases import write
-from test_upload import API, new_token
-from web.test_limits import answers, connect
 
 HOST, NAME = "blog.example.org", "shop.example.org"
 ACCOUNT = {"kid-1": "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W"}

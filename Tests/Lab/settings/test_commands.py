@@ -22,9 +22,9 @@ from harness.cluster_settings import (
     values,
     wait_private,
 )
-from sharing.test_connections import wait_shared
-from test_hooks import write_hook
-from test_releases import write
+from harness.hooks import write_hook
+from harness.releases import write
+from harness.sharing import wait_shared
 
 # They share one cluster.
 pytestmark = pytest.mark.xdist_group("settings commands")

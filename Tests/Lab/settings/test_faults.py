@@ -30,12 +30,12 @@ from harness.cluster_settings import (
     wait_warning,
     wait_well,
 )
+from harness.floating import RATE
+from harness.releases import all_serve, publish
+from harness.sharing import answering, wait_answering, wait_shared
 from lab import FLOATING, Lab
 from namespace import socket_in
-from sharing.test_connections import answering, wait_answering, wait_shared
 from strangers import Stranger
-from test_handover import RATE
-from test_releases import all_serve, publish
 
 TAKEN = "10.77.0.251"
 

@@ -22,9 +22,9 @@ from harness.cluster_settings import (
     warnings,
     write_file,
 )
+from harness.floating import RATE
+from harness.sharing import wait_shared
 from lab import FLOATING
-from sharing.test_connections import wait_shared
-from test_handover import RATE
 
 LISTINGS = {"listings": True}
 

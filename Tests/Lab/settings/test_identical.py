@@ -1,7 +1,6 @@
 """A node that is new, wiped or was left out of a change becomes the same as the others."""
 
 import pytest
-from certificates.test_public_names import NAME, start_one, wait_shown
 from dhcp import Dnsmasq
 from harness.cluster_settings import (
     SHARED,
@@ -20,8 +19,9 @@ from harness.cluster_settings import (
 from harness.issuer import DIRECTORY, Issuer
 from harness.programs import SETTINGS as APP
 from harness.programs import Program, ask
+from harness.public_names import NAME, start_one, wait_shown
+from harness.sharing import wait_answering, wait_shared
 from lab import FLOATING, Lab
-from sharing.test_connections import wait_answering, wait_shared
 
 
 def test_a_blank_node_that_is_admitted_takes_over_at_the_fixed_address():

@@ -13,9 +13,10 @@ from harness.cluster_settings import (
     wait_private,
     write_file,
 )
+from harness.commands import ask
+from harness.pairing import KEYLESS, close, one_cluster, pairing
+from harness.sharing import wait_shared
 from lab import FLOATING, Lab
-from sharing.test_connections import wait_shared
-from test_pairing import KEYLESS, ask, close, one_cluster, pairing
 
 OTHER = {"addresses": ["10.77.0.251"], "router_id": 61}
 

@@ -3,8 +3,8 @@
 import shlex
 import sys
 
+from harness.commands import ask
 from node import BRAMBLE, PROJECT
-from test_pairing import ask
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 

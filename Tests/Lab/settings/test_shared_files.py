@@ -7,29 +7,17 @@ import subprocess
 import sys
 from pathlib import Path
 
-from cluster.test_command_inputs import on_node
-from harness.certificates import make_certificate
+from harness.commands import as_member, ask, on_node
+from harness.own_certificate import NAME, new_certificate, serves, wait_served, wait_source
+from harness.pairing import KEYLESS, close, one_cluster, pairing
 from lab import Lab
 from node import PROJECT, Node
-from test_pairing import KEYLESS, ask, close, one_cluster, pairing
-from test_upload import shell
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
 
-NAME = "www.example.org"
 SUDO = 'sudo() { "$@"; }\n'
-# Not root, but with access to the socket, like a member of the group bramble.
-MEMBER = ("setpriv", "--reuid=65534", "--inh-caps=+dac_override", "--ambient-caps=+dac_override")
-
-
-def new_certificate(lab: Lab, label: str, name: str = NAME) -> str:
-    """Returns a new folder with cert.pem and key.pem."""
-    folder = f"{lab.directory}/{label}"
-    os.mkdir(folder)
-    make_certificate(folder, name)
-    return folder
 
 
 def give_files(node: Node, folder: str) -> None:
@@ -37,25 +25,6 @@ def give_files(node: Node, folder: str) -> None:
     shutil.copytree(folder, node.directory, dirs_exist_ok=True)
     node.configuration["https"] = {"certificate": f"{node.directory}/cert.pem", "key": f"{node.directory}/key.pem"}
     node.write_configuration()
-
-
-def serves(node: Node, folder: str, name: str = NAME) -> bool:
-    """Whether a client that trusts only this certificate gets an answer."""
-    command = f"curl -sS --cacert {folder}/cert.pem --resolve {name}:443:{node.address} https://{name}/"
-    return shell(node.lab, command).returncode == 0
-
-
-def wait_served(lab: Lab, folder: str) -> None:
-    """Waits until all nodes serve this certificate."""
-    lab.wait_until(lambda: all(serves(node, folder) for node in lab.nodes), f"all serve {folder}")
-
-
-def wait_source(lab: Lab, source: str) -> None:
-    """Waits until all nodes report this source."""
-    lab.wait_until(
-        lambda: {json.loads(ask(node, "certificate", "--json").stdout)["source"] for node in lab.nodes} == {source},
-        f"all certificates are from: {source}",
-    )
 
 
 def test_one_nodes_certificate_reaches_all_and_an_old_card_brings_none_back(lab):
@@ -144,12 +113,6 @@ def accepts(node: Node, *keys: str) -> bool:
     command = [script, f"{node.directory}/authorized_keys", f"{node.data_path}/ssh-keys"]
     lines = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
     return {line.split()[1] for line in lines} == {key.split()[1] for key in keys}
-
-
-def as_member(node: Node, *arguments: str) -> subprocess.CompletedProcess:
-    """Runs a command as a user who isn't root."""
-    command = node.command(*arguments, "--socket", node.socket_path, through=MEMBER)
-    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
 
 
 def test_ssh_keys_reach_all_cards_and_a_removed_one_stays_out(lab):

@@ -12,18 +12,19 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
 import pytest
-from apps.test_services import who
+from harness.clock import hours
 from harness.cluster_settings import PLUM, cluster, config, get, no_request_fails, request, status_at, values
+from harness.drawn_lights import drawn, shown
+from harness.floating import VIRTUAL_MAC, neighbour
 from harness.issuer import ADDRESS as CLIENT
 from harness.issuer import DIRECTORY
+from harness.services import who
+from harness.sharing import answering, wait_shared
 from lab import FLOATING, new_key
 from namespace import ip
 from node import PROJECT, NoAnswer
 from settings import effects
 from settings.effects import ACCOUNT, HOST, NAME, Effect, Stage, edit, floating, report, responds
-from sharing.test_connections import answering, wait_shared
-from test_lights import drawn, hours, shown
-from test_options import VIRTUAL_MAC, neighbour
 
 RATE = 500
 SECOND = "10.77.0.251"

@@ -1,6 +1,5 @@
 """All nodes answer at the floating address, which one of them holds."""
 
-import collections
 import json
 import re
 import signal
@@ -9,55 +8,12 @@ import time
 
 import pytest
 from bench.asker import Asker
+from harness.commands import command
+from harness.downloads import Download, downloads_from_all, large_file
+from harness.floating import FLOATING6, RATE, active, moved, rules
+from harness.sharing import SHARED, answering, takers, wait_answering, wait_shared
 from lab import FLOATING, Lab
 from namespace import ip
-from test_handover import FLOATING6, RATE, Download, active, moved, rules
-from test_maintenance import command, large_file
-
-# The lab has one client, whose connections would all get to one node.
-SHARED = {
-    "floating": {"share_by": "connection"},
-    "http": {"drain_timeout": "60s", "answer_timeout": "300s"},
-}
-
-
-def answering(lab, address: str = FLOATING, count: int = 60) -> collections.Counter:
-    """How many of so many connections each node answers."""
-    return collections.Counter(lab.http("/", address=address).served_by for _ in range(count))
-
-
-def wait_answering(lab, nodes, address: str = FLOATING) -> None:
-    """Waits until just these nodes answer. On a busy machine, one may be taken for silent and left out for a second."""
-    names = {node.name for node in nodes}
-    lab.wait_until(lambda: set(answering(lab, address)) == names, f"{sorted(names)} answer at {address}")
-
-
-def takers(node) -> list[str]:
-    """The names of the nodes that new connections go to, by a node's own account."""
-    sharing = node.status().report.get("sharing") or {"nodes": []}
-    return sorted(entry["name"] for entry in sharing["nodes"] if entry["share"] > 0)
-
-
-def wait_shared(lab, *nodes):
-    """Waits until these nodes, or all, answer together, and each knows it. Answers the one that holds the address."""
-    nodes = nodes or tuple(lab.nodes)
-    names = sorted(node.name for node in nodes)
-    lab.wait_until(lambda: all(takers(node) == names for node in nodes), f"{', '.join(names)} answer together")
-    return lab.wait_until(lambda: next(iter(lab.holders()), None), "one holds the address")
-
-
-def downloads_from_all(lab, address: str = FLOATING) -> dict[str, Download]:
-    """A download that each node has begun to send, by the names of the nodes."""
-    found: dict[str, Download] = {}
-    end = time.monotonic() + 60
-    while len(found) < len(lab.nodes):
-        assert time.monotonic() < end, lab.describe()
-        download = Download(lab, address)
-        if download.served_by in found:
-            download.wire.close()
-        else:
-            found[download.served_by] = download
-    return found
 
 
 @pytest.fixture

@@ -5,13 +5,14 @@ import signal
 from collections.abc import Iterator
 from pathlib import Path
 
+from harness.commands import command
+from harness.downloads import Download, downloads_from_all, large_file
+from harness.floating import active, rules
+from harness.sharing import SHARED, takers, wait_answering, wait_shared
 from lab import Lab
 from node import Node
 from sabotage import StandingStill
-from sharing.test_connections import SHARED, downloads_from_all, takers, wait_answering, wait_shared
 from spinning import thread_called
-from test_handover import Download, active, rules
-from test_maintenance import command, large_file
 
 RULES = "bramble-share"
 TABLE = "ip bramble-share-7373"

@@ -11,12 +11,12 @@ import subprocess
 import time
 
 import pytest
-from apps.test_services import connected, program, started
+from harness.floating import FLOATING6, active
 from harness.programs import running
+from harness.services import connected, program, started
+from harness.sharing import SHARED, wait_shared
 from lab import FLOATING, Lab
 from namespace import firewall, ip, socket_in
-from sharing.test_connections import SHARED, wait_shared
-from test_handover import FLOATING6, active
 
 # Seconds after which a connection is in the other nodes' lists, with room for a busy machine.
 LISTED = 3

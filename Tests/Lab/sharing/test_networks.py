@@ -1,11 +1,12 @@
 """All nodes answer together in networks as people have them: with tunnels, firewalls and several addresses."""
 
 import pytest
+from harness.commands import command
+from harness.downloads import large_file
+from harness.floating import FLOATING6
+from harness.sharing import SHARED, wait_answering, wait_shared
 from lab import FLOATING, Lab
 from namespace import ip
-from sharing.test_connections import SHARED, wait_answering, wait_shared
-from test_handover import FLOATING6
-from test_maintenance import command, large_file
 
 SECOND = "10.77.0.251"
 

@@ -4,10 +4,10 @@ import contextlib
 from collections.abc import Iterator
 
 from harness.cluster_settings import SHARED, add_pages, protection, run, write_file
+from harness.sharing import wait_shared
 from lab import Lab
 from node import Node
 from prober import Prober
-from sharing.test_connections import wait_shared
 from updates.card import Card, cards, write_bundle
 
 # Seconds, several times what one node needs with its two minutes on trial.

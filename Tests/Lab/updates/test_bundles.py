@@ -11,8 +11,8 @@ from backups.restoring import back_up
 from harness.certificates import make_certificate
 from harness.dashboard_access import PORT, call, scoped_token
 from harness.issuer import ADDRESS as CLIENT
+from harness.small_disks import start_on_small_disk
 from node import Node
-from test_older_releases import start_on_small_disk
 from updates.card import Card, bundle, cards
 from updates.server import (
     as_file,

@@ -8,9 +8,9 @@ import pytest
 from harness.alert_services import inline_table, stand_ins
 from harness.cluster_settings import config, run, warnings
 from harness.programs import SETTINGS, Program, well
+from harness.releases import write
 from lab import Lab
 from node import Node
-from test_releases import write
 from updates.card import Card, System
 from updates.cluster import ONE_NODE, cluster, order, status, update, visitor, wait_phase, wait_state, wait_trial
 

@@ -5,10 +5,10 @@ from collections.abc import Iterator
 
 import pytest
 from harness.alert_services import inline_table, stand_ins
+from harness.clock import WITH_THE_TIME
 from harness.cluster_settings import config, run, wait_warning
 from lab import Lab
 from node import Node
-from test_lights import WITH_THE_TIME
 from updates.card import Card, bundle, cards
 from updates.server import (
     ReleaseServer,

@@ -9,8 +9,8 @@ from harness.alert_services import inline_table, stand_ins
 from harness.cluster_settings import SHARED, add_pages, config, run, statuses, warnings
 from harness.dashboard_access import PLACEHOLDER
 from harness.programs import SETTINGS, Program, well
+from harness.releases import write
 from lab import FLOATING, Lab
-from test_releases import write
 from updates.card import System, cards
 from updates.cluster import (
     ONE_NODE,

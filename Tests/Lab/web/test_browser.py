@@ -1,8 +1,8 @@
 """A real browser looks at a real site, and goes on after a takeover."""
 
 import pytest
-from certificates.test_https import authority
 from harness.chromium import Chromium, PageError
+from harness.https import authority
 from harness.hugo_site import build
 from lab import FLOATING, Lab
 from node import Node

@@ -4,9 +4,9 @@ import os
 import socket
 import time
 
+from harness.uploads import curl, new_token
 from lab import Lab
 from namespace import socket_in
-from test_upload import curl, new_token
 
 SETTINGS = {
     "max_upload": "1 KB",

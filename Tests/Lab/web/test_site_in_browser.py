@@ -4,8 +4,8 @@ import gzip
 
 import brotli
 import pytest
-from certificates.test_https import authority
 from harness.chromium import Chromium
+from harness.https import authority
 from lab import FLOATING, Lab
 
 pytestmark = pytest.mark.xdist_group("busy")
