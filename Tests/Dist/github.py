@@ -21,6 +21,7 @@ Reply = tuple[int, dict | bytes | str]
 
 
 class Handler(BaseHTTPRequestHandler):
+    server: "GitHub"
     protocol_version = "HTTP/1.1"
 
     def answer(self) -> None:
@@ -87,8 +88,8 @@ class GitHub(ThreadingHTTPServer):
                 links = {"id": len(self.releases), "url": own, "upload_url": own + "/assets{?name,label}"}
                 self.releases.append(json.loads(body) | links | {"assets": []})
                 return 201, self.releases[-1]
-            case "GET" | "HEAD", ["tags", tag] if self.published(tag):
-                return 200, self.published(tag)
+            case "GET" | "HEAD", ["tags", tag] if published := self.published(tag):
+                return 200, published
             case "PATCH", [number]:
                 self.releases[int(number)] |= json.loads(body)
                 return 200, self.releases[int(number)]

@@ -64,7 +64,7 @@ def add_package(archive: Path, name: str, version: str, depends: str = "", files
         (tree / path).write_text(text)
         (tree / path).chmod(0o755 if text.startswith("#!") else 0o644)
     (archive / "pool").mkdir(exist_ok=True)
-    command = ["dpkg-deb", "--root-owner-group", "--build", tree, archive / "pool"]
+    command: list[str | Path] = ["dpkg-deb", "--root-owner-group", "--build", tree, archive / "pool"]
     subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
 

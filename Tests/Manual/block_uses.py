@@ -27,7 +27,9 @@ def uses(folder: str, source: str) -> Iterator[tuple[str, str]]:
         return
     functions = {node.name: node for node in module.body if isinstance(node, ast.FunctionDef)}
     of_file = [
-        node.value for node in module.body if isinstance(node, ast.Assign) and ast.unparse(node.targets) == "pytestmark"
+        node.value
+        for node in module.body
+        if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "pytestmark"
     ]
     pending = [
         name

@@ -30,7 +30,7 @@ def blocks_in(page: str, markdown: str) -> list[Block]:
     return [
         Block(page, token.map[0] + 1, token.info.strip(), token.content)
         for token in tokens
-        if token.type in ("fence", "code_block")
+        if token.type in ("fence", "code_block") and token.map
     ]
 
 

@@ -11,9 +11,10 @@ from cards import BOOT, customized, floating_address, page, switch_on
 from dhcp import Dnsmasq
 from guest import INTERVAL, Bench, Guest
 from guestbook import PROGRAM, SETTINGS
+from harness.waiting import wait_for
 from node import NoAnswer
 from prober import Prober
-from write_log import RecordedBench, Recording
+from write_log import RecordedBench, RecordedGuest, Recording
 
 PAGE = "Our own page"
 ROLLOUT = 7200
@@ -34,6 +35,12 @@ def succeed(guest: Guest, command: str) -> str:
     return guest.lab.wait_until(output, f"`{command}` succeeds", BOOT).removesuffix("status 0").strip()
 
 
+def wait_filled(bench: Bench, guest: Guest) -> None:
+    """Waits until a card has the cluster's app and token."""
+    bench.wait_until(lambda: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
+    bench.wait_until(lambda: "laptop" in succeed(guest, "bramble token list"), "it has the token", BOOT)
+
+
 class Cluster:
     """Running cards with a site, a setting, an app and a token."""
 
@@ -52,8 +59,7 @@ class Cluster:
         ):
             succeed(self.guests[0], command)
         for guest in self.guests:
-            bench.wait_until(lambda guest=guest: '"starts"' in page(guest, "/guestbook/"), "the app answers", BOOT)
-            bench.wait_until(lambda guest=guest: "laptop" in succeed(guest, "bramble token list"), "it has it", BOOT)
+            wait_filled(bench, guest)
             guest.run("echo kept >/data/apps/guestbook/entry; sync")
 
     def client(self) -> Prober:
@@ -92,7 +98,7 @@ class Cluster:
                 last[:] = summary
             return status if is_reached(status) else None
 
-        return self.bench.wait_until(reached, what, ROLLOUT)
+        return wait_for(self.bench, reached, what, ROLLOUT)
 
     def wait_for_end(self, bundle: Bundle, guests: list[Guest] | None = None) -> dict:
         """Waits until the update to this bundle has ended, in whichever way."""
@@ -142,8 +148,10 @@ def set_long_timeouts(guest: Guest, more_settings: str) -> None:
 def running(count: int, workshop: Workshop) -> Iterator[Cluster]:
     """So many new cards, whose writes are recorded in the workshop's folder."""
     card = customized(str(workshop.folder / "card.img"), "--key", "new")
-    with RecordedBench(count, card) as bench, Dnsmasq(bench), workshop.serving(bench) as downloads:
+    bench = RecordedBench(count, card)
+    with bench, Dnsmasq(bench), workshop.serving(bench) as downloads:
         for guest in bench.guests:
+            assert isinstance(guest, RecordedGuest)
             workshop.prepare(guest)
             guest.recording = Recording(workshop.folder / f"{bench.prefix}-{guest.port}")
             set_long_timeouts(guest, SETTINGS.replace("15s", "120s"))

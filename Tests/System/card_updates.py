@@ -88,7 +88,7 @@ class Workshop:
     def trusting(self, key: Path, also: Path | None = None) -> dict[str, str]:
         """The files of a system that trusts these keys."""
         environment = {**os.environ, "BRAMBLE_SIGNING_KEY": str(key), "BRAMBLE_ALSO_TRUST": str(also or "")}
-        command = [RECIPE / "signing-key", "trusted"]
+        command = [str(RECIPE / "signing-key"), "trusted"]
         return {"etc/rauc/keyring.pem": subprocess.check_output(command, env=environment, text=True)}
 
     def boot_files(self, files: dict[str, str], system: dict[str, str]) -> Path:

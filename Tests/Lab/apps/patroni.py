@@ -18,6 +18,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 
+from harness.waiting import wait_for
 from lab import Lab
 from namespace import socket_in
 from node import NoAnswer, Node
@@ -178,7 +179,7 @@ class Cluster:
             is_all = found == sorted(node.name for node in others) and all(self._is(node, "replica") for node in others)
             return primary if is_all else None
 
-        return self._lab.wait_until(formed, "all databases follow one primary")
+        return wait_for(self._lab, formed, "all databases follow one primary")
 
     @staticmethod
     def query(namespace: str, address: str, port: int, sql: str, timeout: float = 10) -> str:

@@ -1,6 +1,7 @@
 """Makes backups in a lab, and opens them as a PC without Bramble does."""
 
 import contextlib
+import io
 import json
 import subprocess
 from collections.abc import Iterator
@@ -94,12 +95,14 @@ def stream(node: Node) -> subprocess.Popen:
     """Starts a backup to standard output, and waits for its first bytes. It stalls until the test reads on."""
     arguments = node.command("backup", "create", "-", "--socket", node.socket_path)
     process = subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    assert isinstance(process.stdout, io.BufferedReader) and process.stderr
     assert process.stdout.peek(1), process.stderr.read()
     return process
 
 
 def finish(process: subprocess.Popen, file: Path) -> tuple[int, str]:
     """Saves the rest of a stream, and returns the exit status and the messages."""
+    assert process.stdout and process.stderr
     with process:
         file.write_bytes(process.stdout.read())
         return process.wait(), process.stderr.read().decode()

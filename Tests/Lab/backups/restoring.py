@@ -6,6 +6,7 @@ import os
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 from harness.cluster_settings import run
 from harness.dashboard_access import PLACEHOLDER
@@ -15,7 +16,7 @@ from lab import Lab
 from node import Node
 
 
-def command(node: Node, *words: str) -> dict | list:
+def command(node: Node, *words: str) -> Any:  # noqa: ANN401
     """What a command that must succeed prints with --json."""
     done = run(node, *words, "--json")
     assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}\n{node.lab.describe()}"

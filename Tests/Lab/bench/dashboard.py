@@ -21,6 +21,7 @@ from bench import table
 from bench.demands import demand
 from bench.progress import say
 from harness.dashboard import Dashboard, open_dashboard
+from harness.waiting import wait_each
 from lab import Lab
 from node import BRAMBLE, BRAMBLE_OLD, PROJECT, Node
 
@@ -54,7 +55,7 @@ def idle_cluster(nodes: int, program: str) -> Iterator[tuple[Lab, Node]]:
             node.program = program
             node.start()
             time.sleep(1)
-            lab.wait_until(lambda node=node: node.status().signal not in ("starting", "joining"), "the node has joined")
+            wait_each([node], lambda new: new.status().signal not in ("starting", "joining"), "has joined")
         lab.wait_formed(timeout=300)
         time.sleep(SETTLING_SECONDS)
         yield lab, lab.wait_formed()

@@ -82,7 +82,8 @@ def rclone(node: Node, bucket: Garage, site: Path, prefix: str) -> float:
 
 def compare(count: int, runs: int) -> dict[str, list[list[float]]]:
     """The seconds of each kind of sync, for Bramble and for rclone. They take turns."""
-    first, changed = [[], []], [[], []]
+    first: list[list[float]] = [[], []]
+    changed: list[list[float]] = [[], []]
     with Lab(1) as lab, garage(lab) as bucket:
         lab.start()
         node, site, chance = lab.wait_formed(), Path(lab.directory, "site"), random.Random(1)

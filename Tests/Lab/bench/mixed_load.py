@@ -47,6 +47,7 @@ def load_page(connection: http.client.HTTPConnection) -> None:
     status, page = get(connection, "/")
     found = ASSET.search(page)
     expect(status, bool(found), "the page")
+    assert found
     status, script = get(connection, found[1].decode())
     expect(status, script == found[2], "the page's script")
 
@@ -131,11 +132,12 @@ def visit_forever(address: str, kind: str, outcomes: collections.deque) -> None:
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     while True:
         time.sleep(PAUSE)
-        options = {"timeout": TIMEOUT, "source_address": (random.choice(SOURCES), 0)}
+        source = (random.choice(SOURCES), 0)
+        connection: http.client.HTTPConnection
         if uses_tls:
-            connection = http.client.HTTPSConnection(address, context=context, **options)
+            connection = http.client.HTTPSConnection(address, context=context, timeout=TIMEOUT, source_address=source)
         else:
-            connection = http.client.HTTPConnection(address, **options)
+            connection = http.client.HTTPConnection(address, timeout=TIMEOUT, source_address=source)
         try:
             visit(connection)
             outcomes.append((kind, None))

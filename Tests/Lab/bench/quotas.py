@@ -5,7 +5,6 @@ The app is an nginx on each node that says a few words. Neither it nor the visit
 
 import contextlib
 import os
-import re
 import statistics
 import subprocess
 from collections.abc import Iterator
@@ -14,6 +13,7 @@ from bench.app_failures import PROXY, SETTINGS, haproxy
 from bench.children import HarnessError, inside
 from bench.progress import say
 from bench.sharing import start
+from bench.tool_output import find
 from lab import FLOATING, Lab
 from node import toml
 
@@ -34,7 +34,7 @@ def quota(name: str, pid: int) -> Iterator[None]:
     """Has the kernel give a process, with all of its threads, only this part of a processor."""
     old, new = "/sys/fs/cgroup/cpu", "/sys/fs/cgroup"
     folder = os.path.join(old if os.path.isdir(old) else new, name)
-    limits = {"cpu.cfs_period_us": PERIOD, "cpu.cfs_quota_us": int(PART * PERIOD)}
+    limits: dict[str, int | str] = {"cpu.cfs_period_us": PERIOD, "cpu.cfs_quota_us": int(PART * PERIOD)}
     if not os.path.isdir(old):
         limits = {"cpu.max": f"{int(PART * PERIOD)} {PERIOD}"}
     try:
@@ -62,7 +62,7 @@ def rate(lab: Lab, address: str) -> float:
     done = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60)
     if "Non-2xx" in done.stdout:
         raise HarnessError(f"{address}: {done.stdout}")
-    return float(re.search(r"Requests/sec:\s+([\d.]+)", done.stdout)[1])
+    return float(find(r"Requests/sec:\s+([\d.]+)", done.stdout)[1])
 
 
 def apps(lab: Lab) -> list[subprocess.Popen]:

@@ -63,7 +63,9 @@ def check_cipher(server: Emulated, wanted: str) -> None:
         context.minimum_version = context.maximum_version = version
         context.set_ciphers("ECDHE+AES128+AESGCM:ECDHE+CHACHA20")
         with context.wrap_socket(connect_https(server)) as wire:
-            cipher = wire.cipher()[0]
+            negotiated = wire.cipher()
+        assert negotiated
+        cipher = negotiated[0]
         say(f"{version.name}: {cipher}")
         if wanted not in cipher:
             raise HarnessError(f"{version.name} has {cipher} instead of {wanted}")

@@ -81,7 +81,7 @@ def measure(lab: Lab, change: Callable[[Lab, bool], list[subprocess.Popen]], por
     for command in commands:
         said, _ = command.communicate(timeout=TIMEOUT)
         if command.returncode != 0:
-            raise HarnessError(f"{command.args}: {said.decode()}")
+            raise HarnessError(f"{command.args!r}: {said.decode()}")
     return [1000 * (in_force - began), 1000 * (time.monotonic() - began)]
 
 

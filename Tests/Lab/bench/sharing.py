@@ -10,6 +10,7 @@ from bench import children
 from bench.asker import Asker
 from bench.progress import say
 from bench.site_nodes import Links
+from harness.waiting import wait_for
 from lab import FLOATING, Lab
 from node import Node
 
@@ -52,7 +53,7 @@ def start(lab: Lab, *nodes: Node, is_shared: bool, write: bool = True) -> Node:
         wanted = len(running) if is_shared else 0
         return lab.holders()[0] if all(share == wanted for share in shares) and lab.holders() else None
 
-    leader = lab.wait_until(settled, "the nodes answer")
+    leader = wait_for(lab, settled, "the nodes answer")
     lab.wait_until(lambda: lab.http("/").status == 200, "the page is there")
     time.sleep(2)
     return leader

@@ -33,7 +33,8 @@ def step_of(frame: bytes, victim: str) -> str | None:
 
 def trace(lab: Lab) -> dict[str, float]:
     """Kills and restarts the leader. Returns the milliseconds from the signal to each step that was seen."""
-    leader, times = lab.wait_settled(), {}
+    leader = lab.wait_settled()
+    times: dict[str, float] = {}
     with contextlib.ExitStack() as stack:
         # The kernel turns packet timestamps on asynchronously, so an unbound socket requests them in advance.
         unbound = stack.enter_context(socket_in(lab.switch, socket.AF_INET, socket.SOCK_DGRAM))

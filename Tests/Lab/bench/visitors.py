@@ -111,7 +111,12 @@ def hold(address: str, sources: list[str]) -> None:
     """The process of `Regulars`."""
     connections = [connect(address, source, 60) for source in sources]
     broken, ending = 0, threading.Event()
-    threading.Thread(target=lambda: (sys.stdin.read(1), ending.set()), daemon=True).start()
+
+    def wait_for_end() -> None:
+        sys.stdin.read(1)
+        ending.set()
+
+    threading.Thread(target=wait_for_end, daemon=True).start()
     while not ending.wait(1):
         broken += sum(not get(connection) for connection in connections)
     print(broken, flush=True)

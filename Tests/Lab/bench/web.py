@@ -10,7 +10,6 @@ import json
 import math
 import os
 import random
-import re
 import shutil
 import statistics
 import subprocess
@@ -24,6 +23,7 @@ from bench.children import HarnessError
 from bench.demands import demand
 from bench.processes import cpu_seconds, tree
 from bench.progress import say
+from bench.tool_output import find
 from bench.web_servers import SERVERS, Ceiling, Server
 from harness.certificates import make_certificate
 from namespace import ip
@@ -115,9 +115,9 @@ def run_wrk(load: Load, address: str, seconds: int) -> tuple[float, float, int]:
     )
     if "Non-2xx" in done.stdout:
         raise HarnessError(f"{address}: {done.stdout}")
-    rate = float(re.search(r"Requests/sec:\s+([\d.]+)", done.stdout)[1])
-    slowest = re.search(r"99%\s+([\d.]+)(us|ms|s|m)", done.stdout)
-    return rate, float(slowest[1]) * MILLISECONDS[slowest[2]], int(re.search(r"(\d+) requests in", done.stdout)[1])
+    rate = float(find(r"Requests/sec:\s+([\d.]+)", done.stdout)[1])
+    slowest = find(r"99%\s+([\d.]+)(us|ms|s|m)", done.stdout)
+    return rate, float(slowest[1]) * MILLISECONDS[slowest[2]], int(find(r"(\d+) requests in", done.stdout)[1])
 
 
 def run_h2load(load: Load, address: str, seconds: int) -> tuple[float, float, int]:
@@ -129,10 +129,10 @@ def run_h2load(load: Load, address: str, seconds: int) -> tuple[float, float, in
         check=True,
         timeout=seconds + 60,
     )
-    good = int(re.search(r"(\d+) 2xx", done.stdout)[1])
+    good = int(find(r"(\d+) 2xx", done.stdout)[1])
     if not good:
         raise HarnessError(f"{address}: {done.stdout}")
-    return float(re.search(r"([\d.]+) req/s", done.stdout)[1]), float("nan"), good
+    return float(find(r"([\d.]+) req/s", done.stdout)[1]), float("nan"), good
 
 
 def measure(server: Server, load: Load, seconds: int) -> Result:

@@ -40,6 +40,7 @@ def encoded(data: bytes) -> str:
 def identifier(certificate: x509.Certificate) -> str:
     """A certificate's ID for ARI."""
     authority = certificate.extensions.get_extension_for_class(x509.AuthorityKeyIdentifier).value.key_identifier
+    assert authority is not None
     serial = certificate.serial_number
     return f"{encoded(authority)}.{encoded(serial.to_bytes(serial.bit_length() // 8 + 1, 'big'))}"
 

@@ -3,7 +3,7 @@
 import hashlib
 import tempfile
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from harness.alert_services import inline_table
@@ -12,7 +12,7 @@ from harness.garage import Garage, Request
 from lab import Answer
 from node import NoAnswer, Node
 
-Files = dict[str, str | bytes | Path]
+Files = Mapping[str, str | bytes | Path]
 
 
 def succeed(node: Node, *words: str, typed: str = "") -> str:
@@ -38,7 +38,7 @@ def publish(node: Node, files: Files, *options: str) -> None:
 
 
 def add(node: Node, bucket: Garage, name: str = "spare", /, **fields: str) -> None:
-    config(node, "set", f"mirror.{name}", inline_table(bucket.fields(**fields)))
+    config(node, "set", f"mirror.{name}", inline_table(bucket.fields() | fields))
 
 
 def protect(node: Node, path: str) -> None:
@@ -59,12 +59,12 @@ def wait_state(node: Node, state: str = "current", name: str = "spare") -> dict:
     return node.lab.wait_until(reached, f"{name} is {state}")
 
 
-def tags(files: Files) -> dict[str, str]:
+def tags(files: Mapping[str, str | bytes]) -> dict[str, str]:
     """What `Garage.objects` returns for a bucket with these files."""
     return {name: hashlib.md5(as_bytes(content)).hexdigest() for name, content in files.items()}
 
 
-def many(count: int, text: str = "") -> Files:
+def many(count: int, text: str = "") -> dict[str, str]:
     return {"index.html": f"home {text}"} | {f"f/{number}.txt": f"{number} {text}" for number in range(count)}
 
 

@@ -70,7 +70,7 @@ def github_push() -> dict:
 
 def github_ping() -> dict:
     """What GitHub sends when a webhook is added."""
-    hook = {"type": "Repository", "id": 100000003, "name": "web", "active": True, "events": ["push"]}
+    hook: dict = {"type": "Repository", "id": 100000003, "name": "web", "active": True, "events": ["push"]}
     hook["config"] = {"content_type": "json", "url": "https://blog.example.org/.bramble/hook/blog", "insecure_ssl": "0"}
     hook |= {"updated_at": TIME, "created_at": TIME, "url": f"{API}/hooks/100000003"}
     hook |= _links(hook["url"], "test ping deliveries")
@@ -97,8 +97,8 @@ def forgejo_push() -> dict:
     )
     tracker = ["enable_time_tracker", "allow_only_contributors_to_track_time", "enable_issue_dependencies"]
     repository |= {"internal_tracker": dict.fromkeys(tracker, True), "avatar_url": "", "object_format_name": "sha1"}
-    commit = {"id": AFTER, "message": MESSAGE, "url": f"{PAGE}/commit/{AFTER}", "author": AUTHOR, "committer": AUTHOR}
-    commit |= {"verification": None, "timestamp": TIME} | FILES
+    commit: dict = {"id": AFTER, "message": MESSAGE, "url": f"{PAGE}/commit/{AFTER}", "author": AUTHOR}
+    commit |= {"committer": AUTHOR, "verification": None, "timestamp": TIME} | FILES
     return (
         REFS
         | {"compare_url": f"{PAGE}/compare/{BEFORE}...{AFTER}", "commits": [commit], "total_commits": 1}
@@ -112,7 +112,7 @@ def gitlab_push() -> dict:
     project |= {"git_http_url": f"{PAGE}.git", "namespace": ACCOUNT, "visibility_level": 0}
     project |= {"path_with_namespace": FULL_NAME, "default_branch": "main", "ci_config_path": None}
     project |= {"homepage": PAGE, "url": SSH, "ssh_url": SSH, "http_url": f"{PAGE}.git"}
-    commit = {"id": AFTER, "message": MESSAGE, "timestamp": TIME, "url": f"{PAGE}/commit/{AFTER}"}
+    commit: dict = {"id": AFTER, "message": MESSAGE, "timestamp": TIME, "url": f"{PAGE}/commit/{AFTER}"}
     commit |= {"author": {"name": ACCOUNT, "email": EMAIL}, "added": ["index.html"], "modified": [], "removed": []}
     summary = ["name", "url", "description", "homepage", "git_http_url", "git_ssh_url", "visibility_level"]
     return (

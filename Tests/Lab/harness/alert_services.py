@@ -34,9 +34,9 @@ class Ntfy:
         self.start()
 
     def start(self) -> None:
-        options = ("--listen-http", f"{CLIENT}:{self.port}", "--cache-file", f"{self.lab.directory}/ntfy.db")
+        options = ["--listen-http", f"{CLIENT}:{self.port}", "--cache-file", f"{self.lab.directory}/ntfy.db"]
         # The tests poll from that address, more often than ntfy allows.
-        options += ("--visitor-request-limit-exempt-hosts", CLIENT, "--no-log-dates", "--log-level", "warn")
+        options += ["--visitor-request-limit-exempt-hosts", CLIENT, "--no-log-dates", "--log-level", "warn"]
         self.process = subprocess.Popen(["ip", "netns", "exec", self.lab.client, self.program, "serve", *options])
         self.lab.wait_until(lambda: self.lab.http("/v1/health", CLIENT, port=self.port).status == 200, "ntfy answers")
 

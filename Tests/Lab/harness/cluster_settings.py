@@ -14,6 +14,7 @@ from harness.commands import ask
 from harness.pairing import one_cluster, pairing
 from harness.releases import write
 from harness.sharing import wait_shared
+from harness.waiting import wait_each
 from lab import FLOATING, Lab
 from node import NoAnswer, Node, toml
 
@@ -94,8 +95,7 @@ def history(node: Node) -> list[dict]:
 
 def wait_value(lab: Lab, path: str, value: str | None, *nodes: Node) -> None:
     """Waits until these nodes, or all, have a value. None is the default."""
-    for node in nodes or lab.nodes:
-        lab.wait_until(lambda node=node: values(node).get(path) == value, f"{node.name} has {path} = {value}")
+    wait_each(nodes or lab.nodes, lambda node: values(node).get(path) == value, f"has {path} = {value}")
 
 
 def warnings(node: Node) -> str:
@@ -111,8 +111,7 @@ def wait_warning(node: Node, text: str) -> None:
 
 def wait_well(lab: Lab, *nodes: Node) -> None:
     """Waits until `bramble status` exits with 0 on these nodes, or all."""
-    for node in nodes or lab.nodes:
-        lab.wait_until(lambda node=node: not warnings(node) and run(node, "status").returncode == 0, "all is well")
+    wait_each(nodes or lab.nodes, lambda node: not warnings(node) and run(node, "status").returncode == 0, "is well")
 
 
 def admit(lab: Lab, member: Node, new: Node) -> str:

@@ -1,5 +1,6 @@
 """What the tests of dynamic DNS and DNS failover share."""
 
+import functools
 import json
 import re
 
@@ -60,9 +61,13 @@ def wait_points_to(internet: Internet, home: BaseHome, names: list[str] = NAMES)
 
 def wait_standby(owner: BaseHome, standby: BaseHome) -> None:
     """Waits until both homes know that one may take the names over."""
+
+    def knows(home: BaseHome) -> bool:
+        return [name["standby"] for name in report(home)["names"][:1]] == [[standby.name]]
+
     for home in (owner, standby):
         owner.internet.wait_until(
-            lambda home=home: [name["standby"] for name in report(home)["names"][:1]] == [[standby.name]],
+            functools.partial(knows, home),
             f"{home.name} knows that {standby.name} is a standby",
             PATIENCE,
         )

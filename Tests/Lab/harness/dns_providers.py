@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from harness.internet import Internet
+    from harness.internet_lines import Line
 
 PROJECT = Path(__file__).resolve().parents[3]
 PYTHON = str(PROJECT / ".build/providers/bin/python")
@@ -52,6 +53,8 @@ class FakeProvider:
     `zones` are the account's zones; at DuckDNS and dyndns2, all names below them belong to it.
     `tls` is a host name, and the paths of its certificate and key.
     """
+
+    line: "Line"  # set by `on`
 
     def __init__(
         self,
@@ -146,6 +149,7 @@ class FakeProvider:
         return self._call("requests")
 
     def _call(self, command: str, **arguments: object) -> Any:  # noqa: ANN401
+        assert self._process.stdout
         with self._lock:
             print(json.dumps([command, arguments]), file=self._process.stdin, flush=True)
             line = self._process.stdout.readline()

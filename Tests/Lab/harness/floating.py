@@ -4,6 +4,7 @@ import json
 import subprocess
 
 from harness.commands import command
+from harness.waiting import wait_for
 from lab import FLOATING, Lab
 from namespace import ip
 from node import Node
@@ -33,7 +34,7 @@ def moved(lab: Lab, before: Node, address: str = FLOATING) -> Node:
         now = active(lab, address)
         return now if now and now is not before else None
 
-    return lab.wait_until(other, f"another node is Active for {address}")
+    return wait_for(lab, other, f"another node is Active for {address}")
 
 
 def resign(lab: Lab, node: Node, address: str = FLOATING) -> Node:

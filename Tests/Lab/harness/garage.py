@@ -171,10 +171,10 @@ class Garage:
             assert answer.status == 200, answer
             root = ElementTree.fromstring(answer.body)
             for entry in root.findall("{*}Contents"):
-                found[unquote(entry.findtext("{*}Key"))] = entry.findtext("{*}ETag").strip('"')
+                found[unquote(entry.findtext("{*}Key", ""))] = entry.findtext("{*}ETag", "").strip('"')
             if root.findtext("{*}IsTruncated") != "true":
                 return found
-            query["continuation-token"] = root.findtext("{*}NextContinuationToken")
+            query["continuation-token"] = root.findtext("{*}NextContinuationToken", "")
 
     def visit(self, path: str) -> Answer:
         """What a visitor of the bucket's website gets."""

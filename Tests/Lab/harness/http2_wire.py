@@ -5,7 +5,7 @@ import socket
 import ssl
 import threading
 from collections.abc import Iterator
-from typing import Self
+from typing import Self, cast
 
 from hpack import Decoder, Encoder
 from hyperframe.frame import (
@@ -33,7 +33,7 @@ def raw(kind: int, flags: int, stream: int, body: bytes) -> bytes:
     return len(body).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + body
 
 
-def request(path: str = "/", **changes: str | None) -> list[tuple[str, str]]:
+def request(path: str | None = "/", **changes: str | None) -> list[tuple[str, str]]:
     """The fields of an ordinary request; `method=None` leaves one out."""
     pseudo = {"method": "GET", "scheme": "https", "path": path, "authority": "site.example", **changes}
     return [(f":{name}", value) for name, value in pseudo.items() if value is not None]
@@ -163,7 +163,8 @@ class Connection:
         while frame := self.next():
             if isinstance(frame, HeadersFrame | ContinuationFrame):
                 assert "END_HEADERS" in frame.flags, "heads in several frames are not read here"
-                decoded = dict(self._decoder.decode(frame.data))
+                # hpack declares bytes, but returns strings unless it is asked for raw fields.
+                decoded = cast(dict[str, str], dict(self._decoder.decode(frame.data)))
                 if frame.stream_id == stream:
                     fields = decoded
             if frame.stream_id == stream:

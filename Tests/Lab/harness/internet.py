@@ -20,8 +20,9 @@ import itertools
 import os
 import subprocess
 import tempfile
+from collections.abc import Callable
 from ipaddress import ip_address
-from typing import Protocol
+from typing import Protocol, cast
 
 import leftovers
 from harness.certificates import make_certificate
@@ -29,7 +30,7 @@ from harness.internet_homes import VPS, BaseHome, Home
 from harness.internet_hosts import Host
 from harness.internet_lines import Backbone, Line
 from harness.internet_servers import NameServer, Pebble, start_stun
-from lab import Lab
+from lab import Lab, Result
 
 WEB_PORTS = (80, 443)
 _count = itertools.count(1)
@@ -59,9 +60,6 @@ class Internet:
     """A backbone, and what a test connects to it. Use it in a `with` statement, or call `close`."""
 
     poll_interval = 0.1
-    # As a lab's. A failure describes all homes.
-    wait_until = Lab.wait_until
-    stays_true = Lab.stays_true
 
     def __init__(self) -> None:
         self.prefix = f"bl{os.getpid()}i{next(_count)}"
@@ -94,6 +92,16 @@ class Internet:
             stack.callback(self._watch.end)
             for home in self.homes:
                 stack.callback(home.close)
+
+    # Waiting. Lab's methods only use `poll_interval` and `describe`, which this class has too.
+
+    def wait_until(self, predicate: Callable[[], Result], what: str, timeout: float = 60) -> Result:
+        """As `Lab.wait_until`. A failure describes all homes."""
+        return Lab.wait_until(cast(Lab, self), predicate, what, timeout)
+
+    def stays_true(self, predicate: Callable[[], bool], what: str, seconds: float) -> None:
+        """As `Lab.stays_true`."""
+        Lab.stays_true(cast(Lab, self), predicate, what, seconds)
 
     # Places
 

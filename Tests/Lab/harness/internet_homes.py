@@ -3,10 +3,11 @@
 import json
 import os
 import subprocess
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from harness.internet_lines import Line
 from harness.internet_router import Router
+from harness.waiting import wait_for
 from lab import FLOATING, Lab, new_key
 from namespace import ip, ip_batch
 from node import Node, toml
@@ -37,18 +38,28 @@ class HomeNode(Node):
 
 
 class BaseHome(Lab):
-    """What homes and VPSes have in common. `public_address` is where visitors reach it, or would."""
+    """What homes and VPSes have in common."""
 
     node_type = HomeNode
-    nodes: list[HomeNode]
+    nodes: list[HomeNode]  # type: ignore[assignment]  # Lab is not generic over `node_type`
     line: Line
-    public_address: str
 
     def __init__(self, internet: "Internet", name: str) -> None:
         self.internet, self.name = internet, name
         super().__init__(nodes=0)
         internet.homes.append(self)
         self.key = new_key()
+
+    @property
+    def public_address(self) -> str:
+        """Where visitors reach it, or would."""
+        raise NotImplementedError
+
+    def add_node(self, configuration: dict | None = None, site: str | None = None) -> HomeNode:
+        """As `Lab.add_node`."""
+        node = super().add_node(configuration, site)
+        assert isinstance(node, HomeNode)
+        return node
 
     def start(self, *nodes: Node, sections: str = "") -> None:
         """Starts these nodes, or all. `sections` is TOML that is appended to their files, such as `[[app]]`."""
@@ -67,7 +78,7 @@ class BaseHome(Lab):
         assert done.returncode == 0, f"{self.name}: {words}: {done.stdout}{done.stderr}\n{self.internet.describe()}"
         return done.stdout
 
-    def json(self, *words: str) -> dict | list:
+    def json(self, *words: str) -> Any:  # noqa: ANN401
         """As `bramble`, with `--json`, decoded."""
         return json.loads(self.bramble(*words, "--json"))
 
@@ -90,7 +101,7 @@ class BaseHome(Lab):
                 return min(self.running, key=lambda node: node.status().node_id)
             return next((node for node in self.running if node.name == name), None)
 
-        return self.wait_until(find, "a running node is the worker")
+        return wait_for(self, find, "a running node is the worker")
 
     def kill_worker(self) -> HomeNode:
         """Kills the worker, and returns it. `node.start(write=False)` starts it again."""
@@ -144,6 +155,7 @@ class Home(BaseHome):
     def kill_leader(self) -> HomeNode:
         """Kills the node that has the floating address, and returns it."""
         leader = self.wait_until(lambda: [node for node in self.holders() if node.running], "there is a leader")[0]
+        assert isinstance(leader, HomeNode)
         leader.kill()
         return leader
 
@@ -154,8 +166,12 @@ class VPS(BaseHome):
     def __init__(self, internet: "Internet", name: str, ipv6: bool) -> None:
         self._has_ipv6 = ipv6
         super().__init__(internet, name)
-        self.public_address = self.address_of(1)
         self.public_address6 = self.address6_of(1) if ipv6 else None
+
+    @property
+    def public_address(self) -> str:
+        """The node's own address."""
+        return self.address_of(1)
 
     def _make_switch(self) -> None:
         super()._make_switch()
@@ -168,11 +184,11 @@ class VPS(BaseHome):
         ip_batch(self.switch, veth, f"link set {port} master br0 up")
         self.line.configure(namespace, "eth0", number, self._has_ipv6)
 
-    def address_of(self, number: int) -> str:
+    def address_of(self, number: int) -> str:  # type: ignore[override]  # static in Lab
         """As `Lab.address_of`."""
         return self.line.address(10 + number)
 
-    def address6_of(self, number: int) -> str:
+    def address6_of(self, number: int) -> str:  # type: ignore[override]  # static in Lab
         """As `Lab.address6_of`."""
         return self.line.address6(10 + number)
 

@@ -143,6 +143,7 @@ class Line:
         if self._delayer is None and delay:
             self._start_delayer()
         if self._delayer is not None:
+            assert self._delayer.stdin and self._delayer.stdout
             self._delayer.stdin.write(f"{delay}\n")
             self._delayer.stdin.flush()
             self._delayer.stdout.readline()
@@ -154,6 +155,7 @@ class Line:
         self._delayer = subprocess.Popen(
             command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=True
         )
+        assert self._delayer.stdout
         self._delayer.stdout.readline()
         ip_batch(namespace, *(f"link set {device} txqueuelen 10000 up" for device in (up, down)))
         for family, network in (("-4", self.network), ("-6", self.network6)):

@@ -132,6 +132,7 @@ class Router:
 
     def stop_upnp(self) -> None:
         """Ends miniupnpd and forgets its mappings, as a router does when it restarts."""
+        assert self.upnp, "miniupnpd was not started"
         self.upnp.terminate()
         self.upnp.wait()
         chains = ("miniupnpd", "prerouting_miniupnpd", "postrouting_miniupnpd")

@@ -1,5 +1,6 @@
 """A floating address that is leased from a DHCP server."""
 
+from harness.waiting import wait_for
 from lab import Lab
 from node import Node
 
@@ -19,7 +20,7 @@ def lease(node: Node) -> dict:
 
 def leased(lab: Lab, *nodes: Node) -> str | None:
     """The address that all of these nodes, or all, know, that one of them has, and that the page is served at."""
-    nodes = nodes or lab.nodes
+    nodes = nodes or tuple(lab.nodes)
     reports = [lease(node) for node in nodes]
     if any(report["state"] != "leased" for report in reports) or len({report["address"] for report in reports}) != 1:
         return None
@@ -31,4 +32,4 @@ def leased(lab: Lab, *nodes: Node) -> str | None:
 
 
 def wait_leased(lab: Lab, *nodes: Node) -> str:
-    return lab.wait_until(lambda: leased(lab, *nodes), "the nodes have an address from the server, and serve there")
+    return wait_for(lab, lambda: leased(lab, *nodes), "the nodes have an address from the server, and serve there")

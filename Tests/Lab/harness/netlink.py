@@ -17,7 +17,7 @@ def addresses_of(namespace: str, interface: str) -> list[str]:
 
 
 def _dump(wanted: int) -> list[str]:
-    found = []
+    found: list[str] = []
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as wire:
         wire.send(struct.pack("=IHHII8x", 24, RTM_GETADDR, DUMP, 1, 0))
         while True:

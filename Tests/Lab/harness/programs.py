@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from typing import Any
 
 from lab import Lab
 from node import Node, toml
@@ -81,7 +82,7 @@ def well(node: Node) -> int:
     return [copy["state"] for copy in apps[0]["copies"]].count("up")
 
 
-def ask(lab: Lab, path: str = "/guestbook/", **options: object) -> dict:
+def ask(lab: Lab, path: str = "/guestbook/", **options: Any) -> dict:  # noqa: ANN401
     """What the app says that it was asked."""
     answer = lab.http(path, **options)
     assert answer.status == 200, (answer.status, answer.body[:300])

@@ -32,7 +32,7 @@ def until(wire: socket.socket, wanted: bytes) -> bytes:
 
 def replies(received: bytes, methods: list[str]) -> list[Answer]:
     """Takes the responses to requests with these methods apart (RFC 9112 §6.3); fails if they don't add up."""
-    found = []
+    found: list[Answer] = []
     for method in methods:
         status = 100
         while 100 <= status < 200:

@@ -3,6 +3,7 @@
 import collections
 from collections.abc import Iterable
 
+from harness.waiting import wait_for
 from lab import FLOATING, Lab
 from node import Node
 
@@ -35,4 +36,4 @@ def wait_shared(lab: Lab, *nodes: Node) -> Node:
     nodes = nodes or tuple(lab.nodes)
     names = sorted(node.name for node in nodes)
     lab.wait_until(lambda: all(takers(node) == names for node in nodes), f"{', '.join(names)} answer together")
-    return lab.wait_until(lambda: next(iter(lab.holders()), None), "one holds the address")
+    return wait_for(lab, lambda: next(iter(lab.holders()), None), "one holds the address")

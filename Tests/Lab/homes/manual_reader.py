@@ -11,8 +11,8 @@ from pathlib import Path
 
 from harness.dns_providers import FakeProvider, Mirror
 from harness.internet import Internet
-from harness.internet_homes import BaseHome, Home, HomeNode
-from node import PROJECT
+from harness.internet_homes import BaseHome, Home
+from node import PROJECT, Node
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 
@@ -22,7 +22,7 @@ from pc import Pc  # noqa: E402
 PATIENCE = 240
 
 
-def key_nodes(home: BaseHome) -> set[HomeNode]:
+def key_nodes(home: BaseHome) -> set[Node]:
     """The leader, and the worker if the home has one."""
     workers = [each.get("worker") for each in home.json("home", "list")["homes"] if each["is_self"]]
     return {*home.holders(), *(node for node in home.running if node.name in workers)}
@@ -30,6 +30,8 @@ def key_nodes(home: BaseHome) -> set[HomeNode]:
 
 class Reader(Pc):
     """A terminal on a node that is neither the leader nor the worker, if the home has such a node."""
+
+    lab: BaseHome
 
     def __init__(self, home: BaseHome) -> None:
         super().__init__(home, Path(home.directory, "reader"))

@@ -248,7 +248,7 @@ def refuses_an_upload_of_5_kb(node: Node) -> bool:
 
 def ends_an_upload_that_pauses(node: Node) -> bool:
     """Within three seconds."""
-    return closes_after(upload_head(node, 5000) + b"x")(node)
+    return bool(closes_after(upload_head(node, 5000) + b"x")(node))
 
 
 def drains_at_once(node: Node) -> bool:
@@ -304,7 +304,9 @@ def over_tls(node: Node, port: int = 443, name: str | None = None) -> bytes:
             wire.connect((node.address, port))
             with context.wrap_socket(wire, server_hostname=name) as secure:
                 secure.sendall(b"HEAD / HTTP/1.1\r\nHost: a\r\n\r\n")
-                return secure.getpeercert(binary_form=True) + secure.recv(4096).lower()
+                certificate = secure.getpeercert(binary_form=True)
+                assert certificate
+                return certificate + secure.recv(4096).lower()
         except OSError:
             return b""
 

@@ -159,7 +159,8 @@ def wait_for_all_kinds(load: MixedLoad, soak: Soak) -> Counts:
 def run(rounds: int, seconds: float, seed: int) -> dict:
     """Returns the samples, the visits and all problems."""
     samples: dict[str, list[Usage]] = collections.defaultdict(list)
-    visits, problems = collections.Counter(), []
+    visits: collections.Counter[str] = collections.Counter()
+    problems = []
     with Internet() as internet, contextlib.ExitStack() as stack:
         soak = Soak(internet, seed)
         stack.callback(soak.end)
@@ -175,8 +176,8 @@ def run(rounds: int, seconds: float, seed: int) -> dict:
             problems += [f"round {number}, {fault}: {answer}" for answer in wrong]
             for name, node in soak.nodes.items():
                 samples[name].append(soak_resources.usage(node))
-            used = ", ".join(f"{name} {value:.1f}" for name, value in samples["n1"][-1]._asdict().items())
-            say(f"{number}: {fault}; {sum(good.values())} visits, {broken} broken, {len(wrong)} wrong; n1: {used}")
+            latest = ", ".join(f"{name} {value:.1f}" for name, value in samples["n1"][-1]._asdict().items())
+            say(f"{number}: {fault}; {sum(good.values())} visits, {broken} broken, {len(wrong)} wrong; n1: {latest}")
     if rounds >= MIN_ROUNDS_FOR_GROWTH:
         threads = max(soak_resources.quarters(used)[1].threads for used in samples.values())
         for name, used in samples.items():

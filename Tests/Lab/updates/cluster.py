@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from harness.cluster_settings import SHARED, add_pages, protection, run, write_file
 from harness.sharing import wait_shared
+from harness.waiting import wait_for
 from lab import Lab
 from node import Node
 from prober import Prober
@@ -76,7 +77,7 @@ def wait_state(lab: Lab, state: str, *nodes: Node, timeout: float = ONE_NODE) ->
 
 def wait_trial(lab: Lab, all_cards: list[Card]) -> Card:
     """Waits until a card has started a new system, and returns it."""
-    return lab.wait_until(lambda: next((card for card in all_cards if card.boots), None), "a card restarts", ONE_NODE)
+    return wait_for(lab, lambda: next((card for card in all_cards if card.boots), None), "a card restarts", ONE_NODE)
 
 
 def wait_phase(card: Card, phase: str) -> None:

@@ -23,7 +23,7 @@ class Rule(NamedTuple):
 
     respect: str
     why: str
-    fits: Callable[[Answers], bool]
+    fits: Callable[[Answers], object]
 
 
 def is_split(request: Request) -> bool:
@@ -67,12 +67,12 @@ RULES = [
     Rule(
         "status",
         "nothing is above the root, so `..` stays there (RFC 3986 §5.2.4)",
-        lambda a: a.theirs == 400 and a.ours < 500 and a.request.target.startswith("/../"),
+        lambda a: a.theirs == 400 and a.status < 500 and a.request.target.startswith("/../"),
     ),
     Rule(
         "status",
         "a list may be split into several lines (RFC 9110 §5.3)",
-        lambda a: a.theirs == 400 and a.ours < 500 and is_split(a.request),
+        lambda a: a.theirs == 400 and a.status < 500 and is_split(a.request),
     ),
     Rule(
         "status",

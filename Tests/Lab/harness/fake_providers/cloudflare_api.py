@@ -52,11 +52,12 @@ class Cloudflare(Provider):
             return self._page(request, [self._zone(zone) for zone in zones], {"name"}, max_size=50)
         match = re.fullmatch(r"/client/v4/zones/(\w+)/dns_records(/batch)?", request.path)
         zone = next((zone for zone in self.zones if match and zone_id(zone) == match[1]), None)
-        if zone and request.method == "GET" and not match[2]:
+        is_batch = bool(match and match[2])
+        if zone and request.method == "GET" and not is_batch:
             name = request.query.get("name.exact")
             records = [r for r in self.records if self.zone_of(r["name"]) == zone and name in (None, r["name"])]
             return self._page(request, records, {"name.exact"}, max_size=5_000_000)
-        if zone and request.method == "POST" and match[2] and request.headers["Content-Type"] == "application/json":
+        if zone and request.method == "POST" and is_batch and request.headers["Content-Type"] == "application/json":
             return self._batch(zone, json.loads(request.body))
         return error(404, 7003, f"Could not route to {request.path}, perhaps your object identifier is invalid?")
 
@@ -71,7 +72,7 @@ class Cloudflare(Provider):
         self.records = [record for record in self.records if (record["name"], record["type"]) != (name, kind)]
         for value in values:
             fields = {"name": name, "type": kind, "content": quoted(kind, value), "ttl": 300}
-            self._post(self.zone_of(name), fields | attributes)
+            self._post(self.required_zone(name), fields | attributes)
 
     def details(self, name: str) -> list[dict]:
         """The records of a name."""
@@ -124,14 +125,15 @@ class Cloudflare(Provider):
         return self._store(zone, self._delete(zone, fields), changes)
 
     def _post(self, zone: str, fields: dict) -> dict:
-        defaults = {"proxied": False, "comment": None, "tags": [], "settings": {}, "meta": {}}
+        defaults: dict = {"proxied": False, "comment": None, "tags": [], "settings": {}, "meta": {}}
         return self._store(zone, {"id": secrets.token_hex(16), "created_on": timestamp()} | defaults, fields)
 
     def _store(self, zone: str, base: dict, fields: dict) -> dict:
         # The SDK's types require these in patches too.
         if set(fields) - FIELDS or not {"name", "type", "ttl"} <= set(fields):
             raise error(400, 9207, "Request body is invalid.")
-        record = base | fields | {"modified_on": timestamp(), "proxiable": fields["type"] in ("A", "AAAA", "CNAME")}
+        is_proxiable = fields["type"] in ("A", "AAAA", "CNAME")
+        record: dict = base | fields | {"modified_on": timestamp(), "proxiable": is_proxiable}
         name, kind, content = record["name"], record["type"], record.get("content", "")
         if self.zone_of(name) != zone:
             raise error(400, 9000, "DNS name is invalid.")

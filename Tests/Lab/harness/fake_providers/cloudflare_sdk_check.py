@@ -32,7 +32,7 @@ def main() -> None:
 
     (zone,) = client.zones.list(name="example.org")
     records, name = client.dns.records, "www.example.org"
-    posts = [{"name": name, "type": "A", "content": f"192.0.2.{n}", "ttl": 60} for n in range(3)]
+    posts: list[dict] = [{"name": name, "type": "A", "content": f"192.0.2.{n}", "ttl": 60} for n in range(3)]
     posts.append({"name": name, "type": "AAAA", "content": "2001:db8::1", "ttl": 1, "proxied": True})
     posts.append({"name": name, "type": "TXT", "content": '"text"', "ttl": 60, "comment": "mine"})
     created = records.batch(zone_id=zone.id, posts=posts).posts

@@ -8,6 +8,8 @@ from provider import Provider, Request, Response, Served, is_valid
 class SingleValueProvider(Provider):
     """Keeps one value of each type for a host."""
 
+    denial: str
+
     def __init__(self, zones: list[str], credentials: dict[str, str]) -> None:
         super().__init__(zones, credentials)
         self.values: dict[tuple[str, str], str] = {}
@@ -47,7 +49,7 @@ class DuckDNS(SingleValueProvider):
             self.put(host, "A", [], {})
             self.put(host, "AAAA", [], {})
         else:
-            given = {"A": query.get("ip"), "AAAA": query.get("ipv6")}
+            given = {"A": query.get("ip", ""), "AAAA": query.get("ipv6", "")}
             given = {kind: value for kind, value in given.items() if value} or {"A": request.client}
             if not all(is_valid(kind, value) for kind, value in given.items()):
                 return Response(200, "KO")

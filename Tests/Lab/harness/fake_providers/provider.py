@@ -7,6 +7,7 @@ import urllib.parse
 from email.message import Message
 
 import dns.rdata
+from dns.rdtypes.ANY.TXT import TXT
 
 # (name, type) -> (TTL, sorted values). TXT values have no quotes.
 Served = dict[tuple[str, str], tuple[int, list[str]]]
@@ -61,6 +62,12 @@ class Provider:
         """The innermost of the account's zones that contains a name."""
         return max((zone for zone in self.zones if f".{name}".endswith(f".{zone}")), key=len, default=None)
 
+    def required_zone(self, name: str) -> str:
+        """As `zone_of`, for a name that must be in one of the zones."""
+        zone = self.zone_of(name)
+        assert zone is not None, f"{name} is in none of {self.zones}"
+        return zone
+
     def handle(self, request: Request) -> Response:
         """Executes a request."""
         raise NotImplementedError
@@ -71,6 +78,14 @@ class Provider:
 
     def put(self, name: str, kind: str, values: list[str], attributes: dict) -> None:
         """Replaces a record set."""
+        raise NotImplementedError
+
+    def details(self, name: str) -> list[dict]:
+        """A name's records in the provider's own format, if it has one."""
+        raise NotImplementedError
+
+    def health_checks(self) -> list[dict]:
+        """The account's health checks, if the provider offers them."""
         raise NotImplementedError
 
     def served(self) -> Served:
@@ -91,7 +106,9 @@ def unquoted(kind: str, text: str) -> str:
     """The value of a record: for TXT, its joined strings."""
     if kind != "TXT" or not text.startswith('"'):
         return text
-    return b"".join(dns.rdata.from_text("IN", "TXT", text).strings).decode(errors="replace")
+    record = dns.rdata.from_text("IN", "TXT", text)
+    assert isinstance(record, TXT)
+    return b"".join(record.strings).decode(errors="replace")
 
 
 def quoted(kind: str, value: str) -> str:

@@ -58,7 +58,7 @@ class Route53(Provider):
 
     def handle(self, request: Request) -> Response:
         check_signature(request, self.credentials, self.now())
-        routes = {
+        routes: dict[str, Callable[..., Response]] = {
             r"GET /hostedzonesbyname": self._list_zones,
             r"GET /hostedzone/(\w+)/rrset": self._list_record_sets,
             r"POST /hostedzone/(\w+)/rrset/?": self._change,
@@ -81,7 +81,7 @@ class Route53(Provider):
         }[kind]
 
     def put(self, name: str, kind: str, values: list[str], attributes: dict) -> None:
-        zone = self.public[self.zone_of(name)]
+        zone = self.public[self.required_zone(name)]
         fields = {"Name": f"{name}.", "Type": kind, "TTL": 300} | attributes
         zone.rrsets = [stored for stored in zone.rrsets if key_of(describe(stored)) != key_of(fields)]
         if values:

@@ -54,7 +54,9 @@ def parse(body: bytes, operation: str) -> dict:
         raise error(400, "MalformedInput", str(problem)) from None
     if root.tag != f"{{{NAMESPACE}}}{operation}Request":
         raise error(400, "InvalidInput", f"Invalid XML ; unexpected root {root.tag}")
-    return _read(root, MODEL.operation_model(operation).input_shape)
+    fields = _read(root, MODEL.operation_model(operation).input_shape)
+    assert isinstance(fields, dict)
+    return fields
 
 
 def _read(element: ElementTree.Element, shape: Shape) -> dict | list | str:

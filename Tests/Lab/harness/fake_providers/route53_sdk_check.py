@@ -8,6 +8,7 @@ import sys
 from collections.abc import Callable
 
 import boto3
+from botocore.client import BaseClient
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
@@ -25,7 +26,7 @@ def main() -> None:
     """Makes each kind of request that Bramble makes."""
     url, credentials = json.load(sys.stdin)
 
-    def connect(secret: str) -> object:
+    def connect(secret: str) -> BaseClient:
         keys = {"aws_access_key_id": credentials["access_key_id"], "aws_secret_access_key": secret}
         config = Config(proxies={}, retries={"total_max_attempts": 1})
         return boto3.client("route53", "us-east-1", endpoint_url=url, config=config, **keys)

@@ -4,6 +4,7 @@ import email.utils
 import http.server
 import importlib
 import json
+import socket
 import socketserver
 import ssl
 import sys
@@ -88,12 +89,12 @@ class Service:
         updates = {zone: dns.update.UpdateMessage(zone, keyring=keyring) for zone in self.provider.zones}
         changed = [key for key in served | self.mirrored if served.get(key) != self.mirrored.get(key)]
         for name, kind in changed:
-            updates[self.provider.zone_of(name)].delete(f"{name}.", kind)
+            updates[self.provider.required_zone(name)].delete(f"{name}.", kind)
         for name, kind in changed:
             ttl, values = served.get((name, kind), (0, []))
             for value in values:
                 data = value.rstrip(".") + "." if kind == "CNAME" else quoted(kind, value)
-                updates[self.provider.zone_of(name)].add(f"{name}.", ttl, kind, data)
+                updates[self.provider.required_zone(name)].add(f"{name}.", ttl, kind, data)
         for update in updates.values():
             if update.update:
                 code = dns.query.tcp(update, self.mirror["server"], timeout=30).rcode()
@@ -136,7 +137,7 @@ class Server(socketserver.ThreadingTCPServer):
     service: Service
     daemon_threads = allow_reuse_address = True
 
-    def handle_error(self, request: object, client_address: object) -> None:
+    def handle_error(self, request: socket.socket | tuple[bytes, socket.socket], client_address: tuple) -> None:
         """Ignores clients that went away."""
         if not isinstance(sys.exception(), OSError):
             super().handle_error(request, client_address)
@@ -145,6 +146,7 @@ class Server(socketserver.ThreadingTCPServer):
 class Handler(http.server.BaseHTTPRequestHandler):
     """Passes requests to the service."""
 
+    server: Server
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
