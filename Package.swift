@@ -96,7 +96,7 @@ let layers: [Target] = [
         dependencies: [
             "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Alerting", "Wire",
             "Deploying", "Publishing", crypto,
-            system, .product(name: "TOMLKit", package: "TOMLKit"),
+            system, "CTOML",
         ],
         swiftSettings: strict),
     .target(
@@ -134,7 +134,7 @@ let layers: [Target] = [
         name: "LinuxPlatform",
         dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system],
         swiftSettings: strict),
-    .target(name: "Imager", dependencies: ["Wire", .product(name: "Yams", package: "Yams")], swiftSettings: strict),
+    .target(name: "Imager", dependencies: ["Wire", "CYAML"], swiftSettings: strict),
     .target(name: "Updates", dependencies: ["ClusterState", "Wire"], swiftSettings: simulated),
     .target(
         name: "Backups", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire", crypto],
@@ -170,7 +170,9 @@ let layers: [Target] = [
         name: "CCompression", providers: [.apt(["libbrotli-dev", "libzstd-dev", "zlib1g-dev"])]),
     .systemLibrary(name: "CCrypt", providers: [.apt(["libcrypt-dev"])]),
     .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
+    .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CLinux"),
+    .target(name: "CTOML"),
 ]
 
 let tests: [Target] = [
@@ -348,8 +350,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
-        .package(url: "https://github.com/LebJe/TOMLKit", from: "0.6.0"),
-        .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
     ],
-    targets: layers + (isFuzzing ? [] : simulator + tests) + fuzzing
+    targets: layers + (isFuzzing ? [] : simulator + tests) + fuzzing,
+    cxxLanguageStandard: .cxx17
 )

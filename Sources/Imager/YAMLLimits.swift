@@ -1,6 +1,6 @@
-/// Bounds the work of parsing a YAML text, before Yams sees it.
+/// Bounds the work of parsing a YAML text, before the parser sees it.
 ///
-/// Yams recurses once per nesting level, and expands aliases when it hashes keys. It limits neither. These checks are
+/// `YAMLParser` recurses once per nesting level, and expands aliases when it hashes keys. These checks are
 /// lexical and also count inside strings and comments, so they overestimate but never underestimate.
 public enum YAMLLimits {
     /// The maximum size of a file, in bytes of UTF-8.

@@ -1,7 +1,6 @@
 /// Parses the values that `TOMLNode.line` writes, and the dotted paths that commands take.
 ///
-/// The daemon parses every cluster setting on every change. It can't use TOMLKit for that, which never frees a parsed
-/// document.
+/// Values also come from other nodes and homes, and toml++ aborts on some malformed input (see `SyntaxPrecheck`).
 struct LineParser {
     /// One part of a dotted path.
     struct Part {

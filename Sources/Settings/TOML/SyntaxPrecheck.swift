@@ -1,11 +1,11 @@
 /// Rejects input on which the TOML parser would abort the process instead of reporting an error.
 ///
-/// toml++ 3.4.0 fails an assertion on:
+/// toml++ 3.3 and 3.4 fail an assertion on:
 /// - a `}` in place of an array element;
 /// - a table name that doesn't start with an ASCII letter, a digit, `_`, `-` or a quote;
 /// - a value that starts like a date or time but isn't one, such as an unquoted IPv6 address.
 ///
-/// It has undefined behaviour on letters such as `é` outside quotes, and TOMLKit cuts a string off at `\u0000`.
+/// It has undefined behaviour on letters such as `é` outside quotes, and our C interface cuts a string off at `\u0000`.
 ///
 /// No setting is a date, so all dates are rejected. Other valid TOML passes, because its brackets match and its table
 /// names start as required. Invalid text is scanned as the parser would scan it up to the first error, where the parser

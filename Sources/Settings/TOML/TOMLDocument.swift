@@ -1,4 +1,4 @@
-internal import TOMLKit
+internal import CTOML
 
 /// A TOML value, independent of the parser library.
 public indirect enum TOMLNode: Hashable, Sendable {
@@ -96,15 +96,13 @@ struct TOMLDocument {
         if let error = SyntaxPrecheck.firstError(in: text) { throw error }
         locator = KeyLocator(text)
         let sections = ReopenedSections(text, locator)
-        let table: TOMLTable
-        do {
-            table = try TOMLTable(string: sections.text)
-        } catch let error as TOMLParseError {
-            let line = error.source.begin.line
-            let (reason, advice) = Self.explainParserError(error.description, at: line, in: text)
+        let document = ctoml_parse(sections.text)
+        defer { ctoml_free(document) }
+        guard let table = ctoml_root(document) else {
+            let line = ctoml_error_line(document)
+            let description = String(cString: ctoml_error_description(document))
+            let (reason, advice) = Self.explainParserError(description, at: line, in: text)
             throw SyntaxError(line: line, reason: reason, advice: advice)
-        } catch {
-            throw SyntaxError(line: nil, reason: "\(error)")
         }
         root = try sections.merged(Self.convertTable(table))
     }
@@ -153,23 +151,27 @@ struct TOMLDocument {
         )
     }
 
-    private static func convertTable(_ table: TOMLTable) -> [String: TOMLNode] {
-        var nodes: [String: TOMLNode] = [:]
-        for key in table.keys {
-            if let value = table[key] { nodes[key] = convertValue(value) }
-        }
-        return nodes
+    private static func convertTable(_ table: OpaquePointer) -> [String: TOMLNode] {
+        // Keys with different bytes can be equal as Swift strings.
+        Dictionary(children(of: table).map { (String(cString: $0.key), convertValue($0.node)) }) { $1 }
     }
 
-    private static func convertValue(_ value: any TOMLValueConvertible) -> TOMLNode {
-        switch value.type {
-        case .string: value.string.map(TOMLNode.string) ?? .dateTime
-        case .int: value.int.map { .integer(Int64($0)) } ?? .dateTime
-        case .double: value.double.map(TOMLNode.float) ?? .dateTime
-        case .bool: value.bool.map(TOMLNode.boolean) ?? .dateTime
-        case .table: value.table.map { .table(convertTable($0)) } ?? .dateTime
-        case .array: value.array.map { array in .array(array.map { convertValue($0) }) } ?? .dateTime
-        case .date, .time, .dateTime: .dateTime
+    private static func convertValue(_ node: OpaquePointer) -> TOMLNode {
+        switch ctoml_type(node) {
+        case .string: .string(String(cString: ctoml_string(node)))
+        case .integer: .integer(ctoml_integer(node))
+        case .float: .float(ctoml_float(node))
+        case .boolean: .boolean(ctoml_boolean(node))
+        case .table: .table(convertTable(node))
+        case .array: .array(children(of: node).map { convertValue($0.node) })
+        case .dateTime: .dateTime
+        }
+    }
+
+    private static func children(of node: OpaquePointer) -> [CTOMLChild] {
+        Array(unsafeUninitializedCapacity: ctoml_child_count(node)) { buffer, count in
+            ctoml_children(node, buffer.baseAddress)
+            count = ctoml_child_count(node)
         }
     }
 }

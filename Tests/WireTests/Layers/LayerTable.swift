@@ -29,7 +29,7 @@ struct Layer: Sendable {
             others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
         Layer(
             name: "Settings", butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange", "Archives"],
-            others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage", "TOMLKit"]),
+            others: ["CTOML", "Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
         Layer(
             name: "Outside", butNot: ["HomeLink", "WebServer", "ReverseProxy", "Exchange", "NodeCore"],
             others: [
@@ -63,7 +63,7 @@ struct Layer: Sendable {
             name: "Exchange", butNot: ["LinuxPlatform", "NodeCore", "Membership", "VRRP", "DHCP", "Archives"],
             others: ["Crypto", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
         Layer(name: "LinuxPlatform", others: cModules.union(["Glibc", "Synchronization", "SystemPackage"])),
-        Layer(name: "Imager", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Yams"]),
+        Layer(name: "Imager", isPure: true, butNot: ["NodeCore", "Archives"], others: ["CYAML"]),
         Layer(name: "Updates", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(
             name: "Backups", isPure: true, butNot: ["NodeCore", "Archives"], others: ["Crypto", "FoundationEssentials"]),
