@@ -1,4 +1,5 @@
 public import Settings
+public import Wire
 
 /// The daemon's reply to a `ControlRequest`, as one line of JSON.
 public struct ControlReply: Codable, Hashable, Sendable {
@@ -7,9 +8,9 @@ public struct ControlReply: Codable, Hashable, Sendable {
     /// The error message of a failed request.
     public var error: String?
     /// The status report, if requested.
-    public var status: StatusReport?
+    @Boxed public var status: StatusReport?
     /// The visit statistics, if requested.
-    public var visits: VisitReport?
+    @Boxed public var visits: VisitReport?
     /// A user-facing description of what was done.
     public var message: String?
     /// The ID of the affected node, for requests that can target another node.
@@ -21,63 +22,63 @@ public struct ControlReply: Codable, Hashable, Sendable {
     /// The tokens, if requested.
     public var tokens: [TokenStatus]?
     /// Whether a browser may set the first password, if requested.
-    public var setup: SetupReport?
+    @Boxed public var setup: SetupReport?
     /// The result of a `restore` request.
-    public var restore: RestoreReport?
+    @Boxed public var restore: RestoreReport?
     /// The recovery key for backups, if requested.
-    public var recoveryKey: RecoveryKeyReport?
+    @Boxed public var recoveryKey: RecoveryKeyReport?
     /// The certificate report, if requested.
-    public var certificate: CertificateReport?
+    @Boxed public var certificate: CertificateReport?
     /// The vitals of all nodes, if requested.
-    public var vitals: VitalsReport?
+    @Boxed public var vitals: VitalsReport?
     /// The traffic of all nodes, if requested.
-    public var traffic: TrafficReport?
+    @Boxed public var traffic: TrafficReport?
     /// One node's part of the traffic, for another node.
-    public var series: TrafficSeries?
+    @Boxed public var series: TrafficSeries?
     /// The events, if requested.
-    public var events: EventsReport?
+    @Boxed public var events: EventsReport?
     /// The facts for `bramble check --outside`, if requested.
-    public var outside: OutsideFacts?
+    @Boxed public var outside: OutsideFacts?
     /// The number of an `identify` request that another node hasn't confirmed yet. Poll `identifyResult` with it.
     public var pending: UInt32?
     /// The settings in force, if requested.
-    public var settings: SettingsListing?
+    @Boxed public var settings: SettingsListing?
     /// The table of settings, if requested.
-    public var settingsTable: SettingsTable?
+    @Boxed public var settingsTable: SettingsTable?
     /// Why a change of the settings was refused, if its values are the reason.
-    public var rejection: SettingsRejection?
+    @Boxed public var rejection: SettingsRejection?
     /// The value of one setting, if requested.
-    public var setting: SettingValueReport?
+    @Boxed public var setting: SettingValueReport?
     /// The latest changes of the settings, newest first, if requested.
     public var history: [SettingsHistoryEntry]?
     /// What a request has changed in the settings, or would change.
-    public var change: SettingsChangeReport?
+    @Boxed public var change: SettingsChangeReport?
     /// The cluster's settings for a file, if requested.
-    public var preview: SettingsPreview?
+    @Boxed public var preview: SettingsPreview?
     /// The cards' SSH keys, if requested.
     public var sshKeys: [SSHKeyStatus]?
     /// The linked homes, for a `home` request.
-    public var homes: HomesReport?
+    @Boxed public var homes: HomesReport?
     /// The result of a `source` request.
-    public var source: SourceReply?
+    @Boxed public var source: SourceReply?
     /// The result of a `webhook` request.
-    public var webhook: WebhookReport?
+    @Boxed public var webhook: WebhookReport?
     /// The results of a test of alerts.
     public var alerts: [AlertTargetStatus]?
     /// The mirrors, for a `mirror` request.
     public var mirrors: [MirrorStatus]?
     /// The log lines, if requested.
-    public var logs: LogReport?
+    @Boxed public var logs: LogReport?
     /// The result of a `nightly` request.
-    public var nightly: NightlyReply?
+    @Boxed public var nightly: NightlyReply?
     /// The result of an `update` request.
-    public var update: UpdateReply?
+    @Boxed public var update: UpdateReply?
     /// The support file, if requested.
-    public var support: SupportFile?
+    @Boxed public var support: SupportFile?
     /// The code of a new invitation, which is a secret.
     public var invitationCode: String?
     /// The private pages that a join may make public.
-    public var exposure: PrivatePageExposure?
+    @Boxed public var exposure: PrivatePageExposure?
     /// What the user should know although the request succeeded, in full sentences.
     public var warning: String?
 

@@ -252,15 +252,15 @@ public struct Configuration: Hashable, Sendable {
     }
 
     /// `[cluster]`
-    public var cluster = Cluster()
+    @Boxed public var cluster = Cluster()
     /// `[node]`
-    public var node: NodeSettings
+    @Boxed public var node: NodeSettings
     /// `[floating]`
-    public var floating = Floating()
+    @Boxed public var floating = Floating()
     /// `[hooks]`
-    public var hooks = Hooks()
+    @Boxed public var hooks = Hooks()
     /// `[site]`
-    public var site = Site()
+    @Boxed public var site = Site()
     /// Each `[[protect]]`: the paths that need a password.
     public var protect: [ProtectedArea] = []
     /// Each `[sites."blog.example.org"]`: the virtual hosts.
@@ -276,25 +276,25 @@ public struct Configuration: Hashable, Sendable {
     /// Each `[[source]]`
     public var sources: [Source] = []
     /// `[git]`
-    public var git = Git()
+    @Boxed public var git = Git()
     /// `[http]`
-    public var http = HTTP()
+    @Boxed public var http = HTTP()
     /// `[https]`
-    public var https = HTTPS()
+    @Boxed public var https = HTTPS()
     /// `[dashboard]`
-    public var dashboard = DashboardSettings()
+    @Boxed public var dashboard = DashboardSettings()
     /// `[internet]`
-    public var internet = Internet()
+    @Boxed public var internet = Internet()
     /// `[dns]`
-    public var dns = DNS()
+    @Boxed public var dns = DNS()
     /// `[alerts]`, and each `[[alert]]`
-    public var alerts = Alerts()
+    @Boxed public var alerts = Alerts()
     /// `[backup]`
-    public var backup = Backup()
+    @Boxed public var backup = Backup()
     /// `[update]`
-    public var update = Update()
+    @Boxed public var update = Update()
     /// `[lights]`
-    public var lights = Lights()
+    @Boxed public var lights = Lights()
     /// `[log]`
     public var log = Log()
 

@@ -38,9 +38,9 @@ final class DaemonState: Sendable {
     /// All shared values at one moment.
     struct Snapshot: Sendable {
         /// The settings in force. They change at run time, so read them here instead of keeping a copy.
-        var configuration = Configuration(nodeName: "")
+        @Boxed var configuration = Configuration(nodeName: "")
         /// The node's state as last published by the node thread.
-        var node: NodeSnapshot?
+        @Boxed var node: NodeSnapshot?
         /// When `node` was published.
         var nodeUpdatedAt = Instant.zero
         /// Datagrams dropped before they reached the node: duplicates, this node's own broadcasts, and those that the
@@ -59,7 +59,7 @@ final class DaemonState: Sendable {
         /// Why HTTPS is enabled but not on the configured port. It may still be on the previous one.
         var httpsProblem: String?
         /// The ports on which the dashboard listens.
-        var dashboard = DashboardPorts()
+        @Boxed var dashboard = DashboardPorts()
         /// Why the access log can't be written.
         var accessLogProblem: String?
         /// Why the configured certificate can't be used.
@@ -67,17 +67,17 @@ final class DaemonState: Sendable {
         /// Warnings about the certificates of the other homes.
         var homeCertificateWarnings: [String] = []
         /// The owner's certificates that this node serves; nil if it uses the cluster's CA and ACME.
-        var ownCertificates: OwnCertificates?
+        @Boxed var ownCertificates: OwnCertificates?
         /// Warnings about the files that travel with the settings.
         var sharedFileWarnings: [String] = []
         /// This node's certificate, loaded from files or issued by the cluster's own CA.
-        var certificate: CertificateReport?
+        @Boxed var certificate: CertificateReport?
         /// Warnings about settings that match no page of a site.
         var siteSettingsWarnings: [String] = []
         /// Why no site is served.
         var siteProblem: String?
         /// The release being served.
-        var site: ServedReleaseInfo?
+        @Boxed var site: ServedReleaseInfo?
         /// Why the site directory couldn't become a new release. An older release is served meanwhile.
         var siteWarning: String?
         /// The releases with missing objects on this node, each with its first damaged or missing file.
@@ -99,15 +99,15 @@ final class DaemonState: Sendable {
         /// Reads the web server's counts of responses to visitors; nil without a server.
         var readResponseCounts: (@Sendable () -> ResponseCounts?)?
         /// The sensors' latest readings.
-        var hardware = HardwareState()
+        @Boxed var hardware = HardwareState()
         /// This node's hardware problems.
-        var hardwareProblems = HardwareProblems()
+        @Boxed var hardwareProblems = HardwareProblems()
         /// The jobs, which add their parts to the status, the metrics and the alerts.
         var jobs: [any Job] = []
         /// The state of the apps.
-        var apps = AppsSnapshot()
+        @Boxed var apps = AppsSnapshot()
         /// The state of the tunnels' connectors.
-        var connectors = ConnectorsSnapshot()
+        @Boxed var connectors = ConnectorsSnapshot()
         /// Whether an app has stopped running on this node, or runs on no node at all.
         var hasAppOutage = false
         /// The clients that may see the status over HTTP.
@@ -126,7 +126,7 @@ final class DaemonState: Sendable {
         /// The cluster's mDNS name and its status; nil if none is published.
         var mdnsName: (name: String, status: MDNSStatus)?
         /// The state of the public address and of the router's port mappings.
-        var internet = InternetState()
+        @Boxed var internet = InternetState()
         /// When this node saw each home's link go up or down, by the record's ID. For `status` without a clock.
         var homeLinkChanges: [String: (isReachable: Bool, at: Instant)] = [:]
         /// The results of the user's hooks.
@@ -140,7 +140,7 @@ final class DaemonState: Sendable {
         /// Messages from the operating system; see `SystemNotices`.
         var systemNotices: [String] = []
         /// The cluster keys in the configuration file.
-        var configuredKeys: SealingKeys?
+        @Boxed var configuredKeys: SealingKeys?
         /// Whether an admin password from the card is on its way to the cluster.
         var hasCardPassword = false
         /// Warnings about the configured keys and the keys stored on disk.

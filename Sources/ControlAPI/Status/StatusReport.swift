@@ -1,3 +1,5 @@
+public import Wire
+
 /// A node's complete status, as returned by `bramble status` and `/.bramble/api/status`.
 ///
 /// JSON field names are stable: within one `version`, fields are added but never renamed or removed.
@@ -8,25 +10,25 @@ public struct StatusReport: Codable, Hashable, Sendable {
     /// The schema version of this report.
     public var version = StatusReport.currentVersion
     /// The reporting node.
-    public var node: NodeStatus
+    @Boxed public var node: NodeStatus
     /// The cluster as the node sees it.
-    public var cluster: ClusterStatus
+    @Boxed public var cluster: ClusterStatus
     /// The floating addresses, in the order of the configuration.
     public var floating: [FloatingStatus]
     /// The load sharing state; nil if there is no node to share with, or from an older version.
-    public var sharing: SharingStatus?
+    @Boxed public var sharing: SharingStatus?
     /// The cluster's DHCP lease; nil if it has only static addresses.
-    public var lease: LeaseReport?
+    @Boxed public var lease: LeaseReport?
     /// The state of the cluster's mDNS name; nil if none is published.
-    public var mdns: MDNSReport?
+    @Boxed public var mdns: MDNSReport?
     /// The ports that the router forwards at this node's request; nil unless this node holds the floating address.
-    public var forwarding: ForwardingStatus?
+    @Boxed public var forwarding: ForwardingStatus?
     /// The problems between this node and others, most severe first; nil from an older version.
     public var problems: [ClusterProblemStatus]?
     /// The pairing state; nil if pairing is disabled.
-    public var pairing: PairingReport?
+    @Boxed public var pairing: PairingReport?
     /// The site that the node serves.
-    public var site: SiteStatus
+    @Boxed public var site: SiteStatus
     /// The apps behind the reverse proxy; nil if there are none.
     public var apps: [AppStatus]?
     /// The TCP services at the floating addresses; nil if there are none.
@@ -38,27 +40,27 @@ public struct StatusReport: Codable, Hashable, Sendable {
     /// The buckets that have a copy of a site; nil if there are none.
     public var mirrors: [MirrorStatus]?
     /// Where the names in `[dns]` point; nil without a DNS provider.
-    public var dns: DNSReport?
+    @Boxed public var dns: DNSReport?
     /// The repositories and buckets that the cluster follows; nil if there are none.
     public var sources: [SourceStatus]?
     /// The services that get alerts, and the heartbeat; nil if there are none.
     public var alerts: [AlertTargetStatus]?
     /// What is left to do after a restore; nil if nothing is.
-    public var restore: RestoreStatus?
+    @Boxed public var restore: RestoreStatus?
     /// The nightly backup; nil if there is none.
-    public var backup: NightlyStatus?
+    @Boxed public var backup: NightlyStatus?
     /// The cards' systems and their update; nil if no member has slots.
-    public var update: UpdateStatus?
+    @Boxed public var update: UpdateStatus?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
     public var drops: DroppedDatagramStatus
     /// The web server's status.
-    public var http: WebServerStatus
+    @Boxed public var http: WebServerStatus
     /// Where this node serves the dashboard; nil if it doesn't.
-    public var dashboard: DashboardStatus?
+    @Boxed public var dashboard: DashboardStatus?
     /// The status of the lights.
-    public var lights: LightStatus
+    @Boxed public var lights: LightStatus
     /// One entry per configured hook; nil if there are none.
     public var hooks: [HookStatus]?
     /// Whether the node thread runs at real-time priority with its memory kept resident.
