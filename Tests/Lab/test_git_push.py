@@ -42,9 +42,13 @@ def test_a_push_is_live_on_all_nodes(formed):
     clone = Clone(lab.backups(leader)[0])
     commit = clone.commit({"index.html": "pushed", ".env": "secret", "about/index.html": "about"})
     said = clone.push("main")
-    assert "remote: Release 1 is live on 3 nodes" in said, said
+    assert "remote: Release 1 is live on " in said, said
+    # The push waits three seconds for slow nodes, and then names them.
+    if "live on 3 nodes" not in said:
+        assert "still getting the files" in said, said
+        lab.wait_until(lambda: pages(lab) == {b"pushed"}, "the slow nodes follow")
     assert pages(lab) == {b"pushed"} and pages(lab, "/.env") == {b""}
-    assert origins(leader)[0] == f"git push of main, {commit}"
+    lab.wait_until(lambda: origins(leader)[:1] == [f"git push of main, {commit}"], "the leader's status lists it")
     # Nothing to push is no push.
     assert "Everything up-to-date" in clone.push("main")
     commit = clone.commit({})

@@ -142,7 +142,8 @@ struct ClusterPublisher: Sendable {
                 let progress = PublishProgress.live(nodes: site.liveCount, of: nodeCount)
                 let since = liveSince ?? now
                 liveSince = since
-                guard site.liveCount == nodeCount || since.advanced(by: Self.gracePeriod) <= now else {
+                let isPending = LaggingNodes.isStatusPending(of: node.members, reported: site.nodes.map(\.node))
+                guard (site.liveCount == nodeCount && !isPending) || since.advanced(by: Self.gracePeriod) <= now else {
                     return .waiting(progress)
                 }
                 let missing = LaggingNodes.list(notServing: edition, in: node)

@@ -26,6 +26,11 @@ enum LaggingNodes {
         }
     }
 
+    /// Whether a member that can fetch releases has not sent its site status yet, as happens just after it has joined.
+    static func isStatusPending(of members: [Member], reported: [NodeID]) -> Bool {
+        members.contains { reason($0) == nil && !reported.contains($0.id) }
+    }
+
     private static let stillFetchingMessage = "it's still getting the files"
 
     private static func reason(_ member: Member, _ state: SiteReport.Node?, _ edition: Edition) -> String? {
