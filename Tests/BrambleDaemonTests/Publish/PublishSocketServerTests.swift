@@ -1,5 +1,6 @@
 import Glibc
 import LinuxPlatform
+import Logging
 import Releases
 import Synchronization
 import Testing
@@ -79,9 +80,10 @@ struct PublishSocketServerTests {
 
     @Test("is not published when the command ends before all has come", arguments: [false, true])
     func interrupted(isLate: Bool) throws {
-        let publishServer = try TestPublishServer(in: directory.path)
+        let store = try ObjectStore(directory: directory.file("store"))
+        let listener = try UnixListener(path: directory.file("interrupted.sock"))
         do {
-            let channel = try UnixChannel(path: directory.file("publish.sock"))
+            let channel = try UnixChannel(path: directory.file("interrupted.sock"))
             let opening = PublishRequest(source: .folder, name: "public", options: PublishOptions(origin: ""))
             let root = Descriptor(owning: open(folder, O_RDONLY))
             try channel.send(line: try JSONCoding.string(opening), with: root.rawValue)
@@ -90,7 +92,18 @@ struct PublishSocketServerTests {
             if isLate { try channel.send(line: try FolderUploadLine.end.text) }
             channel.close()
         }
-        // The next one goes through, so the first is over by then.
+        // The session starts after the disconnect. On its own thread, it could finish between the last line and that.
+        let accepted = try listener.acceptChannel()
+        PublishSession(
+            channel: try #require(accepted), store: store,
+            publish: { _, _, _ in
+                Issue.record("the site was published")
+                return .rejected("")
+            },
+            compare: { _, _ in }, backUp: { _ in }, restore: { _, _ in }, update: { _ in }, freeSpaceAdvice: { nil },
+            logger: Logger(label: "test")
+        ).run()
+        let publishServer = try TestPublishServer(in: directory.path, store: store)
         #expect(try publish(publishServer).files == 2)
         #expect(publishServer.sites.count == 1)
     }

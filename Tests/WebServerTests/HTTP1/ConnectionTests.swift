@@ -202,7 +202,12 @@ struct ConnectionTests {
     }
 
     @Test("64 readers that ask for much and read nothing cost little memory, and hold no one up")
-    func noReaders() async throws {
+    func noReaders() async {
+        // In its own process, so that the memory of other tests doesn't count.
+        await #expect(processExitsWith: .success) { try await ConnectionTests.checkNoReaders() }
+    }
+
+    private static func checkNoReaders() async throws {
         let files = ["big": pattern(8 << 20), "mid": pattern(200_000), "index.html": Array("home".utf8)]
         try await TestServer.with(files: files) { server async throws in
             let before = residentBytes()
@@ -211,7 +216,7 @@ struct ConnectionTests {
             #expect(server.openConnections >= 64)
             // Others are served meanwhile.
             #expect(try await server.get("/").text == "home")
-            // Of the 512 MB that they asked for. Other tests run in this process meanwhile, and need some, too.
+            // Of the 512 MB that they asked for.
             #expect(residentBytes() - before < 128 << 20)
             withExtendedLifetime(clients) {}
         }
