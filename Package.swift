@@ -1,10 +1,9 @@
 // swift-tools-version:6.2
 import PackageDescription
 
-/// Every target of ours is built the same way: language mode 6, warnings are errors.
-let strict: [SwiftSetting] = [
+/// Every target of ours is built the same way: language mode 6. `.ci/build` adds the flags that dependencies get too.
+let standard: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
-    .treatAllWarnings(as: .error),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
@@ -12,15 +11,11 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("InferIsolatedConformances"),
 ]
 
-/// Compiled as a whole, for files share much of the work: each `@Test` has the compiler read all of its suite, once for each step.
-/// A separate job for the module file would expand the macros and check the types again, and no other target starts earlier for it.
-let whole = ["-whole-module-optimization", "-num-threads", "2", "-no-emit-module-separately-wmo"]
-let tested = strict + [.unsafeFlags(whole, .when(configuration: .debug))]
+/// Away from the serving hot path and the node thread's logic, a release is optimized for size.
+let small = standard + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
-/// The node's logic is optimized in debug builds too, with all its checks: the simulation runs it for hours of virtual time.
-/// So is what reads the site and what serves it: tests publish and ask for a hundred thousand files, again and again.
-let simulated =
-    strict + [.unsafeFlags(whole + ["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
+/// Optimized in debug builds too, with all checks: the simulator runs this code for hours of virtual time.
+let simulated = standard + [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
@@ -45,7 +40,7 @@ let layers: [Target] = [
             "Backups", "Deploying", "Updates", "Imager",
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
         ],
-        swiftSettings: strict,
+        swiftSettings: small,
         // Swift exports every function, so none can be left out. Nobody links to this program.
         linkerSettings: [.unsafeFlags(["-Xlinker", "--no-export-dynamic"], .when(configuration: .release))]),
     .target(
@@ -56,7 +51,7 @@ let layers: [Target] = [
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
             signals, "Backups", "Deploying", "Updates", "Imager",
         ],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "OperatorTools",
         dependencies: [
@@ -66,7 +61,7 @@ let layers: [Target] = [
             crypto,
             system, .product(name: "Subprocess", package: "swift-subprocess"),
         ],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "Dashboard",
         dependencies: [
@@ -74,7 +69,7 @@ let layers: [Target] = [
             "Publishing", "CDashboardPages", crypto,
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(name: "CDashboardPages", exclude: ["web", "jsconfig.json"]),
     .target(
         name: "Telemetry",
@@ -82,7 +77,7 @@ let layers: [Target] = [
             "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "ClusterState",
             "Wire",
         ],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "ControlAPI",
         dependencies: [
@@ -90,7 +85,7 @@ let layers: [Target] = [
             "Wire",
             crypto, system,
         ],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "Settings",
         dependencies: [
@@ -98,55 +93,55 @@ let layers: [Target] = [
             "Deploying", "Publishing", crypto,
             system, "CTOML",
         ],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "Outside",
         dependencies: [
             "LinuxPlatform", "Homes", "Alerting", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
             nioSSL, "Deploying",
         ],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "HomeLink",
         dependencies: [
             "Exchange", "Homes", "Releases", "Wire", crypto, logging, nioCore, nioPosix, nioHTTP1, nioSSL, nioTLS,
             .product(name: "NIOWebSocket", package: "swift-nio"),
         ],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "WebServer",
         dependencies: [
             "ReverseProxy", "HTTPCore", "Releases", "SiteRules", "Wire", "CCrypt", nioCore, nioPosix, nioTLS, nioSSL,
             crypto, lifecycle, logging,
         ],
-        swiftSettings: simulated),
+        swiftSettings: standard),
     .target(
         name: "ReverseProxy",
         dependencies: ["HTTPCore", "Exchange", "SiteRules", "Balancing", "Wire", nioCore, nioPosix, nioTLS, nioSSL],
-        swiftSettings: simulated),
-    .target(name: "HTTPCore", dependencies: ["Wire", nioCore], swiftSettings: simulated),
-    .target(name: "Certificates", dependencies: ["ClusterState", "Wire", crypto, x509], swiftSettings: strict),
+        swiftSettings: standard),
+    .target(name: "HTTPCore", dependencies: ["Wire", nioCore], swiftSettings: standard),
+    .target(name: "Certificates", dependencies: ["ClusterState", "Wire", crypto, x509], swiftSettings: small),
     .target(
         name: "Exchange",
         dependencies: ["Publishing", "Releases", "Wire", nioCore, nioPosix, nioSSL, nioTLS, crypto, logging],
-        swiftSettings: strict),
+        swiftSettings: standard),
     .target(
         name: "LinuxPlatform",
         dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system],
-        swiftSettings: strict),
-    .target(name: "Imager", dependencies: ["Wire", "CYAML"], swiftSettings: strict),
+        swiftSettings: standard),
+    .target(name: "Imager", dependencies: ["Wire", "CYAML"], swiftSettings: small),
     .target(name: "Updates", dependencies: ["ClusterState", "Wire"], swiftSettings: simulated),
     .target(
         name: "Backups", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire", crypto],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "Deploying",
         dependencies: ["Homes", "Publishing", "Releases", "SiteRules", "ClusterState", "Wire", crypto],
-        swiftSettings: strict),
+        swiftSettings: small),
     .target(
         name: "Homes", dependencies: ["Publishing", "Releases", "ClusterState", "Wire", crypto],
         swiftSettings: simulated),
-    .target(name: "Alerting", dependencies: ["Membership", "ClusterState", "Wire"], swiftSettings: simulated),
+    .target(name: "Alerting", dependencies: ["Membership", "ClusterState", "Wire"], swiftSettings: small),
     .target(
         name: "NodeCore",
         dependencies: ["Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire"],
@@ -155,11 +150,11 @@ let layers: [Target] = [
     .target(name: "Membership", dependencies: ["Wire"], swiftSettings: simulated),
     .target(name: "VRRP", dependencies: ["Wire"], swiftSettings: simulated),
     .target(name: "DHCP", dependencies: ["Wire"], swiftSettings: simulated),
-    .target(name: "Archives", dependencies: ["Releases", "Wire", "CArchive"], swiftSettings: strict),
+    .target(name: "Archives", dependencies: ["Releases", "Wire", "CArchive"], swiftSettings: small),
     .target(
         name: "Releases", dependencies: ["SiteRules", "Wire", "CLinux", "CCompression", crypto, system],
         swiftSettings: simulated),
-    .target(name: "SiteRules", dependencies: ["Wire"], swiftSettings: simulated),
+    .target(name: "SiteRules", dependencies: ["Wire"], swiftSettings: standard),
     .target(name: "Balancing", dependencies: ["ClusterState", "Wire"], swiftSettings: simulated),
     .target(name: "ClusterState", dependencies: ["Wire"], swiftSettings: simulated),
     .target(name: "Wire", dependencies: [crypto], swiftSettings: simulated),
@@ -176,118 +171,122 @@ let layers: [Target] = [
 ]
 
 let tests: [Target] = [
-    .testTarget(name: "WireTests", dependencies: ["Wire"], swiftSettings: tested),
+    .testTarget(name: "WireTests", dependencies: ["Wire"], swiftSettings: standard),
     .testTarget(
         name: "OutsideTests",
         dependencies: ["Outside", "LinuxPlatform", "Deploying", "Alerting", "Wire", nioCore, nioPosix],
-        swiftSettings: tested),
+        swiftSettings: standard),
     .testTarget(
         name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
-        swiftSettings: tested),
+        swiftSettings: standard),
     .testTarget(
         name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],
-        swiftSettings: tested),
+        swiftSettings: standard),
     .testTarget(
         name: "BackupsTests",
         dependencies: ["Backups", "LinuxPlatform", "Publishing", "Releases", "ClusterState", "Wire"],
-        exclude: ["Fixtures"], swiftSettings: tested),
-    .testTarget(name: "UpdatesTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: tested),
+        exclude: ["Fixtures"], swiftSettings: standard),
+    .testTarget(name: "UpdatesTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: standard),
     .testTarget(
         name: "UpdateSimulationTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: simulated),
     .testTarget(name: "DNSSimulationTests", dependencies: ["Homes", "Wire"], swiftSettings: simulated),
     .testTarget(
         name: "HomeLinkTests",
         dependencies: ["TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "Releases", "Wire"],
-        swiftSettings: tested),
+        swiftSettings: standard),
     .testTarget(
         name: "TelemetryTests",
         dependencies: [
             "Telemetry", "ControlAPI", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "Releases",
             "ClusterState", "Wire",
         ],
-        exclude: ["Fixtures"], swiftSettings: tested),
+        exclude: ["Fixtures"], swiftSettings: standard),
     .testTarget(
-        name: "AlertingTests", dependencies: ["Alerting", "Membership", "ClusterState", "Wire"], swiftSettings: tested),
-    .testTarget(name: "ImagerTests", dependencies: ["Imager"], exclude: ["Fixtures"], swiftSettings: tested),
-    .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
-    .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: tested),
+        name: "AlertingTests", dependencies: ["Alerting", "Membership", "ClusterState", "Wire"], swiftSettings: standard
+    ),
+    .testTarget(name: "ImagerTests", dependencies: ["Imager"], exclude: ["Fixtures"], swiftSettings: standard),
+    .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: standard),
+    .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: standard),
     .testTarget(
         name: "ExchangeTests",
         dependencies: ["Exchange", "Publishing", "Releases", "Wire", nioCore, nioPosix, logging],
-        swiftSettings: tested),
-    .testTarget(name: "ArchivesTests", dependencies: ["Archives", "Releases", "Wire"], swiftSettings: tested),
-    .testTarget(name: "BalancingTests", dependencies: ["Balancing", "Wire"], swiftSettings: tested),
+        swiftSettings: standard),
+    .testTarget(name: "ArchivesTests", dependencies: ["Archives", "Releases", "Wire"], swiftSettings: standard),
+    .testTarget(name: "BalancingTests", dependencies: ["Balancing", "Wire"], swiftSettings: standard),
     .testTarget(
-        name: "PublishingTests", dependencies: ["Publishing", "Releases", "ClusterState", "Wire"], swiftSettings: tested
+        name: "PublishingTests", dependencies: ["Publishing", "Releases", "ClusterState", "Wire"],
+        swiftSettings: standard
     ),
-    .testTarget(name: "ClusterStateTests", dependencies: ["ClusterState", "Wire"], swiftSettings: tested),
-    .testTarget(name: "MembershipTests", dependencies: ["Membership", "Wire"], swiftSettings: tested),
+    .testTarget(name: "ClusterStateTests", dependencies: ["ClusterState", "Wire"], swiftSettings: standard),
+    .testTarget(name: "MembershipTests", dependencies: ["Membership", "Wire"], swiftSettings: standard),
     .testTarget(
         name: "CertificatesTests", dependencies: ["Certificates", "ClusterState", "Wire", crypto, x509],
-        swiftSettings: tested),
-    .testTarget(name: "SiteRulesTests", dependencies: ["SiteRules"], swiftSettings: tested),
+        swiftSettings: standard),
+    .testTarget(name: "SiteRulesTests", dependencies: ["SiteRules"], swiftSettings: standard),
     .testTarget(
-        name: "ReleasesTests", dependencies: ["LinuxPlatform", "Releases", "Wire", system], swiftSettings: tested),
+        name: "ReleasesTests", dependencies: ["LinuxPlatform", "Releases", "Wire", system], swiftSettings: standard),
     .testTarget(
         name: "NodeCoreTests",
         dependencies: [
             "NodeCore", "Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire",
         ],
-        swiftSettings: tested),
-    .testTarget(name: "LinuxPlatformTests", dependencies: ["LinuxPlatform", "Wire"], swiftSettings: tested),
+        swiftSettings: standard),
+    .testTarget(name: "LinuxPlatformTests", dependencies: ["LinuxPlatform", "Wire"], swiftSettings: standard),
     .testTarget(
         name: "WebServerTests",
         dependencies: [
             "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Releases", "SiteRules", "Balancing", "Wire",
             nioCore, nioPosix, nioSSL, lifecycle, logging,
         ],
-        exclude: ["Rules/Sites", "Rules/expected.jsonl", "Rules/refused.jsonl"], swiftSettings: tested),
+        exclude: ["Rules/Sites", "Rules/expected.jsonl", "Rules/refused.jsonl"], swiftSettings: standard),
     .testTarget(
         name: "SettingsTests",
         dependencies: [
             "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting",
             "Wire",
         ],
-        exclude: ["Cases"], swiftSettings: tested),
+        exclude: ["Cases"], swiftSettings: standard),
     .testTarget(
         name: "ControlAPITests",
         dependencies: ["TestSupport", "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "Releases", "Wire"],
-        exclude: ["Snapshots"], swiftSettings: tested),
+        exclude: ["Snapshots"], swiftSettings: standard),
     .testTarget(
         name: "DashboardTests",
         dependencies: [
             "TestSupport", "Dashboard", "ControlAPI", "Settings", "HTTPCore", "ClusterState", "Wire", logging, nioCore,
             "Releases",
         ],
-        swiftSettings: tested),
+        swiftSettings: standard),
     .testTarget(
         name: "OperatorToolsTests",
         dependencies: [
-            "TestSupport", "OperatorTools", "ControlAPI", "Settings", "Certificates", "Exchange", "LinuxPlatform",
+            "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings", "Certificates", "Exchange",
+            "LinuxPlatform",
             "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Homes", "Alerting", "Wire",
         ],
-        exclude: ["Status/Snapshots"], swiftSettings: tested),
+        exclude: ["Status/Snapshots"], swiftSettings: standard),
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
-            "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "HTTPCore",
+            "TestSupport", "bramble", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer",
+            "HTTPCore",
             "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting", "Wire",
             logging,
             "Outside", lifecycle,
         ],
-        swiftSettings: tested),
+        swiftSettings: standard),
     // What several of them use: files, the built program, sample reports.
     .target(
         name: "TestSupport", dependencies: ["ControlAPI", "LinuxPlatform", "Releases", "Wire"], path: "Tests/Support",
-        swiftSettings: tested),
+        swiftSettings: standard),
     .testTarget(
         name: "Simulation",
         dependencies: [
             "Simulator", "NodeCore", "ClusterState", "Balancing", "Publishing", "Membership", "VRRP", "Releases",
             "Wire",
         ],
-        exclude: ["Simulator", "Command"], swiftSettings: simulated),
-    .testTarget(name: "Conformance", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
+        exclude: ["Simulator", "Command"], swiftSettings: standard),
+    .testTarget(name: "Conformance", dependencies: ["VRRP", "Wire"], swiftSettings: standard),
 ]
 
 /// Whole nodes on a seeded network in virtual time: for the scenarios, and for `make simulate` and its curves.
@@ -302,7 +301,7 @@ let simulator: [Target] = [
     .executableTarget(
         name: "simulate",
         dependencies: ["Simulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],
-        path: "Tests/Simulation/Command", swiftSettings: strict),
+        path: "Tests/Simulation/Command", swiftSettings: small),
 ]
 
 /// The decoders against hostile bytes. With BRAMBLE_FUZZ in the environment they are a program for libFuzzer
@@ -324,33 +323,59 @@ let fuzzing: [Target] =
             name: "Fuzz", dependencies: decoders + ["CFuzzer"], path: "Tests/Fuzz",
             exclude: ["Cases", "Corpus", "dictionaries", "run"], sources: ["Targets", "Driver"],
             // The toolchain's usual linker, gold, fails at what the address sanitizer adds.
-            swiftSettings: strict, linkerSettings: [.unsafeFlags(["-use-ld=lld"])]),
+            swiftSettings: small, linkerSettings: [.unsafeFlags(["-use-ld=lld"])]),
         .systemLibrary(name: "CFuzzer", path: "Tests/Fuzz/CFuzzer"),
     ]
     : [
         .testTarget(
             name: "Fuzz", dependencies: decoders, path: "Tests/Fuzz",
             exclude: ["CFuzzer", "Corpus", "Driver", "dictionaries", "run"], sources: ["Targets", "Cases"],
-            swiftSettings: tested)
+            swiftSettings: standard)
     ]
+
+let targets = layers + (isFuzzing ? [] : simulator + tests) + fuzzing
+/// SwiftPM links all test targets into one program. `make unit PART=…` names one, so that the others aren't built.
+let part = Context.environment["BRAMBLE_TEST_TARGET"]
 
 let package = Package(
     name: "bramble",
     products: [.executable(name: "bramble", targets: ["bramble"])],
+    // All versions are exact, so every machine builds what was tested. CONTRIBUTING.md says how to raise them.
     dependencies: [
-        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
-        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
-        .package(url: "https://github.com/apple/swift-nio-http2", from: "1.46.0"),
-        .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
-        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
-        .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
-        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
+        .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
+        .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+        .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
+        .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
+        .package(url: "https://github.com/apple/swift-certificates", exact: "1.21.1"),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
+        .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
+        .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),
+        .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2", traits: []),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1", traits: []),
+        // Indirect dependencies.
+        .package(url: "https://github.com/apple/swift-algorithms", exact: "1.2.1"),
+        .package(url: "https://github.com/apple/swift-asn1", exact: "1.7.4"),
+        .package(url: "https://github.com/apple/swift-async-algorithms", exact: "1.1.4"),
+        .package(url: "https://github.com/apple/swift-atomics", exact: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
+        .package(url: "https://github.com/apple/swift-configuration", exact: "1.4.0", traits: []),
+        .package(url: "https://github.com/apple/swift-distributed-tracing", exact: "1.7.3"),
+        .package(url: "https://github.com/apple/swift-http-structured-headers", exact: "1.7.0"),
+        .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
+        .package(url: "https://github.com/apple/swift-metrics", exact: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-nio-extras", exact: "1.35.2"),
+        .package(url: "https://github.com/apple/swift-nio-transport-services", exact: "1.28.0"),
+        .package(url: "https://github.com/apple/swift-numerics", exact: "1.1.1"),
+        .package(url: "https://github.com/apple/swift-service-context", exact: "1.5.1"),
     ],
-    targets: layers + (isFuzzing ? [] : simulator + tests) + fuzzing,
+    targets: targets.filter { !$0.isTest || part == nil || part == $0.name },
     cxxLanguageStandard: .cxx17
 )
+
+// `.ci/build` turns indexing off, but SwiftPM's test discovery needs an index of the test targets.
+if let store = Context.environment["BRAMBLE_INDEX_STORE"] {
+    let flags = ["-index-store-path", store, "-index-ignore-system-modules", "-index-ignore-clang-modules"]
+    for target in package.targets where target.isTest { target.swiftSettings?.append(.unsafeFlags(flags)) }
+}

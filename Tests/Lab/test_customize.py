@@ -101,11 +101,12 @@ image bramble-1-arm64.img {
 @pytest.fixture(name="project")
 def a_project(tmp_path):
     """What `make image` customizes with, in a folder of its own: a program that is built, and no image yet."""
-    for folder in ("image/card", "overlays", ".build/debug", ".build/arm64"):
+    for folder in (".ci", "image/card", "overlays", ".build/debug", ".build/arm64"):
         (tmp_path / folder).mkdir(parents=True)
     shutil.copy(f"{PROJECT}/image/card/customize", tmp_path / "image/card")
     shutil.copytree(f"{PROJECT}/overlays/bootfs", tmp_path / "overlays/bootfs")
     (tmp_path / ".build/debug/bramble").symlink_to(os.path.abspath(BRAMBLE))
+    (tmp_path / ".ci/build").symlink_to("/bin/true")
     return tmp_path
 
 
@@ -114,7 +115,7 @@ def customize(project, *arguments: str, **variables: str) -> subprocess.Complete
     return subprocess.run(
         ["image/card/customize", *arguments], cwd=project, capture_output=True, text=True, check=False, timeout=60,
         # In a session of its own there is no terminal to ask on.
-        stdin=subprocess.DEVNULL, start_new_session=True, env={"PATH": os.environ["PATH"], "SWIFT": "true", **variables})
+        stdin=subprocess.DEVNULL, start_new_session=True, env={"PATH": os.environ["PATH"], **variables})
 
 
 @pytest.mark.parametrize("variables, words", [
