@@ -7,6 +7,8 @@ SWIFT    ?= swift
 PYTHON   := /usr/bin/python3
 DEBUG    := .build/debug/bramble
 RELEASE  := .build/release/bramble
+BUILD     = SWIFT="$(SWIFT)" .ci/build
+UNIT     := .build/debug/bramblePackageTests.xctest --testing-library swift-testing
 SIMULATE := .build/debug/simulate
 # Network namespaces need root.
 AS_ROOT  := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
@@ -15,7 +17,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
             PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$(abspath Tests/Lab)"
 SOURCES  := Package.swift Sources Tests
 
-.PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate simulate-failover simulate-update fuzz \
+.PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures unit scenarios simulate simulate-failover simulate-update fuzz \
         lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
@@ -25,8 +27,9 @@ setup: ## install what building needs and is missing (Debian packages)
 	@mkdir -p .build  # before root makes it
 	@SWIFT="$(SWIFT)" .ci/setup build
 
-setup-run: setup
-	@.ci/setup run
+setup-run:
+	@mkdir -p .build  # before root makes it
+	@.ci/setup libraries run
 
 setup-lab: setup
 	@.ci/setup lab
@@ -56,22 +59,27 @@ setup-here: setup-lab
 	@.ci/setup lint deb system dist dist-test
 
 build: setup ## build for debugging
-	$(SWIFT) build
+	@$(BUILD)
 
-# All that a lab needs.
-program: setup
-	$(SWIFT) build --product bramble
+# All that a lab needs. BRAMBLE names a program that is built already.
+program: $(if $(BRAMBLE),,setup)
+ifeq ($(BRAMBLE),)
+	@$(BUILD) --product bramble
+else
+	@"$(abspath $(BRAMBLE))" --version >/dev/null || \
+	    { echo "$(BRAMBLE) doesn't run on this machine. Name a bramble that does, or leave BRAMBLE out to build one." >&2; exit 1; }
+endif
 
 release: setup ## build for use: .build/release/bramble
-	$(SWIFT) build --configuration release --static-swift-stdlib --product bramble
+	@$(BUILD) --release --product bramble
 
-run: setup-run program ## three nodes in a lab, the page and the dashboard on 127.0.0.1, everything shown live (SITE=folder: yours)
+run: setup-run program ## three nodes in a lab, the page and the dashboard on 127.0.0.1, everything shown live (SITE=folder: yours; BRAMBLE=file: no build)
 	@exec $(LAB) $(PYTHON) Tests/Lab/run.py
 
 smoke: setup-run program ## the same without a terminal: kill the leader, measure the outage
 	@exec $(LAB) $(PYTHON) Tests/Lab/smoke.py
 
-test: setup-here ## every suite but the slow ones (SUITES="unit lab lab-alone": only these)
+test: setup-here ## lint, unit tests, simulations, and the short lab tests of every feature (SUITES="unit lab lab-alone": only these)
 	@SWIFT="$(SWIFT)" Tests/run $(SUITES)
 
 pictures: setup-lab ## the pictures in the README, of `make run`, its page and the dashboard; 15 minutes
@@ -80,22 +88,31 @@ pictures: setup-lab ## the pictures in the README, of `make run`, its page and t
 	@$(PYTHON) -B Tests/Manual/pictures.py
 	@exec $(LAB) $(PYTHON) -m tools.dashboard_picture
 
-unit: setup ## the tests of every target, and the simulation
-	@SWIFT="$(SWIFT)" Tests/run build unit scenarios
+# $(call build-tests,TARGET): builds the test program with only this test target, or with all.
+build-tests = $(if $(1),BRAMBLE_TEST_TARGET=$(1)) $(BUILD) --product bramblePackageTests
+PARTS       = $(sort $(patsubst Tests/%Tests,%,$(wildcard Tests/*Tests)) Conformance Fuzz Simulation)
+
+unit: setup ## the unit tests and the simulation (PART=Wire: builds and runs only those; ONLY=name: some of the tests)
+	$(if $(filter-out $(PARTS),$(PART))$(word 2,$(PART)),$(error PART must be one of: $(PARTS)))
+	@$(call build-tests,$(if $(PART),$(notdir $(wildcard Tests/$(PART)Tests Tests/$(PART)))))
+	@$(if $(PART)$(ONLY),$(UNIT) $(if $(ONLY),--filter '$(ONLY)'),Tests/run unit scenarios)
 
 scenarios: setup ## the simulated scenarios (SEED=7: those that take a seed, with this one; SEEDS=100: with so many)
-	$(if $(SEED),SIMULATION_SEED=$(SEED)) $(if $(SEEDS),SIMULATION_SEEDS=$(SEEDS)) $(SWIFT) test --filter Simulation
+	@$(call build-tests,)
+	$(if $(SEED),SIMULATION_SEED=$(SEED)) $(if $(SEEDS),SIMULATION_SEEDS=$(SEEDS)) $(UNIT) --filter Simulation
 
 simulate: setup ## random trouble for many clusters (SEEDS=1000 NODES=2-50 LENGTH=60 FAULTS=loss,hang; SEED=7: this one)
-	@$(SWIFT) build --product simulate
+	@$(BUILD) --product simulate
 	@exec $(SIMULATE) $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),100)) $(if $(FROM),--from $(FROM)) \
 	    $(if $(NODES),--nodes $(NODES)) $(if $(LENGTH),--length $(LENGTH)) $(if $(FAULTS),--faults $(FAULTS))
 
 simulate-failover: setup ## random faults for DNS failover between homes (SEEDS=10000; SEED=7: this one, with its log)
-	$(if $(SEED),FAILOVER_SEED=$(SEED)) $(if $(SEEDS),FAILOVER_SEEDS=$(SEEDS)) $(SWIFT) test --filter FailoverSimulationTests/seeds
+	@$(call build-tests,DNSSimulationTests)
+	$(if $(SEED),FAILOVER_SEED=$(SEED)) $(if $(SEEDS),FAILOVER_SEEDS=$(SEEDS)) $(UNIT) --filter FailoverSimulationTests/seeds
 
 simulate-update: setup ## random faults during updates of the cards (SEEDS=10000; SEED=7: this one, with its log)
-	$(if $(SEED),UPDATE_SEED=$(SEED)) $(if $(SEEDS),UPDATE_SEEDS=$(SEEDS)) $(SWIFT) test --filter UpdateSimulationTests/seeds
+	@$(call build-tests,UpdateSimulationTests)
+	$(if $(SEED),UPDATE_SEED=$(SEED)) $(if $(SEEDS),UPDATE_SEEDS=$(SEEDS)) $(UNIT) --filter UpdateSimulationTests/seeds
 
 fuzz: setup ## hostile bytes for every decoder (SECONDS=60 TARGET=arp INPUT=file)
 	@SWIFT="$(SWIFT)" nice Tests/Fuzz/run $(if $(SECONDS),--seconds $(SECONDS)) $(if $(TARGET),--target $(TARGET)) \
@@ -107,39 +124,45 @@ lab: setup-lab program ## real processes in network namespaces (ARGS="-k hung": 
 conformance: setup-lab program ## testssl.sh, slowhttptest and h2load look for faults in the web server, ten minutes
 	@exec $(LAB) $(PYTHON) -m web.conformance
 
-test-slow: setup-lab ## the lab's slow tests: floods of junk, a link that loses large datagrams
-	@SWIFT="$(SWIFT)" Tests/run build lab-slow
+test-slow: setup-lab program ## the lab's slow tests: floods of junk, a link that loses large datagrams
+	@Tests/run lab-slow
 
-test-homes: setup-lab ## linked homes, DNS, tunnels and routers in a small Internet of network namespaces
+test-homes: setup-lab program ## linked homes, DNS, tunnels and routers in a small Internet of network namespaces
 	@.ci/setup-providers
-	@SWIFT="$(SWIFT)" Tests/run build lab-homes
+	@Tests/run lab-homes
 
-test-dashboard: setup-lab ## the dashboard in Chromium, its API under schemathesis, and alerts
+test-dashboard: setup-lab program ## the dashboard in Chromium, its API under schemathesis, and alerts
 	@.ci/setup-tools browser schemathesis
-	@SWIFT="$(SWIFT)" Tests/run build lab-dashboard
+	@Tests/run lab-dashboard
 
-test-deploy: setup-lab ## sources, webhooks, mirrors, backups and restores, with Gitea and Garage
-	@SWIFT="$(SWIFT)" Tests/run build lab-deploy
+test-deploy: setup-lab program ## sources, webhooks, mirrors, backups and restores, with Gitea and Garage
+	@Tests/run lab-deploy
 
-test-update: setup-lab ## updates of a cluster, with stand-ins for the cards
-	@SWIFT="$(SWIFT)" Tests/run build lab-update
+test-update: setup-lab program ## updates of a cluster, with stand-ins for the cards
+	@Tests/run lab-update
 
 test-soak: setup-lab $(if $(BRAMBLE),,release) ## everything at once for two hours, with a fault each minute (ROUNDS=120 SEED=7)
 	@.ci/setup-tools browser
 	@exec $(BENCH) -m tools.soak $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(SEED),--seed $(SEED))
 
-# The oldest version that today's must work with. It is built once.
-OLD_COMMIT := 9aff1511
-OLD_TREE   := .build/$(OLD_COMMIT)
+# The earlier versions that today's must work with. Each is built once, with today's flags and versions of the packages.
+OLD_COMMIT   := 9aff1511
+OLD_PROGRAMS := $(or $(OLD),$(foreach commit,3ce8ddad $(OLD_COMMIT),.build/$(commit)/$(DEBUG)))
 
-$(OLD_TREE)/$(DEBUG): | setup
-	mkdir -p $(OLD_TREE)
-	git archive $(OLD_COMMIT) | tar -x -C $(OLD_TREE)
-	$(SWIFT) build --package-path $(OLD_TREE) --product bramble
+.build/%/$(DEBUG): | setup
+	mkdir -p .build/$*
+	git archive $* | tar -x -C .build/$*
+	$(SWIFT) package resolve
+	cp --parents .ci/build Package.resolved .build/$*
+	cd .build/$* && $(BUILD) --product bramble
 
-test-mixed: setup-lab $(if $(BRAMBLE),,program) $(if $(OLD),,$(OLD_TREE)/$(DEBUG)) ## clusters of this version and an earlier one (OLD=file: that program)
-	@exec $(LAB) BRAMBLE_OLD="$(abspath $(or $(OLD),$(OLD_TREE)/$(DEBUG)))" $(PYTHON) -m pytest -p no:cacheprovider -n 4 \
-	    Tests/Lab/mixed/mixed_versions.py Tests/Lab/mixed/mixed_settings.py $(ARGS)
+test-mixed: setup-lab program $(OLD_PROGRAMS) ## clusters of this version and earlier ones (OLD=file: that program)
+	@OLD_PROGRAMS="$(OLD_PROGRAMS)" Tests/run mixed
+
+MIXED = $(filter mixed,$(or $(FEATURE),mixed))
+
+test-all: setup-lab $(if $(BRAMBLE),program,release) $(if $(MIXED),$(OLD_PROGRAMS)) ## the whole lab and the mixed versions, on the release build (FEATURE=homes: only that; RESUME=1: what hasn't passed yet)
+	@BRAMBLE="$(or $(BRAMBLE),$(RELEASE))" OLD_PROGRAMS="$(OLD_PROGRAMS)" Tests/run all all-slow all-alone $(MIXED)
 
 # The processor of the nodes that are built for.
 ARCH     ?= arm64
@@ -150,8 +173,8 @@ FOR_ARCH  = $(AS_ROOT) env PATH="$(TOOLCHAIN):$$PATH" ARCH="$(ARCH)" BRAMBLE_REB
 cross: setup-cross ## cross-compile for Debian 13: .build/arm64/bramble (ARCH=amd64: for a PC)
 	@$(FOR_ARCH) image/cross/make
 
-test-cross: setup-cross ## the cross build, and its program, for arm64 by emulation
-	@PATH="$(TOOLCHAIN):$$PATH" ARCH="$(ARCH)" SWIFT="$(SWIFT)" Tests/run cross cross-check
+test-cross: setup-cross setup-run ## the cross build, and its program, for arm64 by emulation
+	@PATH="$(TOOLCHAIN):$$PATH" ARCH="$(ARCH)" SWIFT="$(SWIFT)" Tests/run cross cross-check cross-start
 
 deb: setup-deb cross ## a Debian package for nodes: .build/arm64/bramble_…_arm64.deb (ARCH=amd64)
 	@$(FOR_ARCH) image/deb/make
@@ -270,7 +293,7 @@ bench-boot: setup-qemu $(if $(BRAMBLE),,program) ## the image's start, memory an
 
 # The curves of the cluster's size, in virtual time.
 SIMULATION      := .build/bench/membership-simulation.json
-SIMULATE_CURVES  = $(SWIFT) build --configuration release --static-swift-stdlib --product simulate && \
+SIMULATE_CURVES  = $(BUILD) --release --product simulate && \
                    $(AS_ROOT) .build/release/simulate curves --output $(SIMULATION) $(if $(SIZES),--nodes "$(SIZES)")
 
 bench-membership: setup-bench $(MEASURED) ## membership by size, beside serf; takes long (NODES="3 5 10" RUNS=5 FAULTS=kill; SIZES=2,3,5,10: simulated)

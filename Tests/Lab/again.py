@@ -17,6 +17,8 @@ STILL = 20
 ATTEMPTS = 3
 # Characters of a failure that are told.
 TAIL = 2000
+# Tests/run counts the lines that start with this.
+RETRIED = "PASSED AFTER A RETRY "
 
 
 class Again:
@@ -41,6 +43,8 @@ class Again:
             self._told.append(f"{item.nodeid} ({failed[0].when}), for a processor was away for {away:.0f} ms:\n"
                               f"{failed[0].longreprtext[-TAIL:]}")
             item._initrequest()
+        if attempt and all(report.passed for report in reports):
+            self._told.append(RETRIED + item.nodeid)
         for report in reports:
             item.ihook.pytest_runtest_logreport(report=report)
         item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
@@ -57,7 +61,7 @@ class Again:
 
     def pytest_terminal_summary(self, terminalreporter: TerminalReporter) -> None:
         if self._told:
-            terminalreporter.section(f"{len(self._told)} run again")
+            terminalreporter.section(f"{sum(not text.startswith(RETRIED) for text in self._told)} run again")
             for text in self._told:
                 terminalreporter.write_line(text)
 

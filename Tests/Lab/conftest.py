@@ -5,6 +5,7 @@ import functools
 import os
 import shutil
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -14,16 +15,24 @@ from again import Again  # noqa: E402
 from bench.arithmetic import MILLISECOND  # noqa: E402
 from bench.weather import Weather  # noqa: E402
 from bounds import ends_within  # noqa: E402
+from harness import features  # noqa: E402
 from harness.internet import Internet  # noqa: E402
+from harness.results import Results  # noqa: E402
 from harness.published_programs import make_program  # noqa: E402
 from lab import Lab  # noqa: E402
-from node import BRAMBLE  # noqa: E402
+from node import BRAMBLE, BRAMBLE_OLD  # noqa: E402
 
 
 # A daemon leaves it behind, for it is the system's: what the tests' daemons leave is removed at the end.
 USUAL_FOLDER = "/run/bramble"
 # Where tests run in several processes, the first knows, and tells the others by their environment.
 HAD_USUAL_FOLDER = "BRAMBLE_LAB_HAD_USUAL_FOLDER"
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--feature", default="", help="run only these features, separated by spaces")
+    parser.addoption("--results", help="append each test's result to this file")
+    parser.addoption("--resume", action="store_true", help="leave out the tests that have passed, according to --results")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -33,14 +42,15 @@ def pytest_configure(config: pytest.Config) -> None:
         pytest.exit(f"there is no {BRAMBLE}: run `make build`, or name a binary in BRAMBLE", returncode=1)
     if not hasattr(config, "workerinput"):
         os.environ[HAD_USUAL_FOLDER] = "yes" if os.path.exists(USUAL_FOLDER) else ""
-    config.addinivalue_line("markers", "slow: left out of `make test`, and run by `make test-slow`")
-    config.addinivalue_line("markers", "homes: uses the lab's Internet; run by `make test-homes`")
-    config.addinivalue_line("markers", "dashboard: tests the dashboard or alerts; run by `make test-dashboard`")
-    config.addinivalue_line("markers", "deploy: tests sources, mirrors or backups; run by `make test-deploy`")
-    config.addinivalue_line("markers", "update: tests updates of the cards' system; run by `make test-update`")
-    config.addinivalue_line("markers", "short: a test of homes, the dashboard, deploying or updates that `make test` runs, too")
+    config.addinivalue_line("markers", "short: run by `make test`; `make test-all` runs the others, too")
+    config.addinivalue_line("markers", "promise(numbers): a short test of these promises in Tests/README.md")
+    config.addinivalue_line("markers", "slow: takes minutes; never in `make test`")
     config.addinivalue_line("markers", "alone: needs the whole machine; `make test` runs it after the others")
     config.addinivalue_line("markers", "max_stall(ms): a failure is retried if the machine stalled for this long (again.py)")
+    config.pluginmanager.register(features)
+    if path := config.getoption("results"):
+        programs = [Path(program) for program in (BRAMBLE, BRAMBLE_OLD) if program]
+        config.pluginmanager.register(Results(config, Path(path), programs, config.getoption("resume")))
     # Poll often enough to detect stalls of about 20 ms.
     config.pluginmanager.register(Again(Weather(None, sleep=5 * MILLISECOND)))
 

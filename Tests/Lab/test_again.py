@@ -53,4 +53,5 @@ def test_a_failure_counts_unless_the_machine_stood_still(tmp_path, away, needed,
     assert ("1 passed" if passes else "1 failed") in output
     assert output.count("a processor was away for 150 ms") == again
     assert (f"{again} run again" in output) is (again > 0)
+    assert output.count("\nPASSED AFTER A RETRY test_one.py::test_one") == (passes and again > 0)
     assert "the probes ended" in output

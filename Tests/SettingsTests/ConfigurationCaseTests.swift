@@ -6,7 +6,7 @@ import Testing
 /// Each file in `Cases/` is a configuration, and beside it stands what must come of it: the problems, whether it is
 /// accepted, and each setting that differs from its default.
 ///
-/// `BRAMBLE_RECORD=1 swift test --filter ConfigurationCaseTests` writes the expectations anew; read the difference.
+/// `BRAMBLE_RECORD=1 make unit PART=Settings ONLY=ConfigurationCaseTests` writes the expectations anew; read the difference.
 struct ConfigurationCaseTests {
     static let directory = "\(#filePath)".droppingLastComponent + "/Cases"
     static let names = TestFiles.list(directory).filter { $0.hasSuffix(".toml") }.map { String($0.dropLast(5)) }

@@ -3,7 +3,7 @@ import Testing
 @testable import Settings
 @testable import TestSupport
 
-/// `BRAMBLE_RECORD=1 swift test --filter SettingsTableTests` rewrites the files that are generated from the table.
+/// `BRAMBLE_RECORD=1 make unit PART=Settings ONLY=SettingsTableTests` rewrites the files that are generated from the table.
 struct SettingsTableTests {
     private static let project = "\(#filePath)".droppingLastComponent + "/../.."
     private let all = SettingDefinition.all

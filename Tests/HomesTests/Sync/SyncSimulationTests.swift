@@ -149,7 +149,7 @@ private struct SyncSimulation {
     }
 }
 
-/// `BRAMBLE_SYNC_SEEDS=1000 swift test --filter SyncSimulationTests` is a thorough run.
+/// `BRAMBLE_SYNC_SEEDS=1000 make unit PART=Homes ONLY=SyncSimulationTests` is a thorough run.
 struct SyncSimulationTests {
     @Test(
         "homes converge, nothing removed comes back, nothing echoes, and private pages fail closed",

@@ -31,7 +31,7 @@ from node import BRAMBLE, BRAMBLE_OLD
 
 
 @pytest.fixture
-def old():
+def old(before_cluster_settings):
     """Three nodes of the earlier version that have not started."""
     with Lab(3, SHARED) as lab:
         add_pages(*lab.nodes)

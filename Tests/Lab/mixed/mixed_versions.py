@@ -11,6 +11,7 @@ from backups import creating as backups
 from deploy.bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
 from deploy.webhook_samples import github
 from harness.button import Button
+from harness.cluster_settings import config, wait_value
 from harness.commands import command
 from harness.dashboard import PASSWORD
 from harness.dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
@@ -50,6 +51,21 @@ def test_publishing_and_rollback(mixed):
     all_serve(lab, "three", first)
     second.start()
     all_serve(lab, "three")
+
+
+def test_settings(mixed, has_cluster_settings):
+    if not has_cluster_settings:
+        pytest.skip("the earlier version has no cluster settings")
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    config(first, "set", "http.idle_timeout", "31s")
+    wait_value(lab, "http.idle_timeout", '"31s"')
+    # The command of one version reads the reply of the other.
+    done = first.run_command("config", "set", "http.idle_timeout", "32s", "--socket", second.socket_path)
+    assert done.returncode == 0, done.stderr
+    wait_value(lab, "http.idle_timeout", '"32s"')
+    assert second.name in first.run_command("status", "--socket", second.socket_path).stdout
 
 
 def test_tokens(mixed):
@@ -140,6 +156,7 @@ def test_a_node_changes_its_version_and_keeps_its_data(mixed):
     assert known(first) == ["laptop"]
 
 
+@pytest.mark.usefixtures("before_cluster_settings")
 def test_an_older_node_passes_on_passwords_and_scoped_tokens_and_accepts_neither(mixed):
     lab, first, second = mixed
     new, old = (second, first) if first.program == os.environ["BRAMBLE_OLD"] else (first, second)
@@ -163,6 +180,7 @@ def test_an_older_node_passes_on_passwords_and_scoped_tokens_and_accepts_neither
     assert (role(old, session), role(old, tokens["read"])) == ("admin", "read")
 
 
+@pytest.mark.usefixtures("before_cluster_settings")
 def test_only_newer_nodes_follow_a_source_and_older_ones_serve_its_releases(mixed):
     lab, _, _ = mixed
     newer = [node for node in lab.nodes if node.program == BRAMBLE]
@@ -183,6 +201,7 @@ def test_only_newer_nodes_follow_a_source_and_older_ones_serve_its_releases(mixe
             assert set(node.status().members.values()) == {"alive"}
 
 
+@pytest.mark.usefixtures("before_cluster_settings")
 def test_an_update_does_not_open_a_cluster_that_nobody_has_used():
     with new_cluster(2) as lab:
         for node in lab.nodes:
@@ -196,6 +215,7 @@ def test_an_update_does_not_open_a_cluster_that_nobody_has_used():
             assert_closed(node, "existing_cluster")
 
 
+@pytest.mark.usefixtures("before_cluster_settings")
 def test_a_backup_names_an_older_node_whose_apps_state_it_lacks(tmp_path):
     with Lab(2) as lab:
         new, old = lab.nodes
