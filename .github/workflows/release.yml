@@ -18,8 +18,8 @@ jobs:
   release:
     runs-on: ubuntu-24.04
     timeout-minutes: 300
-    # The build needs Debian, and mounts file systems in its chroots. This Swift selects the versions of the dependencies,
-    # so it must not be newer than the one in Debian sid, which compiles them.
+    # The build needs Debian, and mounts file systems in its chroots. This Swift runs the unit tests, so it has the version
+    # that compiles the release (image/cross/make).
     container:
       image: swift:6.2-bookworm
       options: --privileged
@@ -30,7 +30,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - name: Build
+      - name: Test and build
         id: build
         run: make dist-github
         env:

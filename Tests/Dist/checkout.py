@@ -25,8 +25,11 @@ class Checkout:
         makefile = (PROJECT / "Makefile").read_text(encoding="utf-8")
         self.write("Makefile", "override AS_ROOT :=\nSWIFT := true\n" + makefile)
         self.write("Package.resolved", PINS)
-        for name in (".ci/setup", "image/cross/make"):
+        for name in (".ci/setup", ".ci/build", "image/cross/make"):
             self.write(name, "#!/bin/sh\n").chmod(0o755)
+        # A suite fails if FAILING names it with the architecture.
+        suites = '#!/bin/sh\nfor suite; do [ "$suite $ARCH" != "$FAILING" ] || exit 1; done\n'
+        self.write("Tests/run", suites).chmod(0o755)
         shutil.copy(STAND_INS / "deb", self.path / "image/deb/make")
         if not builds_image:
             shutil.copy(STAND_INS / "card", self.path / "image/card/make")

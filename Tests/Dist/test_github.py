@@ -78,6 +78,14 @@ def test_a_failed_upload_leaves_the_last_release_on_offer(checkout, github):
     assert status != 0 and "Validation Failed" in output and offered(github) == "0.1.0"
 
 
+@pytest.mark.parametrize("suite, has_built", [("unit ", False), ("cross-start arm64", True)])
+def test_nothing_is_published_if_a_test_fails_or_the_program_does_not_start(checkout, github, suite, has_built):
+    checkout.run("git tag v0.1.0")
+    checkout.variables["FAILING"] = suite
+    status, output = github.run_workflow(checkout, "push", "v0.1.0")
+    assert status != 0 and not github.releases and checkout.has_built() == has_built, output
+
+
 def test_a_run_by_hand_publishes_a_tag_that_has_no_release(checkout, github):
     checkout.run("git tag v0.1.0")
     succeeds(github, checkout, "workflow_dispatch")
