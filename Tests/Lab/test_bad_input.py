@@ -84,10 +84,17 @@ def test_a_wrong_configuration_at_start(single, case):
     neither_crashes_nor_loops(single, node)
 
 
+@pytest.fixture(scope="module")
+def unstarted():
+    """One node that never starts. Each test overwrites its configuration file."""
+    with Lab(1) as lab:
+        yield lab
+
+
 @pytest.mark.parametrize("case", WRONG)
-def test_check_says_what_is_wrong_with_a_configuration(single, case):
+def test_check_says_what_is_wrong_with_a_configuration(unstarted, case):
     change, patterns = WRONG[case]
-    node = single.nodes[0]
+    node = unstarted.nodes[0]
     node.write_configuration(wrong(node, change))
     checked = node.run_command("check", "--config", node.config_path)
     output = " ".join((checked.stdout + checked.stderr).split())  # its lines are wrapped

@@ -167,11 +167,18 @@ def test_without_the_library_the_address_is_handed_over_plainly(lab):
     assert all(rules(node) == "" for node in lab.nodes)
 
 
+@pytest.fixture(scope="module")
+def idle():
+    """One running node, shared by tests that only read."""
+    with Lab(1) as lab:
+        lab.start()
+        lab.wait_formed()
+        yield lab
+
+
 @pytest.mark.parametrize("thread", ["bramble-node", "bramble-network", "bramble-handover", "lifelines"])
-def test_what_others_wait_for_has_real_time_priority(single, thread):
-    node, = single.nodes
-    node.start()
-    single.wait_formed()
+def test_what_others_wait_for_has_real_time_priority(idle, thread):
+    node, = idle.nodes
     # The kernel keeps fifteen letters of a name.
     number = thread_called(node.pid, thread[:15])
-    single.wait_until(lambda: os.sched_getscheduler(number) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR, "it has it")
+    idle.wait_until(lambda: os.sched_getscheduler(number) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR, "it has it")

@@ -50,9 +50,17 @@ def garbage(seed: int, gossip: list[bytes]) -> list[bytes]:
     return made
 
 
+@pytest.fixture(scope="module")
+def cluster():
+    """Three running nodes, shared by tests that change only their counters."""
+    with Lab(3) as lab:
+        lab.start()
+        yield lab
+
+
 @pytest.mark.parametrize("seed", [1, 2, 3])
-def test_garbage_changes_nothing_and_is_counted(formed, seed):
-    lab, leader = formed
+def test_garbage_changes_nothing_and_is_counted(cluster, seed):
+    lab, leader = cluster, cluster.wait_settled()
     with Capture(lab, leader.name) as capture:
         lab.wait_until(lambda: len(capture.frames) >= 50, "gossip is heard")
     before, counted = views(lab), [dropped(node) for node in lab.nodes]

@@ -59,31 +59,30 @@ def test_what_waits_for_a_hung_copy_goes_elsewhere(lab):
         lab.wait_until(lambda: well(leader) == 3, "it is back")
 
 
-def test_the_app_knows_who_asks_and_nobody_can_forge_it(single):
-    with running(single) as (leader, _):
-        forged = {
-            "X-Forwarded-For": "1.2.3.4",
-            "X_Forwarded_For": "1.2.3.4",
-            "Forwarded": "for=1.2.3.4",
-            "X-Real-IP": "1.2.3.4",
-            "X-Forwarded-Proto": "https",
-            "CF-Connecting-IP": "1.2.3.4",
-            "X-Forwarded-Host": "bank.example",
-            "X-Mine": "yes",
-            "Connection": "close, X-Secret",
-            "X-Secret": "no",
-        }
-        asked = ask(single, "/guestbook/a%2Fb?c=d", headers=forged)
-        headers = dict(asked["headers"])
-        client = headers["x-real-ip"]
-        assert client.startswith("10.77.0.") and client != leader.address
-        assert asked["path"] == "/guestbook/a%2Fb?c=d"
-        assert headers["host"] == FLOATING and headers["x-mine"] == "yes" and "x-secret" not in headers
-        assert headers["x-forwarded-for"] == client and headers["x-forwarded-proto"] == "http"
-        assert headers["x-forwarded-host"] == FLOATING and headers["x-forwarded-port"] == "80"
-        assert headers["forwarded"] == f'for={client};host="{FLOATING}";proto=http'
-        assert "1.2.3.4" not in json.dumps(asked["headers"])
-        assert len(asked["headers"]) == len(headers), "nothing comes twice"
+def test_the_app_knows_who_asks_and_nobody_can_forge_it(apps):
+    forged = {
+        "X-Forwarded-For": "1.2.3.4",
+        "X_Forwarded_For": "1.2.3.4",
+        "Forwarded": "for=1.2.3.4",
+        "X-Real-IP": "1.2.3.4",
+        "X-Forwarded-Proto": "https",
+        "CF-Connecting-IP": "1.2.3.4",
+        "X-Forwarded-Host": "bank.example",
+        "X-Mine": "yes",
+        "Connection": "close, X-Secret",
+        "X-Secret": "no",
+    }
+    asked = ask(apps, "/guestbook/a%2Fb?c=d", headers=forged)
+    headers = dict(asked["headers"])
+    client = headers["x-real-ip"]
+    assert client.startswith("10.77.0.") and client != apps.nodes[0].address
+    assert asked["path"] == "/guestbook/a%2Fb?c=d"
+    assert headers["host"] == FLOATING and headers["x-mine"] == "yes" and "x-secret" not in headers
+    assert headers["x-forwarded-for"] == client and headers["x-forwarded-proto"] == "http"
+    assert headers["x-forwarded-host"] == FLOATING and headers["x-forwarded-port"] == "80"
+    assert headers["forwarded"] == f'for={client};host="{FLOATING}";proto=http'
+    assert "1.2.3.4" not in json.dumps(asked["headers"])
+    assert len(asked["headers"]) == len(headers), "nothing comes twice"
 
 
 SHARED = """

@@ -7,7 +7,7 @@ from harness.chromium import Chromium
 from harness.commands import process
 from harness.private_pages import hash_of
 from harness.programs import ask, running
-from lab import FLOATING
+from lab import FLOATING, Lab
 
 ROUTES = """
 [[app]]
@@ -37,23 +37,29 @@ port = 8001
 """
 
 
-def test_the_most_specific_route_wins_and_its_path_is_stripped(single):
-    with running(single, ROUTES):
-        for host, path, wanted in [
-            ("shop.example.org", "/api/items?a=1", ("/api", "/items?a=1")),
-            ("SHOP.example.org:80", "/api", ("/api", "/")),
-            ("shop.example.org.", "/cart", (None, "/cart")),
-            ("docs.example.org.:80", "/api/v2/x", ("/api/v2", "/x")),
-            ("shop.example.org", "/apiary/of/bees", (None, "/apiary/of/bees")),
-            ("shop.example.org", "/web/x", (None, "/web/x")),
-            ("shop.example.org", "/shop/x", ("/shop", "/x")),
-            ("docs.example.org", "/api/v2/x", ("/api/v2", "/x")),
-            ("docs.example.org", "/web/x", ("/web", "/x")),
-        ]:
-            asked = ask(single, path, headers={"Host": host})
-            assert (dict(asked["headers"]).get("x-forwarded-prefix"), asked["path"]) == wanted, (host, path)
-        for host, path in [("docs.example.org", "/api/v1"), ("other.example.org", "/api/items")]:
-            assert single.http(path, headers={"Host": host}).status == 404
+@pytest.fixture(scope="module")
+def routed():
+    """One node with ROUTES, shared by tests that only read."""
+    with Lab(1) as lab, running(lab, ROUTES):
+        yield lab
+
+
+def test_the_most_specific_route_wins_and_its_path_is_stripped(routed):
+    for host, path, wanted in [
+        ("shop.example.org", "/api/items?a=1", ("/api", "/items?a=1")),
+        ("SHOP.example.org:80", "/api", ("/api", "/")),
+        ("shop.example.org.", "/cart", (None, "/cart")),
+        ("docs.example.org.:80", "/api/v2/x", ("/api/v2", "/x")),
+        ("shop.example.org", "/apiary/of/bees", (None, "/apiary/of/bees")),
+        ("shop.example.org", "/web/x", (None, "/web/x")),
+        ("shop.example.org", "/shop/x", ("/shop", "/x")),
+        ("docs.example.org", "/api/v2/x", ("/api/v2", "/x")),
+        ("docs.example.org", "/web/x", ("/web", "/x")),
+    ]:
+        asked = ask(routed, path, headers={"Host": host})
+        assert (dict(asked["headers"]).get("x-forwarded-prefix"), asked["path"]) == wanted, (host, path)
+    for host, path in [("docs.example.org", "/api/v1"), ("other.example.org", "/api/items")]:
+        assert routed.http(path, headers={"Host": host}).status == 404
 
 
 def test_on_its_own_host_an_apps_path_beats_a_shorter_route(single):
@@ -63,22 +69,21 @@ def test_on_its_own_host_an_apps_path_beats_a_shorter_route(single):
             assert dict(asked["headers"])["x-forwarded-prefix"] == prefix
 
 
-def test_strip_changes_nothing_after_the_prefix(single):
-    with running(single, ROUTES):
-        for path, wanted in [
-            ("/web/https://example.org", "/https://example.org"),
-            ("/web/a//b/", "/a//b/"),
-            ("/web//a", "/a"),
-            ("/web/a%2Fb%2fc", "/a%2Fb%2fc"),
-            ("/web/.well-known/%7Eann?x=//y", "/.well-known/%7Eann?x=//y"),
-            ("/%77eb/a%20b", "/a%20b"),
-            ("/web/web/x;y", "/web/x;y"),
-            ("/web/caf%E9", "/caf%E9"),
-            ("/web?x=1", "/?x=1"),
-            ("/web/?", "/?"),
-        ]:
-            assert ask(single, path)["path"] == wanted
-        assert single.http("/web/../files/x").status == 400
+def test_strip_changes_nothing_after_the_prefix(routed):
+    for path, wanted in [
+        ("/web/https://example.org", "/https://example.org"),
+        ("/web/a//b/", "/a//b/"),
+        ("/web//a", "/a"),
+        ("/web/a%2Fb%2fc", "/a%2Fb%2fc"),
+        ("/web/.well-known/%7Eann?x=//y", "/.well-known/%7Eann?x=//y"),
+        ("/%77eb/a%20b", "/a%20b"),
+        ("/web/web/x;y", "/web/x;y"),
+        ("/web/caf%E9", "/caf%E9"),
+        ("/web?x=1", "/?x=1"),
+        ("/web/?", "/?"),
+    ]:
+        assert ask(routed, path)["path"] == wanted
+    assert routed.http("/web/../files/x").status == 400
 
 
 def test_no_spelling_of_a_path_opens_a_private_part_of_an_app(single):

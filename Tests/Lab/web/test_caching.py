@@ -61,12 +61,14 @@ def test_a_cache_before_all_nodes_never_has_an_old_or_a_strange_answer(formed):
     assert cache.spared > 100
 
 
-@pytest.fixture
-def served(single):
-    write_site(single.nodes[0].site_path)
-    single.start()
-    single.wait_formed()
-    return single
+@pytest.fixture(scope="module")
+def served():
+    """One node with the site, shared by tests that only read."""
+    with Lab(1) as lab:
+        write_site(lab.nodes[0].site_path)
+        lab.start()
+        lab.wait_formed()
+        yield lab
 
 
 def test_a_304_says_what_the_200_would_say(served):

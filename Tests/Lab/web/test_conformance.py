@@ -89,18 +89,24 @@ def by_curl(lab: Lab, case: dict, version: str) -> tuple[int, dict[str, str], by
     )
 
 
+@pytest.fixture(scope="module")
+def served():
+    """One node with the site, shared by tests that only read."""
+    with Lab(1) as lab:
+        write(lab.nodes[0].site_path)
+        lab.start()
+        lab.wait_formed()
+        yield lab
+
+
 @pytest.mark.parametrize("way", ["HTTP/1.1", "HTTPS", "HTTP/2"])
-def test_each_request_is_answered_as_the_standards_say(single, way):
-    node = single.nodes[0]
-    write(node.site_path)
-    node.start()
-    single.wait_formed()
+def test_each_request_is_answered_as_the_standards_say(served, way):
     wrong = []
     for case in CASES:
         if way == "HTTP/1.1":
-            status, headers, body = plain(single, case)
+            status, headers, body = plain(served, case)
         else:
-            status, headers, body = by_curl(single, case, "--http2" if way == "HTTP/2" else "--http1.1")
+            status, headers, body = by_curl(served, case, "--http2" if way == "HTTP/2" else "--http1.1")
         expected = {
             "status": case["status"],
             **{f"header {name}": value for name, value in case.get("headers", {}).items()},

@@ -20,18 +20,21 @@ from hyperframe.frame import (
     SettingsFrame,
     WindowUpdateFrame,
 )
+from lab import Lab
 from web.conformance import start
 from web.http2_cases import CASES, FINE, STALLED, TAKEN, Case
 
 LARGE = bytes(range(256)) * 1000
 
 
-@pytest.fixture
-def served(single):
-    with open(f"{single.nodes[0].site_path}/large.bin", "wb") as file:
-        file.write(LARGE)
-    start(single)
-    return single
+@pytest.fixture(scope="module")
+def served():
+    """One node with the site, shared by tests that only read."""
+    with Lab(1) as lab:
+        with open(f"{lab.nodes[0].site_path}/large.bin", "wb") as file:
+            file.write(LARGE)
+        start(lab)
+        yield lab
 
 
 def connect(lab, **options) -> Connection:
@@ -159,11 +162,12 @@ def test_a_strict_client_gets_many_files_at_once(served):
                 assert not isinstance(event, StreamReset | ConnectionTerminated), event
 
 
-def test_a_node_that_stops_answers_what_was_asked(served):
-    with connect(served, settings=STALLED) as connection:
+def test_a_node_that_stops_answers_what_was_asked(single):
+    start(single)
+    with connect(single, settings=STALLED) as connection:
         connection.send(headers(1, request()))
         connection.reaction()
-        served.nodes[0].signal(signal.SIGTERM)
+        single.nodes[0].signal(signal.SIGTERM)
         while not isinstance(frame := connection.next(), GoAwayFrame):
             assert frame, "it ends without a word"
         assert frame.error_code == 0
@@ -177,16 +181,17 @@ def test_a_node_that_stops_answers_what_was_asked(served):
 
 @pytest.mark.alone
 @pytest.mark.parametrize("version", ["HTTP/2", "HTTP/1.1"])
-def test_one_fast_download_leaves_the_others_their_turn(served, version):
+def test_one_fast_download_leaves_the_others_their_turn(single, version):
     """A client that takes everything at once never has the server wait, so only a rule can end its turn."""
-    node = served.nodes[0]
+    start(single)
+    node = single.nodes[0]
     with open(f"{node.site_path}/huge.bin", "wb") as file:
         file.write(LARGE * 80)
     node.run_command("publish", "--socket", node.socket_path, node.site_path, timeout=60)
-    with take_downloads(served, version):
+    with take_downloads(single, version):
         for _ in range(20):
             began = time.monotonic()
-            assert served.http("/", address=node.address).status == 200
+            assert single.http("/", address=node.address).status == 200
             # Without the rule, all of the download comes first, which takes ten times as long.
             assert time.monotonic() - began < 2
     assert not node.status().report["health"]["reasons"]

@@ -3,6 +3,7 @@
 from email.utils import formatdate
 from itertools import chain
 
+import pytest
 from harness.nginx import Nginx
 from harness.raw_http import content, exchange, replies
 from lab import Answer, Lab
@@ -69,14 +70,21 @@ def differences(request: Request, ours: dict[str, object], theirs: dict[str, obj
     }
 
 
-def test_answers_differ_from_those_of_nginx_only_where_there_is_a_reason(single):
-    node = single.nodes[0]
-    write_site(node.site_path)
-    node.start()
-    single.wait_formed()
+@pytest.fixture(scope="module")
+def served():
+    """One node with the site, shared by tests that only read."""
+    with Lab(1) as lab:
+        write_site(lab.nodes[0].site_path)
+        lab.start()
+        lab.wait_formed()
+        yield lab
+
+
+def test_answers_differ_from_those_of_nginx_only_where_there_is_a_reason(served):
+    node = served.nodes[0]
     unexplained, used = [], set()
-    with Nginx(single.client, node.site_path, f"{single.directory}/nginx"):
-        servers = Server(single, node.address), Server(single, "127.0.0.1")
+    with Nginx(served.client, node.site_path, f"{served.directory}/nginx"):
+        servers = Server(served, node.address), Server(served, "127.0.0.1")
         for request in chain(RARE, requests(SEED, COUNT)):
             ours, theirs = (server.ask(request) for server in servers)
             if not ends_as_it_says(request, ours):
@@ -90,29 +98,21 @@ def test_answers_differ_from_those_of_nginx_only_where_there_is_a_reason(single)
     assert [rule.why for rule in RULES if rule.why not in used] == [], "nothing differs like this any more"
 
 
-def test_requests_sent_at_once_are_answered_in_order(single):
-    node = single.nodes[0]
-    write_site(node.site_path)
-    node.start()
-    single.wait_formed()
+def test_requests_sent_at_once_are_answered_in_order(served):
+    node = served.nodes[0]
     asked = [Request("GET", target, (("Host", "a"),)) for target in TARGETS]
-    server = Server(single, node.address)
+    server = Server(served, node.address)
     alone = [content(server.ask(request)[0]) for request in asked]
     together = b"".join(request.text("", "") for request in asked) + NEXT
-    found = replies(exchange(single.client, (node.address, 80), together), ["GET"] * (len(asked) + 1))
+    found = replies(exchange(served.client, (node.address, 80), together), ["GET"] * (len(asked) + 1))
     assert [content(reply) for reply in found] == [*alone, b"0123456789"]
 
 
-def test_a_refused_head_has_no_content(single):
-    single.start()
-    single.wait_formed()
-    answer = exchange(single.client, (single.nodes[0].address, 80), b"HEAD / HTTP/1.1\r\nNo-Host: 1\r\n\r\n")
+def test_a_refused_head_has_no_content(served):
+    answer = exchange(served.client, (served.nodes[0].address, 80), b"HEAD / HTTP/1.1\r\nNo-Host: 1\r\n\r\n")
     assert answer.startswith(b"HTTP/1.1 400 ")
     assert answer.endswith(b"\r\n\r\n")
 
 
-def test_an_empty_file_is_sent_to_those_who_always_ask_for_a_part(single):
-    write_site(single.nodes[0].site_path)
-    single.start()
-    single.wait_formed()
-    assert single.http("/files/empty.txt", headers={"Range": "bytes=0-1048575"}).status == 200
+def test_an_empty_file_is_sent_to_those_who_always_ask_for_a_part(served):
+    assert served.http("/files/empty.txt", headers={"Range": "bytes=0-1048575"}).status == 200
