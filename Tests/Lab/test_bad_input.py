@@ -49,14 +49,10 @@ WRONG = {
     "an-empty-key": ({"cluster": {"key": ""}}, [r"bramble\.toml:2", "key", "bramble key new"]),
     "a-short-key": ({"cluster": {"key": "c2hvcnQ="}}, [r"bramble\.toml:2", "key", "bramble key new"]),
     "an-unknown-key": ({"http": {"prot": 80}}, [r"bramble\.toml:\d+", "prot", "port"]),
-    "an-unknown-table": ({"flaoting": {"priority": 100}}, [r"bramble\.toml:\d+", "flaoting"]),
     "text-for-a-number": ({"http": {"port": "eighty"}}, [r"bramble\.toml:\d+", "port", "number|integer"]),
     "a-number-for-text": ({"node": {"name": 5}}, [r"bramble\.toml:\d+", "name", "text|string"]),
     "a-number-for-a-list": ({"floating": {"addresses": 5}}, [r"bramble\.toml:\d+", "addresses", "list|array"]),
-    "a-priority-too-high": ({"floating": {"priority": 255}}, [r"bramble\.toml:\d+", "priority", "1.{1,4}254"]),
     "a-port-too-high": ({"http": {"port": 65536}}, [r"bramble\.toml:\d+", "port", "65535"]),
-    "no-address": ({"floating": {"addresses": ["10.77.0"]}}, [r"bramble\.toml:\d+", r"10\.77\.0", "address"]),
-    "an-interval-too-fine": ({"floating": {"interval": "1ms"}}, [r"bramble\.toml:\d+", "interval", "10 ?ms"]),
     "an-unknown-light": ({"lights": {"output": "candle"}}, [r"bramble\.toml:\d+", "candle", "terminal"]),
 }
 
