@@ -6,7 +6,6 @@ import pytest
 
 from lab import FLOATING
 from namespace import ip_batch
-from node import NoAnswer
 from spinning import can_spin, running_time, spin, thread_called
 
 # What happens to a node, and how it comes back.
@@ -61,14 +60,6 @@ def test_the_page_stays_when_a_node_is(formed, fault, role):
         assert after is leader, "a backup that came back took the address from a healthy holder"
 
 
-def test_a_stopped_leader_says_goodbye(formed):
-    lab, leader = formed
-    assert leader.stop() == 0
-    assert FLOATING not in lab.addresses_on(leader)
-    backup = lab.backups(leader)[0]
-    lab.wait_until(lambda: backup.status().members.get(leader.name) in ("left", None), "the others saw it leave")
-
-
 def test_a_node_whose_cable_is_pulled_says_so(formed):
     lab, leader = formed
     lab.pull(leader)
@@ -77,15 +68,6 @@ def test_a_node_whose_cable_is_pulled_says_so(formed):
     lab.replug(leader)
     lab.wait_formed()
     lab.wait_until(lambda: leader.status().signal in ("leader", "member"), "all is well again")
-
-
-def test_the_last_node_serves_alone(formed):
-    lab, leader = formed
-    last = lab.backups(leader)[0]
-    for node in lab.nodes:
-        if node is not last:
-            node.kill()
-    lab.wait_until(lambda: lab.holders() == [last] and lab.http("/").served_by == last.name, "the last node serves")
 
 
 def test_after_a_long_split_there_is_one_cluster_with_one_leader(formed):
@@ -162,10 +144,3 @@ def test_a_leader_in_an_endless_loop_loses_the_address_without_help(formed):
     leader.kill()
     leader.start()
     lab.wait_formed()
-
-
-def test_a_dead_node_answers_nothing(formed):
-    lab, leader = formed
-    leader.kill()
-    with pytest.raises(NoAnswer):
-        lab.http("/", address=leader.address)

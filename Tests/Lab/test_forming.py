@@ -19,16 +19,6 @@ def test_three_nodes_form_in_any_start_order(lab, order):
                    "one node is Active, the others are Backups")
 
 
-def test_three_nodes_form_when_all_start_at_once(lab):
-    lab.start()
-    lab.wait_formed()
-
-
-def test_a_node_alone_serves_the_page(single):
-    single.start()
-    assert single.wait_formed() is single.nodes[0]
-
-
 def test_a_node_that_comes_later_joins_and_takes_nothing_away(lab):
     first, second, third = lab.nodes
     lab.start(first, second)

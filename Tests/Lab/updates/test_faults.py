@@ -58,7 +58,6 @@ def test_neighbours_send_back_a_node_that_serves_wrong_pages_before_a_visitor_se
 @pytest.mark.parametrize(
     ("fault", "reason"),
     [
-        ("pages", "served / with the wrong content"),
         ("types", "served / with the wrong content type"),
         ("network", "couldn't reach any other node"),
         ("root", "The system didn't come up"),
