@@ -190,6 +190,7 @@ def test_the_http_port_is_in_use(single):
         says(single, node, r"\b80\b", "in use")
         neither_crashes_nor_loops(single, node)
         assert FLOATING not in single.addresses_on(node), "it took the address, and cannot serve"
+    assert single.wait_formed() is node, "it takes the port once that is free"
 
 
 def test_the_gossip_port_is_in_use(single):
@@ -198,6 +199,9 @@ def test_the_gossip_port_is_in_use(single):
         node.start()
         says(single, node, r"\b7373\b", "in use")
         neither_crashes_nor_loops(single, node)
+        single.wait_until(lambda: any("7373" in reason for reason in node.status().report["health"]["reasons"]),
+                          "its status says so")
+    assert single.wait_formed() is node, "it takes the port once that is free"
 
 
 @pytest.mark.parametrize("capability", ["net_admin", "net_raw"])

@@ -1,15 +1,12 @@
 """What may change while a node runs, and what is picked up by a node that waits."""
 
 import os
-import socket
 
 import pytest
 
 from lab import new_key
-from namespace import within
 from node import toml
 from prober import Prober
-from wire import listen_udp
 
 
 def write_page(node, text: str) -> bytes:
@@ -115,24 +112,6 @@ def test_a_configuration_mended_while_a_node_waits_is_picked_up(single, wrong):
     node.write_configuration()
     assert single.wait_formed() is node
     assert node.running and node.pid == pid
-
-
-def test_a_port_that_is_given_back_is_taken(single):
-    node = single.nodes[0]
-    with within(node.namespace, lambda: socket.create_server(("0.0.0.0", 80))):
-        node.start()
-        single.wait_until(lambda: "in use" in node.log(), "it says so")
-    assert single.wait_formed() is node
-
-
-def test_a_gossip_port_that_is_given_back_is_taken(single):
-    node = single.nodes[0]
-    with listen_udp(single, node.namespace, "0.0.0.0", 7373):
-        node.start()
-        single.wait_until(lambda: "in use" in node.log(), "it says so")
-        single.wait_until(lambda: any("7373" in reason for reason in node.status().report["health"]["reasons"]),
-                          "its status says so")
-    assert single.wait_formed() is node
 
 
 def test_a_waiting_daemon_ends_when_it_is_told_to(single):
