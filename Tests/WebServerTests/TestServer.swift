@@ -272,4 +272,12 @@ func removeTree(_ path: String) {
 }
 
 /// Bytes that tell their place.
-func pattern(_ count: Int) -> [UInt8] { (0..<count).map { UInt8(truncatingIfNeeded: $0 ^ $0 >> 8 ^ $0 >> 16) } }
+func pattern(_ count: Int) -> [UInt8] {
+    // Block by block, because a loop over megabytes takes seconds without optimization.
+    var bytes: [UInt8] = []
+    for block in 0...(count >> 8) { bytes += patternBlocks[(block ^ block >> 8) & 0xFF] }
+    bytes.removeLast(bytes.count - count)
+    return bytes
+}
+
+private let patternBlocks = (0...UInt8.max).map { mask in (0...UInt8.max).map { $0 ^ mask } }
