@@ -95,7 +95,7 @@ PARTS       = $(sort $(patsubst Tests/%Tests,%,$(wildcard Tests/*Tests)) Conform
 unit: setup ## the unit tests and the simulation (PART=Wire: builds and runs only those; ONLY=name: some of the tests)
 	$(if $(filter-out $(PARTS),$(PART))$(word 2,$(PART)),$(error PART must be one of: $(PARTS)))
 	@$(call build-tests,$(if $(PART),$(notdir $(wildcard Tests/$(PART)Tests Tests/$(PART)))))
-	@$(if $(PART)$(ONLY),$(UNIT) $(if $(ONLY),--filter '$(ONLY)'),Tests/run unit scenarios)
+	@$(if $(PART)$(ONLY),$(UNIT) $(if $(ONLY),--filter '$(ONLY)'),Tests/run unit all-scenarios)
 
 scenarios: setup ## the simulated scenarios (SEED=7: those that take a seed, with this one; SEEDS=100: with so many)
 	@$(call build-tests,)

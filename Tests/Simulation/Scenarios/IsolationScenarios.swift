@@ -21,7 +21,7 @@ struct IsolationScenarios {
     }
 
     // No duration ends just before one of the victim's periodic announcements.
-    @Test("clients stay with the others' leader", arguments: [600, 900, 1500, 3500, 12500], 1...6)
+    @Test("clients stay with the others' leader", arguments: [600, 900, 1500, 3500, 12500], Seeds.first(6))
     func returns(_ milliseconds: Int, _ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(3 + Int(seed) % 3, seed: seed)
         let (victim, others) = try isolate(in: &network)

@@ -69,7 +69,7 @@ struct PairingScenarios {
 
     @Test(
         "three at the same instant never lead apart, and one that dies half-way is waited for by nobody",
-        arguments: 1...6)
+        arguments: Seeds.first(6))
     func dies(seed: UInt64) {
         var network = NodeNetwork.keyless(3, seed: seed)
         network.startAll()
@@ -85,7 +85,7 @@ struct PairingScenarios {
         network.expectOneCluster()
     }
 
-    @Test("one that was off while the others went to a newcomer's group finds them again", arguments: 1...8)
+    @Test("one that was off while the others went to a newcomer's group finds them again", arguments: Seeds.first(8))
     func returns(seed: UInt64) {
         var network = NodeNetwork.keyless(3, seed: seed)
         let (first, second, newcomer) = (HostID(0), HostID(1), HostID(2))

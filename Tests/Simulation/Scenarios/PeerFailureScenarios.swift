@@ -37,7 +37,8 @@ struct PeerFailureScenarios {
     }
 
     @Test(
-        "after a power cut it is avoided in 40 ms, and its clients are tickled in 240", arguments: [false, true], 1...20
+        "after a power cut it is avoided in 40 ms, and its clients are tickled in 240", arguments: [false, true],
+        Seeds.first(20)
     )
     func powerCut(_ ofLeader: Bool, _ seed: UInt64) throws {
         var (network, victim) = try cluster(2 + Int(seed) % 3, seed: seed, ofLeader: ofLeader)
@@ -98,7 +99,7 @@ struct PeerFailureScenarios {
         #expect(tickles(network) == [Self.connection], network.report)
     }
 
-    @Test("a hung one stays in every ring while the leader fails", arguments: [false, true], 1...5)
+    @Test("a hung one stays in every ring while the leader fails", arguments: [false, true], Seeds.first(5))
     func hangAndTakeover(_ losesPower: Bool, _ seed: UInt64) throws {
         var (network, victim) = try cluster(4, seed: seed, ofLeader: false)
         let leader = try network.leader()
@@ -115,7 +116,8 @@ struct PeerFailureScenarios {
     }
 
     @Test(
-        "a hung one that wakes up stays in every ring, whatever the interval", arguments: [2, 100] as [UInt16], 1...5)
+        "a hung one that wakes up stays in every ring, whatever the interval", arguments: [2, 100] as [UInt16],
+        Seeds.first(5))
     func wake(_ interval: UInt16, _ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(3, seed: seed, interval: interval)
         network.checkers = []
@@ -133,7 +135,7 @@ struct PeerFailureScenarios {
         }
     }
 
-    @Test("an outage of 100 ms resets nothing", arguments: [false, true], 1...10)
+    @Test("an outage of 100 ms resets nothing", arguments: [false, true], Seeds.first(10))
     func shortOutage(_ ofLeader: Bool, _ seed: UInt64) throws {
         var (network, victim) = try cluster(seed: seed, ofLeader: ofLeader)
         network.apply(.partition([[victim], network.hosts.filter { $0 != victim }]))

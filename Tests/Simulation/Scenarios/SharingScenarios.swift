@@ -44,7 +44,7 @@ struct SharingScenarios {
         network.expectNoViolation()
     }
 
-    @Test("a host that joins takes no connection from the others", arguments: 1...20)
+    @Test("a host that joins takes no connection from the others", arguments: Seeds.first(20))
     func joining(_ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(4, seed: seed)
         let last = try #require(try others(network).last)

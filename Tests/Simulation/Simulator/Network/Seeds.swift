@@ -12,6 +12,11 @@ enum Seeds {
     /// For slow scenarios.
     static let firstHalf = Array(chosen.prefix((chosen.count + 1) / 2))
 
+    /// The first `count` seeds, or fewer if SIMULATION_SEEDS is less.
+    static func first(_ count: UInt64) -> ClosedRange<UInt64> {
+        1...max(1, min(count, environment("SIMULATION_SEEDS").flatMap { UInt64($0) } ?? count))
+    }
+
     /// Whether SIMULATION_TRACE is set.
     static let isTracing = environment("SIMULATION_TRACE") != nil
 
