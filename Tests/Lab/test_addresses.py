@@ -14,6 +14,7 @@ def serves(lab, address):
     return len(holders) == 1 and lab.is_served_through(holders[0], address)
 
 
+@pytest.mark.short
 def test_an_ipv6_address_moves_as_an_ipv4_address_does():
     with Lab(3, {"floating": {"addresses": [FLOATING, FLOATING6]}}) as lab:
         lab.start()

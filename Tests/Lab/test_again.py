@@ -47,6 +47,7 @@ def run(folder, away: int, needed: int) -> tuple[int, str]:
 
 @pytest.mark.parametrize("away,needed,passes,again", [
     (150, 1, True, 0), (150, 2, True, 1), (150, 3, True, 2), (150, 4, False, 2), (15, 2, False, 0)])
+@pytest.mark.short
 def test_a_failure_counts_unless_the_machine_stood_still(tmp_path, away, needed, passes, again):
     status, output = run(tmp_path, away, needed)
     assert (status == 0) is passes, output

@@ -16,6 +16,7 @@ def in_pool(address: str) -> bool:
 
 
 @pytest.mark.parametrize("server", [Dnsmasq, Kea], ids=["dnsmasq", "kea"])
+@pytest.mark.short
 def test_the_address_survives_every_fail_over_and_a_restart_of_the_whole_cluster(server):
     with unconfigured(3) as lab, server(lab) as given:
         lab.start()

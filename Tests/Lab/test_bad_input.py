@@ -88,6 +88,7 @@ def unstarted():
 
 
 @pytest.mark.parametrize("case", WRONG)
+@pytest.mark.short
 def test_check_says_what_is_wrong_with_a_configuration(unstarted, case):
     change, patterns = WRONG[case]
     node = unstarted.nodes[0]
@@ -183,6 +184,7 @@ def test_the_control_socket_is_another_daemon_s(single):
     assert single.wait_formed(node) is node, "the first daemon is unaffected"
 
 
+@pytest.mark.short
 def test_the_http_port_is_in_use(single):
     node = single.nodes[0]
     with within(node.namespace, lambda: socket.create_server(("0.0.0.0", 80))):

@@ -250,6 +250,7 @@ def outcome(taken: float, overlap: float = 0, ended: bool = True, after: float =
     return outage.Outcome("n1", "n2", taken, None, overlap, ended, after, **more)
 
 
+@pytest.mark.short
 def test_the_rows_of_a_fault_hold_the_median_the_most_and_the_time_on_two_nodes():
     ours = [outcome(taken, overlap) for taken, overlap in ((3, 900), (4, 100), (40, 200))]
     peer = [outcome(300, 2000, False), outcome(320, 2100, False)]

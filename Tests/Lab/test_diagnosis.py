@@ -75,6 +75,7 @@ def test_udp_that_is_blocked_is_told_from_death(formed):
     lab.wait_formed()
 
 
+@pytest.mark.promise(5)
 def test_a_process_that_hangs_is_told_from_a_blocked_port(formed):
     lab, leader = formed
     stuck = others(lab, leader)[0]

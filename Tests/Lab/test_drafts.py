@@ -3,6 +3,7 @@
 import json
 import subprocess
 
+import pytest
 from harness.releases import all_serve, page, publish, releases, run, write
 from lab import Lab
 from node import Node
@@ -18,6 +19,7 @@ def browse(lab: Lab, jar: str, node: Node, path: str) -> tuple[str, dict[str, st
     return done.stdout, fields
 
 
+@pytest.mark.short
 def test_a_draft_is_seen_by_its_address_and_published_as_it_is(formed):
     lab, leader = formed
     stager, other = lab.backups(leader)

@@ -36,6 +36,7 @@ def settled_without(lab, lost):
 
 @pytest.mark.parametrize("role", ["leader", "backup"])
 @pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: fault.replace(" ", "-"))
+@pytest.mark.promise(5)
 def test_the_page_stays_when_a_node_is(formed, fault, role):
     lab, leader = formed
     page = lab.http("/").body
@@ -60,6 +61,7 @@ def test_the_page_stays_when_a_node_is(formed, fault, role):
         assert after is leader, "a backup that came back took the address from a healthy holder"
 
 
+@pytest.mark.promise(5)
 def test_a_node_whose_cable_is_pulled_says_so(formed):
     lab, leader = formed
     lab.pull(leader)
@@ -70,6 +72,7 @@ def test_a_node_whose_cable_is_pulled_says_so(formed):
     lab.wait_until(lambda: leader.status().signal in ("leader", "member"), "all is well again")
 
 
+@pytest.mark.promise(1, 2)
 def test_after_a_long_split_there_is_one_cluster_with_one_leader(formed):
     lab, leader = formed
     lab.blackhole(leader)

@@ -37,6 +37,7 @@ def configure(node: Node, **settings: str) -> None:
     node.write_configuration()
 
 
+@pytest.mark.short
 def test_a_push_is_live_on_all_nodes(formed):
     lab, leader = formed
     clone = Clone(lab.backups(leader)[0])

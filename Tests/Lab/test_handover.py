@@ -88,6 +88,7 @@ def test_who_asks_for_a_lingering_address_is_answered_by_the_new_holder_alone(la
     assert "drop" not in rules(leader)
 
 
+@pytest.mark.short
 def test_there_and_back_again_and_on_to_a_third(lab):
     content = large_file(lab.nodes)
     patient(lab, "60s")

@@ -5,6 +5,7 @@ import os
 import stat
 import time
 
+import pytest
 from lab import FLOATING, new_key
 from prober import Prober
 
@@ -34,6 +35,7 @@ def knows(node, other) -> bool:
         return any(line.split()[-1] == other.name for line in peers)
 
 
+@pytest.mark.short
 def test_a_key_is_rotated_and_dropped_while_the_page_is_asked_for(formed):
     lab, leader = formed
     before = fingerprint(leader)

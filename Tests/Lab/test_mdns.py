@@ -34,6 +34,7 @@ def mdns(node) -> dict:
     return node.status().report["mdns"]
 
 
+@pytest.mark.short
 def test_the_holder_says_the_name_and_each_node_keeps_its_own(named):
     made, leader = named
     lab = made.lab

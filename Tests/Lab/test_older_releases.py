@@ -2,6 +2,7 @@
 
 import os
 
+import pytest
 from harness.releases import WELCOME, all_serve, page, publish, releases, run, write
 from harness.small_disks import start_on_small_disk
 from lab import Lab
@@ -27,6 +28,7 @@ def folder(lab: Lab, name: str, megabytes: int) -> str:
     return f"{lab.directory}/{name}"
 
 
+@pytest.mark.promise(3)
 def test_a_new_card_gets_older_releases_and_they_outlive_their_publisher():
     with Lab(2, site=WELCOME) as lab:
         lab.start()

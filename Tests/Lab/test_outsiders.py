@@ -31,6 +31,7 @@ def status(lab: Lab, address: str, path: str = "/.bramble/api/status", **headers
     return lab.http(path, address=address, headers=headers).status
 
 
+@pytest.mark.short
 def test_the_world_sees_the_site_and_the_network_the_cluster(lab):
     node = lab.nodes[0]
     for address in (node.address, node.address6):

@@ -17,6 +17,7 @@ def keyless():
         yield lab
 
 
+@pytest.mark.short
 def test_three_without_a_key_become_a_cluster_and_stay_one(keyless):
     lab = keyless
     lab.start()

@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 
+import pytest
 from harness.releases import WELCOME, all_serve, page, publish, releases, run, write
 from lab import Lab, new_key
 from namespace import firewall
@@ -18,6 +19,7 @@ def test_a_change_on_one_node_is_on_all(formed):
     all_serve(lab, "second")
 
 
+@pytest.mark.promise(3)
 def test_a_node_that_was_off_catches_up_before_it_leads(formed):
     lab, leader = formed
     off = lab.backups(leader)[0]
@@ -139,6 +141,7 @@ def test_a_card_from_another_cluster_brings_its_site_along_and_no_more(formed):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.promise(2)
 def test_after_a_split_the_higher_release_wins_and_the_other_is_on_the_list(formed):
     lab, leader = formed
     alone, rest = leader, lab.backups(leader)
@@ -154,6 +157,7 @@ def test_after_a_split_the_higher_release_wins_and_the_other_is_on_the_list(form
     lab.wait_until(lambda: numbers(rest[1]) == [2, 1, 1, None], "the list has both sides")
 
 
+@pytest.mark.short
 def test_going_back_and_removing(formed):
     lab, leader = formed
     one, two = lab.backups(leader)
@@ -223,6 +227,7 @@ def test_a_page_that_somebody_took_back_does_not_return_with_another(formed):
     all_serve(lab, "better")
 
 
+@pytest.mark.short
 def test_a_command_publishes_a_folder(formed):
     lab, leader = formed
     folder = os.path.join(lab.directory, "public")

@@ -18,6 +18,7 @@ def write_page(node, text: str) -> bytes:
     return text.encode()
 
 
+@pytest.mark.short
 def test_a_new_page_is_served_without_a_failed_request(single):
     node = single.nodes[0]
     node.start()

@@ -2,6 +2,7 @@
 
 import hashlib
 
+import pytest
 from harness.releases import page, run, write
 from lab import Lab
 from node import Node
@@ -38,6 +39,7 @@ def is_whole(path: str) -> bool:
         return False
 
 
+@pytest.mark.short
 def test_a_damaged_file_comes_again_from_another_node(formed):
     lab, leader = formed
     publish_large(lab, leader)
@@ -72,6 +74,7 @@ def test_a_damaged_file_that_nobody_else_has_is_reported_until_it_is_published_a
     assert is_whole(path) and not warnings()
 
 
+@pytest.mark.promise(11)
 def test_a_lone_node_keeps_its_site_when_its_notes_are_damaged(single):
     single.start()
     node = single.nodes[0]

@@ -80,6 +80,7 @@ def test_ctrl_c_is_not_for_the_tools_of_the_lab():
         assert int(group) != os.getpgrp()
 
 
+@pytest.mark.short
 def test_without_a_terminal_it_prints_lines():
     process = subprocess.Popen(RUN, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                stderr=subprocess.STDOUT, text=True, start_new_session=True)

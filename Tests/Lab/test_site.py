@@ -28,6 +28,7 @@ def left_out(node) -> dict:
     return node.status().report["site"].get("left_out") or {}
 
 
+@pytest.mark.short
 def test_a_link_to_a_folder_of_the_site_is_that_folder(single):
     node = single.nodes[0]
     write(f"{node.site_path}/1.0/index.html", "<h1>1.0</h1>")
@@ -60,6 +61,7 @@ def test_an_empty_folder_is_no_problem_for_a_node_that_has_a_release(single):
     assert single.http("/").status == 200
 
 
+@pytest.mark.promise(9)
 def test_a_node_that_cannot_get_the_site_is_left_behind_and_named(formed):
     lab, leader = formed
     other = next(node for node in lab.nodes if node is not leader)

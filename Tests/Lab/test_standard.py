@@ -269,6 +269,7 @@ def test_two_nodes_and_a_peer_have_one_leader_through_all():
         assert holders() == []
 
 
+@pytest.mark.short
 def test_bad_advertisements_change_nothing_and_are_counted():
     with Lab(1, {"floating": {"mode": "standard", "interval": "100ms"}}) as lab:
         node = lab.nodes[0]

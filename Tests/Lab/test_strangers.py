@@ -59,6 +59,7 @@ def cluster():
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])
+@pytest.mark.promise(4)
 def test_garbage_changes_nothing_and_is_counted(cluster, seed):
     lab, leader = cluster, cluster.wait_settled()
     with Capture(lab, leader.name) as capture:
@@ -73,6 +74,7 @@ def test_garbage_changes_nothing_and_is_counted(cluster, seed):
     assert lab.wait_formed() is leader
 
 
+@pytest.mark.promise(4)
 def test_replayed_datagrams_change_nothing_and_are_counted(formed):
     lab, leader = formed
     with Capture(lab, leader.name) as capture:

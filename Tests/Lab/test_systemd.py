@@ -4,6 +4,7 @@ That the watchdog is fed no more while the web server hangs cannot be brought ab
 hangs.
 """
 
+import pytest
 from lab import FLOATING, Lab
 from node import NoAnswer
 from notify import ServiceManager
@@ -17,6 +18,7 @@ def serves(lab: Lab, node) -> bool:
         return False
 
 
+@pytest.mark.short
 def test_it_is_ready_when_it_serves_and_says_what_it_does(single):
     node = single.nodes[0]
     with ServiceManager(node) as manager:

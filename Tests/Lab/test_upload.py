@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 
+import pytest
 from harness.commands import shell
 from harness.releases import all_serve, page, run, write
 from harness.small_disks import on_a_disk_of
@@ -33,6 +34,7 @@ def threads(node: Node) -> list[str]:
     return found
 
 
+@pytest.mark.short
 def test_an_archive_with_a_token_is_the_site_of_all_nodes(formed):
     lab, leader = formed
     other = lab.backups(leader)[0]

@@ -1,4 +1,4 @@
-"""Finds the calls of `block` in the tests that `make test` or `make test-homes` runs, by reading their source."""
+"""Finds the calls of `block` in the tests that `make test` or `make test-all` runs, by reading their source."""
 
 import ast
 from collections.abc import Iterator

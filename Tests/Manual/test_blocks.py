@@ -1,4 +1,4 @@
-"""Every code block in the manual is run by a test of `make test`, or is listed with the reason why it isn't."""
+"""Every code block in the manual is run by a test, or is listed with the reason why it isn't."""
 
 import subprocess
 

@@ -42,6 +42,7 @@ def seen(lab, headers):
     return dict(ask(lab, headers=headers)["headers"])
 
 
+@pytest.mark.short
 def test_every_forwarded_element_has_the_visitors_scheme_and_host():
     """Rack 3 reads the last element, and Spring the first."""
     with Lab(1, {"http": {"trusted_proxies": [CLIENT]}}) as lab, running(lab):

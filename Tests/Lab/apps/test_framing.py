@@ -104,6 +104,7 @@ TWO_READINGS = [
 
 
 @pytest.mark.parametrize("rest", TWO_READINGS)
+@pytest.mark.short
 def test_what_could_be_two_requests_is_refused(recorded, rest):
     answer, heard = say(*recorded, b"POST /guestbook/ HTTP/1.1\r\nHost: a\r\n" + rest + HIDDEN)
     assert re.findall(rb"HTTP/1\.1 (\d+)", answer) in ([b"400"], [b"501"]), answer

@@ -7,6 +7,7 @@ import sys
 import h2.config
 import h2.connection
 import h2.events
+import pytest
 from harness.commands import process, shell
 from harness.http2_wire import secure_socket
 from node import toml
@@ -93,6 +94,7 @@ class Client:
         return sent
 
 
+@pytest.mark.short
 def test_header_bytes_that_are_not_utf8_pass_in_both_directions(single):
     with served(single) as node:
         client = Client(single, node)

@@ -43,6 +43,7 @@ def test_a_head_does_not_wait_for_its_body_for_ever(single):
         assert wire.recv(4096).startswith(b"HTTP/1.1 200 ")
 
 
+@pytest.mark.short
 def test_an_app_is_updated_on_one_node_after_the_other(lab):
     with running(lab, TURNS) as (leader, programs), crowd(lab) as seen:
         for node in lab.nodes:

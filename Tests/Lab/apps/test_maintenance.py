@@ -11,6 +11,7 @@ from harness.sharing import SHARED, wait_shared
 from lab import Lab
 
 
+@pytest.mark.short
 def test_everything_is_restarted_one_by_one_and_no_form_is_lost():
     with Lab(3, SHARED) as lab, running(lab, TURNS) as (_, programs):
         wait_shared(lab)

@@ -34,6 +34,7 @@ def cloud(single):
 
 
 @pytest.mark.usefixtures("cloud")
+@pytest.mark.short
 def test_a_backup_answers_when_no_node_can(single):
     settings = SETTINGS + f'backup = ["http://10.77.0.200:1/", "http://{CLOUD}/base"]\n'
     with running(single, settings) as (leader, programs):

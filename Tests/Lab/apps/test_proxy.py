@@ -17,6 +17,7 @@ from lab import FLOATING, Lab
 from namespace import socket_in
 
 
+@pytest.mark.promise(9)
 def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):
     with running(lab) as (leader, programs):
         assert {node.name: ask(lab, address=node.address)["app"] for node in lab.nodes} == {
@@ -171,6 +172,7 @@ def test_a_drained_node_gets_no_requests_for_its_app(lab):
         ("not-modified", 304, b""),
     ],
 )
+@pytest.mark.short
 def test_odd_answers(apps, path, status, body):
     """What can be read in two ways is refused. The connection can be used again."""
     request = f"POST /guestbook/{path} HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n" + (

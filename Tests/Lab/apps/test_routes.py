@@ -44,6 +44,7 @@ def routed():
         yield lab
 
 
+@pytest.mark.short
 def test_the_most_specific_route_wins_and_its_path_is_stripped(routed):
     for host, path, wanted in [
         ("shop.example.org", "/api/items?a=1", ("/api", "/items?a=1")),

@@ -14,6 +14,7 @@ from namespace import ip
 from node import toml
 
 
+@pytest.mark.short
 def test_connections_go_where_the_service_is():
     with Lab(3, {"floating": {"addresses": [FLOATING, FLOATING6]}}) as lab:
         first, second, third = lab.nodes

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from harness.commands import command
 from harness.programs import SETTINGS, Program, running
 from lab import FLOATING
@@ -13,6 +14,7 @@ def copies(node) -> dict[str, dict]:
     return {copy["name"]: copy for copy in node.status().report["apps"][0]["copies"]}
 
 
+@pytest.mark.short
 def test_any_node_knows_what_all_visitors_got(lab):
     with running(lab):
         first, second, third = lab.nodes

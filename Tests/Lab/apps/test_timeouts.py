@@ -1,11 +1,13 @@
 """Nobody waits for an app for ever."""
 
+import pytest
 from harness.programs import SETTINGS, running
 from harness.raw_http import exchange
 from lab import FLOATING
 from namespace import ip
 
 
+@pytest.mark.short
 def test_an_answer_that_does_not_begin_or_go_on_is_given_up(single):
     with running(single, SETTINGS + 'answer_timeout = "4s"\nidle_timeout = "2s"\n'):
         assert single.http("/guestbook/?wait=100", timeout=40).status == 504

@@ -14,7 +14,6 @@ from harness.dashboard import READ_ONLY_PASSWORD, set_password
 from harness.dashboard_access import edits, scoped_token, sign_in
 from node import Node
 
-pytestmark = pytest.mark.deploy
 PUBLISH_SUFFIX = ".publish"
 # Sends a line to a socket, with the descriptor of its standard input, and prints the answer.
 UPLOAD = """
@@ -99,6 +98,7 @@ def test_only_root_gets_a_backup_restores_one_or_changes_where_they_go(node, tmp
     assert as_member("config set site.listings true").returncode == 0
 
 
+@pytest.mark.short
 def test_only_an_admin_token_does_so_through_the_api(node, tmp_path):
     key_file(node, tmp_path)
     set_password(node)

@@ -31,8 +31,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
 from pc import Pc  # noqa: E402
 
-pytestmark = pytest.mark.deploy
-
 
 @pytest.fixture
 def node(single):
@@ -107,6 +105,7 @@ def test_apps_state_comes_from_every_node_and_one_that_is_off_or_dies_is_named(l
         assert json.loads((unpack(tmp_path / "two", key) / "index.json").read_text())["missing"] == missing
 
 
+@pytest.mark.promise(7)
 def test_the_fixture_of_the_first_format_is_restored_on_a_blank_node(node):
     fixture = f"{PROJECT}/Tests/BackupsTests/Fixtures/version-1"
     succeeds(node, "restore", f"{fixture}.tar.age", "--key-file", f"{fixture}.key", "--yes")

@@ -5,15 +5,12 @@ import shutil
 import subprocess
 from pathlib import Path
 
-import pytest
 from backups.restoring import back_up, fill_state, flash, page, publish, state, wait_serving, waiting
 from harness.cluster_settings import config, get
 from harness.dashboard import PASSWORD, browser, expect, open_dashboard, set_password
 from harness.dashboard_deploy import download, fill, machine, submit
 from harness.dashboard_uploads import confirm, drop
 from lab import Lab, new_key
-
-pytestmark = pytest.mark.dashboard
 
 BLOG = "blog.example.org"
 

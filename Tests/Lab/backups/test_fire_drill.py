@@ -7,7 +7,6 @@ import shlex
 import sys
 from pathlib import Path
 
-import pytest
 from backups.restoring import back_up, command, fill_state, flash, page, publish, state, storage, wait_serving, waiting
 from harness.alert_services import inline_table, stand_ins
 from harness.clock import WITH_THE_TIME
@@ -27,7 +26,6 @@ from terminal import Terminal
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.deploy
 NAME, BLOG = "www.example.org", "blog.example.org"
 SSH_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl ann@laptop"
 SITE = {

@@ -17,10 +17,10 @@ from node import PROJECT
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.deploy
 SETTINGS = '[http]\nidle_timeout = "31s"\n'
 
 
+@pytest.mark.short
 def test_the_old_settings_reach_the_image_and_the_apps_state_a_running_cluster(single):
     node, folder = single.nodes[0], Path(single.directory)
     root = folder / "old"

@@ -24,8 +24,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block
 
-pytestmark = pytest.mark.deploy
-
 
 def follow(node: Node, text: str) -> list[str]:
     """Runs a block of the manual, and returns the output of each line."""

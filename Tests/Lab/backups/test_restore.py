@@ -33,7 +33,6 @@ from node import PROJECT, Node
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.deploy
 GUESTBOOK = '{ path = "/guestbook", port = 8000 }'
 
 
@@ -53,6 +52,7 @@ def test_a_restore_shows_what_is_inside_and_needs_a_yes(single):
     assert page(node) == b"old"
 
 
+@pytest.mark.short
 def test_in_a_running_cluster_it_can_be_undone_and_credentials_and_state_stay():
     with Lab(2) as lab, storage(lab) as helpers:
         one, two = lab.nodes

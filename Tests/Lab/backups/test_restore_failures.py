@@ -6,7 +6,6 @@ import shutil
 import subprocess
 from pathlib import Path
 
-import pytest
 from backups.restoring import back_up, command, flash, page, publish, refusal, storage, wait_serving
 from harness.cluster_settings import config, get, values
 from harness.linked_sites import BLOG
@@ -14,7 +13,6 @@ from harness.small_disks import on_a_disk_of
 from lab import new_key
 from terminal import Terminal
 
-pytestmark = pytest.mark.deploy
 GUESTBOOK = '{ path = "/guestbook", port = 8000 }'
 
 

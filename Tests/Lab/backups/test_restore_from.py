@@ -6,7 +6,6 @@ import pathlib
 import shlex
 import sys
 
-import pytest
 from backups.nightly import FOREIGN, confirm_key, fails, start, started, succeed, wait_good
 from backups.restoring import command, flash, page, publish, wait_serving
 from harness.api_client import call, result
@@ -19,8 +18,6 @@ from node import PROJECT, Node
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
-
-pytestmark = pytest.mark.deploy
 
 
 def back_up_twice(node: Node, settings: dict[str, str], key: pathlib.Path) -> list[str]:

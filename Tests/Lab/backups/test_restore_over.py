@@ -8,9 +8,8 @@ from harness.linked_sites import tokens, wait_page
 from harness.sandboxes import Sandboxes
 from lab import new_key
 
-pytestmark = pytest.mark.deploy
 
-
+@pytest.mark.short
 def test_a_main_site_without_an_earlier_release_gets_no_undo_that_opens_its_private_pages(single):
     node = single.nodes[0]
     node.start()

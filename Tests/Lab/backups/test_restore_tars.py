@@ -25,8 +25,6 @@ from node import BRAMBLE, BRAMBLE_OLD, PROJECT, toml
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.deploy
-
 
 @pytest.mark.parametrize(
     ("program", "place"),
@@ -76,6 +74,7 @@ def test_the_manuals_commands_move_a_single_pi(single, program, place):
 
 
 @pytest.mark.parametrize("name", sorted(os.listdir(FOLDER)))
+@pytest.mark.short
 def test_each_stored_format_is_restored(single, name):
     node = single.nodes[0]
     with tarfile.open(f"{FOLDER}/{name}") as archive:

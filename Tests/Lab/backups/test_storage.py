@@ -10,8 +10,6 @@ import tarfile
 import pytest
 from harness.storage_helper import Stick, StorageHelper
 
-pytestmark = pytest.mark.deploy
-
 NAME = "bramble-0a1b2c3d-000001-2027-01-05-9f3e.tar.age"
 
 
@@ -34,6 +32,7 @@ def archive(*entries: tuple[str, dict]) -> bytes:
     return result.getvalue()
 
 
+@pytest.mark.short
 def test_an_apps_state_is_copied_to_an_app_that_has_never_run(helper, tmp_path):
     assert helper.ask("state-sizes") == ("ok", b"")
     assert helper.ask("state-read shop")[0].startswith("missing ")

@@ -22,8 +22,6 @@ from harness.dashboard_uploads import make_folder
 from lab import Lab
 from node import Node
 
-pytestmark = pytest.mark.deploy
-
 
 @pytest.fixture
 def node(single):
@@ -36,6 +34,7 @@ def children(node: Node) -> str:
     return subprocess.run(["pgrep", "-P", str(node.pid)], capture_output=True, text=True, check=False).stdout
 
 
+@pytest.mark.short
 def test_a_release_that_is_removed_meanwhile_is_complete_in_the_backup(node, tmp_path):
     key = key_file(node, tmp_path)
     old = {"index.html": b"old", "a.bin": os.urandom(100_000)}

@@ -4,6 +4,7 @@ import json
 import sys
 import time
 
+import pytest
 from certificates import boulder
 from certificates.boulder import Boulder
 from harness import issuer as pebble
@@ -36,6 +37,7 @@ def report(node):
     return json.loads(command(node, "--json").stdout)
 
 
+@pytest.mark.short
 def test_a_challenge_is_posted_once_and_a_revoked_certificate_is_replaced(single):
     node = single.nodes[0]
     with Boulder(single, revoke_first=True) as issuer:

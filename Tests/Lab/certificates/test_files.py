@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 from harness.commands import shell
 
 MAKE = """
@@ -67,6 +68,7 @@ def use(lab, chain, key):
     return node
 
 
+@pytest.mark.short
 def test_every_form_gives_a_chain_that_clients_accept(single):
     made = shell(single, MAKE)
     assert made.returncode == 0, made.stderr

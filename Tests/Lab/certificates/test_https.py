@@ -11,6 +11,7 @@ from lab import FLOATING
 from namespace import socket_in
 
 
+@pytest.mark.short
 def test_whoever_trusts_one_node_trusts_all_before_and_after_a_takeover(formed):
     lab, leader = formed
     trusted = authority(lab, leader)

@@ -35,6 +35,7 @@ def visit(lab, context, node, session=None):
         return None
 
 
+@pytest.mark.short
 def test_a_session_resumes_on_the_other_nodes_even_after_its_own_is_gone(formed):
     lab, leader = formed
     contexts = [client(version) for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)]
@@ -56,6 +57,7 @@ def test_a_session_resumes_on_the_other_nodes_even_after_its_own_is_gone(formed)
     assert resumes_everywhere()
 
 
+@pytest.mark.short
 def test_a_large_file_is_sent_whole_on_a_connection_that_closes_after_it(single):
     content = large_file(single.nodes, 16 << 20)
     single.start()
@@ -73,6 +75,7 @@ def test_a_large_file_is_sent_whole_on_a_connection_that_closes_after_it(single)
 
 
 @pytest.mark.parametrize(("environment", "cipher"), [({}, "AES"), (WITHOUT_AES, "CHACHA20")], ids=["aes", "no aes"])
+@pytest.mark.short
 def test_the_cipher_suits_the_processor(single, environment, cipher):
     with open("/proc/cpuinfo", encoding="ascii") as file:
         if "pclmulqdq" not in file.read():

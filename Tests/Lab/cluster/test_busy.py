@@ -86,6 +86,7 @@ def test_a_thousand_slow_visitors_and_all_the_load_there_is_delay_no_advertiseme
 
 
 @pytest.mark.alone
+@pytest.mark.short
 def test_a_leader_with_more_requests_than_it_can_answer_at_once_keeps_the_address(single):
     start(single)
     load = in_background(single, "h2load", "-c", "300", "-m", "100", "-D", "600", f"https://{FLOATING}/")
@@ -126,6 +127,7 @@ class SlowDownloads:
 
 
 @pytest.mark.slow
+@pytest.mark.alone
 def test_nearly_ten_thousand_slow_downloads_delay_no_advertisement():
     # More would need more open files than containers usually allow: each has a connection and a file.
     most = 9_900

@@ -48,6 +48,7 @@ def has_button_thread(node: Node) -> bool:
 
 
 @pytest.mark.parametrize("is_member_first", [True, False])
+@pytest.mark.short
 def test_two_presses_admit_a_new_node(single, is_member_first):
     lab = single
     member, new = lab.nodes[0], lab.add_node(KEYLESS)

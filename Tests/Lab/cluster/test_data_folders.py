@@ -14,6 +14,7 @@ from lab import FLOATING
 
 
 @pytest.mark.parametrize("name", sorted(os.listdir(FOLDER)))
+@pytest.mark.promise(7)
 def test_everything_is_still_there(single, name):
     node = single.nodes[0]
     with tarfile.open(f"{FOLDER}/{name}") as archive:

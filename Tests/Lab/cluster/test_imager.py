@@ -32,6 +32,7 @@ def start_with(node: Node, files: dict[str, str]) -> None:
 
 
 @pytest.mark.parametrize("version", ["1.9", "2.0.11"])
+@pytest.mark.short
 def test_the_settings_are_taken_and_no_secret_stays_on_the_boot_partition(tmp_path: Path, version: str) -> None:
     written = written_by(version)
     card = Card(tmp_path, written)
@@ -53,7 +54,7 @@ def test_the_settings_are_taken_and_no_secret_stays_on_the_boot_partition(tmp_pa
     assert card.start() == "" and card.calls == 0 and card.files() == files
 
 
-@pytest.mark.update
+@pytest.mark.updates
 def test_a_power_cut_at_any_step_changes_nothing_about_the_result(tmp_path: Path) -> None:
     whole = Card(tmp_path / "whole", written_by("2.0.11"))
     whole.start()

@@ -22,7 +22,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.dashboard
 BLOG = "blog.example.org"
 
 
@@ -112,6 +111,7 @@ def test_a_client_that_mistypes_waits_and_the_owner_elsewhere_does_not(single):
     assert try_password(node, PASSWORD) == 200
 
 
+@pytest.mark.short
 def test_each_scope_has_its_rights_and_no_more(single):
     node = single.nodes[0]
     node.start()

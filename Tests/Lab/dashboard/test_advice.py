@@ -1,13 +1,10 @@
 """The buttons that advice names in place of `config confirm` and `pair join`, in Chromium."""
 
-import pytest
 from dashboard.nodes import Client
 from harness.dashboard import expect, open_dashboard
 from harness.pairing import KEYLESS, close, one_cluster, pairing
 from harness.private_pages import hash_of, protect
 from lab import Lab
-
-pytestmark = pytest.mark.dashboard
 
 
 def test_a_private_page_that_is_gone_from_the_file_is_confirmed(single):

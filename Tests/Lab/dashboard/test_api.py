@@ -21,8 +21,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
 from pc import Pc  # noqa: E402
 
-pytestmark = pytest.mark.dashboard
-
 PUBLIC = {("GET", "/api/openapi.json"), ("GET", "/api/setup"), ("POST", "/api/setup"), ("POST", "/api/session")}
 PUBLIC.add(("GET", "/api/backup/downloads/{id}/file"))
 # The scopes of tokens that a route with a scope refuses. The requests are about the main site, or about x.test.

@@ -12,8 +12,6 @@ from harness.programs import ask
 from harness.published_programs import RUN, cluster
 from harness.system_helper import Helper
 
-pytestmark = pytest.mark.dashboard
-
 
 @pytest.fixture
 def helpers(lab):

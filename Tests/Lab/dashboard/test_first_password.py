@@ -17,7 +17,6 @@ from harness.pairing import close, one_cluster, pairing
 from harness.releases import publish, write
 from node import Node
 
-pytestmark = pytest.mark.dashboard
 AN_HOUR = 3600
 
 
@@ -51,6 +50,7 @@ def test_the_window_opens_when_any_machine_boots_and_not_when_a_daemon_restarts(
         wait_verdict(second, "has password")
 
 
+@pytest.mark.short
 def test_one_of_several_browsers_wins_and_later_pis_join_its_cluster():
     with new_cluster(5) as lab:
         early, late = lab.nodes[:2], lab.nodes[2:]

@@ -12,8 +12,6 @@ from harness.outside_client import put_client_outside
 from lab import FLOATING, Lab
 from node import NoAnswer
 
-pytestmark = [pytest.mark.dashboard, pytest.mark.xdist_group("dashboard-guards")]
-
 GET = b"GET /api/openapi.json HTTP/1.1\r\nHost: n1\r\n"
 
 

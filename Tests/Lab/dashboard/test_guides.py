@@ -1,12 +1,9 @@
 """The page Alerts and the three guides, in Chromium."""
 
-import pytest
 from harness.alert_services import SECRET, stand_ins
 from harness.dashboard import Dashboard, expect, open_dashboard
 from harness.internet_servers import Pebble
 from harness.tunnels import SITE, Cloudflare, systemd, token
-
-pytestmark = pytest.mark.dashboard
 
 
 def expect_done(dashboard: Dashboard, *numbers: int) -> None:

@@ -1,10 +1,7 @@
 """A script on a published site gets nothing from the dashboard, even while the owner is signed in in that browser."""
 
-import pytest
 from harness.dashboard import PASSWORD, PORT, expect, open_dashboard
 from lab import FLOATING
-
-pytestmark = pytest.mark.dashboard
 
 # Runs in the site's page. Each entry of the result is what one attempt got.
 SCRIPT = """async ({dashboard, node, password, token}) => {

@@ -18,8 +18,6 @@ from harness.tunnels import token
 from lab import Lab
 from node import Node
 
-pytestmark = pytest.mark.dashboard
-
 
 def output(node: Node, *words: str, typed: str = "") -> str:
     """The output of a command that must succeed."""

@@ -8,8 +8,6 @@ from pathlib import Path
 import pytest
 from harness.dashboard import PORT, WEB
 
-pytestmark = pytest.mark.dashboard
-
 CSS_TOKEN = re.compile(r"""/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|(?:\\.|[^\s"'/\\])+|/""", re.DOTALL)
 ADVICE = "keep each template literal, string and trailing comment on one line"
 

@@ -13,8 +13,6 @@ from lab import Lab
 from node import BRAMBLE_OLD
 from terminal import Terminal
 
-pytestmark = pytest.mark.dashboard
-
 
 @pytest.mark.parametrize("is_shared", [True, False])
 def test_the_leader_restarts_without_a_failed_request_and_serves_again(is_shared):
@@ -34,6 +32,7 @@ def test_the_leader_restarts_without_a_failed_request_and_serves_again(is_shared
         assert lab.http("/.bramble/health", leader.address).status == 200
 
 
+@pytest.mark.short
 def test_each_action_through_the_api(lab):
     with with_helpers(lab) as helpers:
         leader = lab.wait_settled()

@@ -3,15 +3,12 @@
 import os
 import zipfile
 
-import pytest
 from dashboard.nodes import ESCAPED, HOSTILE, member, with_helpers
 from harness.dashboard import expect, open_dashboard
 from harness.pairing import KEYLESS, close, one_cluster, pairing
 from harness.programs import SETTINGS
 from lab import Lab
 from node import PROJECT
-
-pytestmark = pytest.mark.dashboard
 
 WELCOME_SITE = os.path.join(PROJECT, "overlays/rootfs/usr/share/bramble/site")
 

@@ -10,8 +10,6 @@ from harness.chromium import Chromium
 from harness.dashboard import PASSWORD, PORT, expect, open_dashboard, set_password
 from lab import FLOATING
 
-pytestmark = pytest.mark.dashboard
-
 # In the page: the times in ms at which an LED's animation switches it, and its period.
 SWITCHES = """led => {
     const {effect} = led.getAnimations()[0], {duration} = effect.getTiming();
@@ -32,7 +30,7 @@ def card(dashboard, node):
 
 @pytest.mark.short
 def test_the_embedded_pages_sign_in_and_show_the_node(single):
-    """Without Playwright, so that `make test` needn't install it."""
+    """In plain Chromium, without Playwright."""
     single.start()
     set_password(single.wait_formed())
     with Chromium(single.client, f"{single.directory}/browser", {"bramble.local": FLOATING}) as browser:

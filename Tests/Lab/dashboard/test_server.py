@@ -3,7 +3,6 @@
 import itertools
 import socket
 
-import pytest
 from harness.api_client import call, connect, stream
 from harness.cluster_settings import config, refusal, run, wait_warning, warnings, write_file
 from harness.dashboard import PORT, browser, expect, set_password
@@ -11,8 +10,6 @@ from harness.dashboard_access import sign_in
 from lab import FLOATING, Lab
 from namespace import socket_in
 from sample import SITE
-
-pytestmark = pytest.mark.dashboard
 
 
 def first(events, predicate):

@@ -3,14 +3,12 @@
 import subprocess
 from pathlib import Path
 
-import pytest
 from dashboard.settings_page import fill, submit, unplug_leader
 from harness.cluster_settings import PRIVATE, add_pages, config, get, history, statuses, values, wait_value
 from harness.dashboard import PASSWORD, PORT, expect, open_dashboard
 from harness.dashboard_access import role
 from harness.own_certificate import new_certificate, wait_served, wait_source
 
-pytestmark = pytest.mark.dashboard
 NEW_ADDRESS = "10.77.0.251"
 MARKUP = "<img src=x onerror=alert(1)>"
 # The next change of the settings is made, but its reply never reaches the page.

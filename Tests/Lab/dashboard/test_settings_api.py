@@ -10,7 +10,6 @@ from harness.dashboard import READ_ONLY_PASSWORD
 from harness.dashboard_access import edits
 from lab import FLOATING, Lab
 
-pytestmark = pytest.mark.dashboard
 SECRET = "hunter2-hunter2"
 APP = {"path": "/book", "port": 8000, "env": {"KEY": SECRET}}
 NEW_ADDRESS = "10.77.0.251"

@@ -1,6 +1,5 @@
 """The sections of Settings that need the Internet, in Chromium: DNS, ACME, the outside check, tunnels and homes."""
 
-import pytest
 from dashboard.nodes import Client
 from dashboard.settings_page import fill, submit, unplug_leader
 from harness.cluster_settings import get, values, wait_value
@@ -10,8 +9,6 @@ from harness.dns_providers import FakeProvider
 from harness.internet_servers import Pebble
 from harness.links import entries, wait_linked
 from harness.tunnels import SITE, Cloudflare, systemd, token, wait_connected
-
-pytestmark = pytest.mark.dashboard
 
 
 def test_a_name_gets_its_record_and_its_certificate_and_is_checked(internet):

@@ -2,10 +2,7 @@
 
 import re
 
-import pytest
 from harness.dashboard import PASSWORD, PORT, WEB, browser, expect, open_dashboard, set_password
-
-pytestmark = pytest.mark.dashboard
 
 PAGES = ["overview", "sites", "apps", "nodes", "events", "updates", "backups", "settings", "guides", "start"]
 # The pages that request data. All others get theirs from the stream.

@@ -6,13 +6,10 @@ import subprocess
 import tarfile
 from urllib.parse import quote
 
-import pytest
 from harness.cluster_settings import config
 from harness.dashboard import Dashboard, expect, open_dashboard
 from harness.dashboard_uploads import MARKUP, choose, confirm, drop, make_folder, unzipped, zipped
 from large_site import memory
-
-pytestmark = pytest.mark.dashboard
 
 # Around the sizes at which SHA-256 needs another block, and one that is hashed as a stream.
 SITE = {f"sizes/{size}.bin": os.urandom(size) for size in (0, 55, 56, 63, 64, 65, 119, 120, 3_000_001)} | {

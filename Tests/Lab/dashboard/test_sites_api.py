@@ -15,8 +15,6 @@ from harness.programs import ask
 from harness.published_programs import cluster, publish
 from namespace import socket_in
 
-pytestmark = pytest.mark.dashboard
-
 
 def listed(files: dict[str, bytes]) -> bytes:
     return "".join(f"{hashlib.sha256(content).hexdigest()}  ./{name}\n" for name, content in files.items()).encode()

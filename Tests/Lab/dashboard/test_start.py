@@ -9,9 +9,8 @@ from harness.dashboard import PASSWORD, browser, expect
 from harness.dashboard_access import new_cluster, power_on
 from harness.leases import lease
 
-pytestmark = pytest.mark.dashboard
 
-
+@pytest.mark.short
 def test_the_first_five_minutes(tmp_path):
     with new_cluster(3) as lab, Dnsmasq(lab):
         for node in lab.nodes:

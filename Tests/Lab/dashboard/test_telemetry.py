@@ -22,8 +22,6 @@ from lab import FLOATING, Lab
 from namespace import socket_in
 from node import BRAMBLE_OLD, Node
 
-pytestmark = pytest.mark.dashboard
-
 Report = dict[str, Any]
 
 

@@ -5,11 +5,8 @@ import subprocess
 import zipfile
 from pathlib import Path
 
-import pytest
 from harness.dashboard import WEB
 from harness.dashboard_uploads import zipped
-
-pytestmark = pytest.mark.dashboard
 
 FILES = {"index.html": "page " * 20, "grüße/a.txt": "stored", "empty": ""}
 SEED, ROUNDS = 1, 4000

@@ -15,9 +15,8 @@ from node import PROJECT
 sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.deploy
 
-
+@pytest.mark.short
 def test_only_a_token_for_the_app_publishes_its_program(single, program):
     with cluster(single) as node:
         folder = program("guestbook-folder")

@@ -13,8 +13,6 @@ from harness.programs import ask
 from harness.published_programs import cluster
 from lab import Lab
 
-pytestmark = pytest.mark.deploy
-
 
 @pytest.fixture
 def server(single: Lab) -> Iterator[Garage]:
@@ -110,6 +108,7 @@ def test_a_bucket_that_fails_half_way_leaves_the_site(single, server):
     wait_page(single, "two")
 
 
+@pytest.mark.short
 def test_a_bucket_can_hold_the_program_of_an_app(single, program):
     with garage(single) as server, cluster(single) as node:
         with os.scandir(program("one")) as entries:

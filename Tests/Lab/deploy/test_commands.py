@@ -14,8 +14,6 @@ from harness.garage import garage
 from lab import Lab, new_key
 from node import Node
 
-pytestmark = pytest.mark.deploy
-
 
 @pytest.fixture
 def node(single: Lab) -> Node:

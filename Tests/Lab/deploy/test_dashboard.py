@@ -14,8 +14,6 @@ from harness.gitea import Gitea
 from harness.programs import PROGRAM
 from harness.published_programs import RUN
 
-pytestmark = pytest.mark.dashboard
-
 BUILD = "echo building; mkdir public && cp *.html public"
 
 

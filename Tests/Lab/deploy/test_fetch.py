@@ -17,8 +17,6 @@ from harness.sandboxes import Sandboxes
 from lab import Lab
 from namespace import ip, socket_in, within
 
-pytestmark = pytest.mark.deploy
-
 # A second address of the lab's client.
 OTHER_HOST = "10.77.0.201"
 numbers = itertools.count()

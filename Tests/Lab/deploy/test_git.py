@@ -4,7 +4,6 @@ import contextlib
 import json
 import re
 
-import pytest
 from deploy.sources import source
 from harness.cluster_settings import config, history, warnings
 from harness.gitea import Gitea
@@ -12,8 +11,6 @@ from harness.hugo_site import HUGO_SITE, HUGO_THEME
 from harness.linked_sites import linked
 from harness.sandboxes import Sandboxes
 from lab import Lab
-
-pytestmark = pytest.mark.deploy
 
 
 @contextlib.contextmanager

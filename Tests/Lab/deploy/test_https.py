@@ -13,7 +13,6 @@ from harness.garage import BUCKET, KEY_ID, PROXY_PORT, S3_PORT, SECRET, garage
 from harness.gitea import HTTP_PORT, USER, Gitea
 from harness.hugo_site import HUGO_SITE, HUGO_THEME
 
-pytestmark = pytest.mark.deploy
 GIT, S3 = "git.example.org", "s3.example.org"
 
 

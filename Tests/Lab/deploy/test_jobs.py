@@ -3,15 +3,12 @@
 import contextlib
 from collections.abc import Iterator
 
-import pytest
 from deploy.bucket_sources import HOOK, MARKER, add_source, downloads, source, upload, webhook
 from deploy.webhook_samples import github
 from harness.garage import Garage, garage
 from harness.internet import Internet
 from harness.linked_sites import linked, page, wait_page
 from lab import Lab
-
-pytestmark = pytest.mark.deploy
 
 
 @contextlib.contextmanager

@@ -21,7 +21,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block
 
-pytestmark = pytest.mark.deploy
 ODD_NAMES = ["a b+ü.html", "100%.txt", "q?x=1&y#z.txt", "<&>\"'.txt", "back\\slash.txt", "日本語/😀.txt", "~*=;,@$.txt"]
 ODD_NAMES += ["e\u0301.txt", "\u00e9.txt", " spaces ", "%2F.txt", "/".join(["d" * 150] * 2) + ".txt"]
 
@@ -116,6 +115,7 @@ def test_objects_have_the_headers_that_the_server_sends(single, node, bucket):
     assert writes(bucket) == ["fonts/a.woff2"] and bucket.get("fonts/a.woff2").headers["cache-control"].endswith("=60")
 
 
+@pytest.mark.short
 def test_nothing_that_visitors_cannot_get_reaches_the_bucket_not_even_its_name(single, node, bucket):
     protect(node, "/hush")
     public = {"index.html": "home", "club.html": "club", "team/a.html": "team"}

@@ -17,8 +17,6 @@ from harness.garage import BUCKET, DROP, LOSE_ANSWER, PROXY_PORT, Garage, Reques
 from lab import Answer, Lab
 from node import PROJECT, Node
 
-pytestmark = pytest.mark.deploy
-
 
 @pytest.fixture
 def node(single: Lab) -> Node:
@@ -89,6 +87,7 @@ def test_a_bucket_that_goes_away_half_way_raises_an_alert_and_gets_the_rest_late
     assert "mirror" not in warnings(node) and "The mirror spare has release" in succeed(node, "events")
 
 
+@pytest.mark.short
 def test_each_refusal_says_what_to_do_and_one_bad_name_holds_nothing_back(node, bucket):
     long = "/".join(["d" * 200] * 4)
     publish(node, {"index.html": "home", "bad.txt": "bad", long: "long", "stuck.txt": "1", "gone.txt": "2"})

@@ -23,7 +23,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block
 
-pytestmark = pytest.mark.deploy
 EXAMPLE = "https://github.com/you/blog"
 # Several times the interval of `BUILD`.
 QUIET = 5
@@ -64,6 +63,7 @@ def files_of(node: Node) -> dict[Path, int]:
     return {path: path.stat().st_mtime_ns for path in Path(node.data_path).rglob("*") if path.is_file()}
 
 
+@pytest.mark.short
 def test_the_manuals_section_and_command_publish_hugo_sites_with_their_commits(three):
     cluster, gitea = three
     repository = gitea.repository("blog")

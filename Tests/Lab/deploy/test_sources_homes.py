@@ -1,13 +1,10 @@
 """Two linked homes follow one repository in a real Gitea."""
 
-import pytest
 from deploy.mirrors import add, wait_state
 from deploy.sources import BUILD, Builds, cluster_of
 from harness.alert_services import inline_table, stand_ins
 from harness.garage import error, garage
 from harness.gitea import Gitea
-
-pytestmark = pytest.mark.deploy
 
 
 def test_linked_homes_publish_a_commit_once_and_keep_a_rollback_when_the_other_home_takes_over(internet):

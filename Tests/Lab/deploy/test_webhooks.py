@@ -26,7 +26,6 @@ from node import PROJECT, Node
 sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.deploy
 CLIENT = "10.77.0.200"
 
 

@@ -18,8 +18,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.homes
-
 
 def linked(internet: Internet, settings: str, nodes: int = 1) -> tuple[Home, Home, Program]:
     """Two homes with these apps, and the only copy that runs: in the second one, behind CGNAT."""
@@ -117,6 +115,7 @@ def test_a_home_that_only_follows_can_be_a_backup_but_cannot_use_one(internet):
     assert ask(home)["app"] == "home" and "only follows" in backups(cloud)[0]["problem"]
 
 
+@pytest.mark.short
 def test_the_other_home_strips_the_path_and_checks_passwords_itself(internet):
     home, parents, _ = linked(internet, block("apps.md", 'backup = ["parents"]') + "strip = true\n")
     wait_answered(home)

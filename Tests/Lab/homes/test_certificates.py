@@ -3,7 +3,6 @@
 import shlex
 import sys
 
-import pytest
 from harness.dns_providers import FakeProvider
 from harness.internet import Internet
 from harness.internet_homes import BaseHome
@@ -17,7 +16,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.homes
 RECORD = f"_acme-challenge.{NAME}"
 
 

@@ -5,7 +5,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
 from harness.dns_providers import PYTHON
 from harness.programs import SETTINGS, Program
 from homes.manual_reader import Reader
@@ -14,8 +13,6 @@ from node import PROJECT
 sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
-
-pytestmark = pytest.mark.homes
 
 
 def test_the_commands_are_accepted_and_the_bucket_gets_only_public_pages(internet):

@@ -11,8 +11,6 @@ import pytest
 from harness.links import entries, refusal, sees, wait_linked
 from namespace import socket_in
 
-pytestmark = pytest.mark.homes
-
 
 def link_status(internet, home):
     return internet.visitor.get(f"https://{home.public_address}/.bramble/link", verify=False).status

@@ -14,7 +14,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.homes
 OTHER_BRAMBLE = "bramble=1 owner=00000000000000ff term=4 ttl=60 at=192.0.2.3 why=first"
 
 

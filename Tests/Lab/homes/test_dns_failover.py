@@ -28,8 +28,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.homes
-
 
 def wait_challenged(internet):
     internet.wait_until(lambda: "challenge" in owner_record(internet), "there is a challenge", PATIENCE)

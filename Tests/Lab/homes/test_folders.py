@@ -10,10 +10,9 @@ from harness.cluster_settings import get, status_at
 from harness.linked_sites import BLOG, page, tokens, wait_page
 from homes.data_folder import FOLDER, add_homes
 
-pytestmark = pytest.mark.homes
-
 
 @pytest.mark.parametrize("name", sorted(os.listdir(FOLDER)))
+@pytest.mark.short
 def test_the_link_comes_up_and_the_later_changes_win(internet, name):
     homes = home, parents = add_homes(internet)
     with tarfile.open(f"{FOLDER}/{name}") as archive:

@@ -9,7 +9,6 @@ from lab import FLOATING
 from namespace import socket_in
 from node import NoAnswer
 
-pytestmark = pytest.mark.homes
 ON = {"internet": {"forward_ports": True}}
 BOTH = {80: f"{FLOATING}:80", 443: f"{FLOATING}:443"}
 PROTOCOLS = pytest.mark.parametrize("protocol", ["UPnP", "NAT-PMP"])
@@ -43,7 +42,7 @@ def is_reached(internet, home):
         return False
 
 
-@pytest.mark.short
+@pytest.mark.promise(10)
 def test_nothing_is_sent_to_the_router_or_outside_until_a_setting_asks_for_it(internet):
     home = add_home(internet, "UPnP", ipv6=True)
     # The cluster's own broadcasts stay in the network. IPv6 neighbour discovery is ICMP.

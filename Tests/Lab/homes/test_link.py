@@ -7,7 +7,6 @@ import pytest
 from harness.links import connections, entries, sees, stored_files, wait_linked, wait_unlinked
 from namespace import ip
 
-pytestmark = pytest.mark.homes
 NAME = "home.example.org"
 NGINX = """daemon off; pid {place}/pid; error_log stderr; user root;
 events {{}}
@@ -72,6 +71,7 @@ def test_a_worker_that_was_unplugged_does_not_leave_the_link_reported_as_down(in
     internet.wait_until(lambda: home.json("events", "--kind", "home")["events"][0]["text"] == text, "the event is last")
 
 
+@pytest.mark.short
 def test_every_node_relays_to_the_worker_past_private_pages_apps_and_redirects_and_without_a_site(internet):
     settings = {"https": {"redirect": True}, "http": {"drain_timeout": "300s"}}
     home = internet.add_home("home", nodes=2, configuration=settings)

@@ -3,7 +3,6 @@
 import re
 import sys
 
-import pytest
 from harness import tunnels
 from harness.chromium import Chromium
 from homes.manual_reader import PATIENCE, Reader, has_carried, leader_dies, provider_at, site, wait_served
@@ -13,7 +12,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.homes
 NAME = "www.example.org"
 URL = f"https://{NAME}/"
 # As an origin group: the second origin only gets the requests that the first one fails.

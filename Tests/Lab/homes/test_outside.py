@@ -9,7 +9,6 @@ from harness.internet_lines import make_router, nft
 from harness.programs import SETTINGS, Program
 from lab import FLOATING
 
-pytestmark = pytest.mark.homes
 NAME = "www.example.org"
 ECHO_SERVER = os.path.join(os.path.dirname(__file__), "echo_server.py")
 

@@ -9,7 +9,6 @@ from harness.dns_failover import NAME, PATIENCE, at_fake, at_knot, points_to, se
 from harness.dns_providers import FakeProvider
 from homes.public_names import https, wait_valid
 
-pytestmark = pytest.mark.homes
 KINDS = ["cloudflare", "route53", "duckdns", "dyndns2"]
 
 

@@ -1,11 +1,8 @@
 """What a removed home stops doing, and a code that two homes use."""
 
-import pytest
 from harness import tunnels
 from harness.dns_failover import at_knot, points_to, two_homes, wait_points_to, warns
 from harness.links import entries, wait_linked
-
-pytestmark = pytest.mark.homes
 
 
 def test_a_removed_home_drops_the_tunnel_that_it_got_also_if_it_only_follows(internet):

@@ -4,8 +4,6 @@ import pytest
 from harness.internet_homes import BaseHome
 from harness.programs import SETTINGS, Program, well
 
-pytestmark = pytest.mark.homes
-
 
 def served_from(home: BaseHome, path: str, *options: str) -> list[str]:
     """All values of the header in a response over HTTPS."""

@@ -15,7 +15,6 @@ from harness.small_disks import start_on_small_disk
 from lab import new_key
 from node import Node
 
-pytestmark = pytest.mark.homes
 MB = 1 << 20
 
 
@@ -146,6 +145,7 @@ def test_settings_that_had_not_crossed_before_a_new_cluster_key_still_do(interne
     assert unshared in [release["release"] for release in releases(here)]
 
 
+@pytest.mark.short
 def test_a_joining_home_takes_the_site_from_the_inviters_folder_and_keeps_its_pages_private(internet):
     home, parents = internet.add_home("home"), internet.add_home("parents", cgnat=True)
     internet.start()

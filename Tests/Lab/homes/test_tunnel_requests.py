@@ -38,8 +38,6 @@ sys.path.append(os.path.join(PROJECT, "Tests", "Manual"))
 
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.homes
-
 STATUS = "/.bramble/api/status"
 FORGED = {
     "CF-Connecting-IP": "192.0.2.66",
@@ -236,6 +234,7 @@ def test_a_program_gets_its_token_and_restarts_with_a_backoff(internet, tmp_path
         home.wait_until(lambda: states(node) == {"n1": "port_in_use"}, "it doesn't start")
 
 
+@pytest.mark.short
 def test_bad_input_changes_nothing(internet, tmp_path):
     cloudflare, home = Cloudflare(internet), internet.add_home("home")
     internet.start()

@@ -35,8 +35,6 @@ sys.path.append(os.path.join(PROJECT, "Tests", "Manual"))
 
 from blocks import block  # noqa: E402
 
-pytestmark = pytest.mark.homes
-
 
 @pytest.fixture
 def three(internet):

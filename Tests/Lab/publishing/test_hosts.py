@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 
+import pytest
 from harness.uploads import curl, new_token
 from lab import Lab
 from node import NoAnswer, Node, toml
@@ -39,6 +40,7 @@ def seen(lab: Lab, host: str | None = None) -> set[str]:
     return {page(lab, node, host) for node in lab.nodes}
 
 
+@pytest.mark.short
 def test_a_host_has_a_site_of_its_own(formed):
     lab, leader = formed
     run(leader, "publish", folder(lab, "main", "main"))

@@ -2,12 +2,14 @@
 
 import os
 
+import pytest
 from harness.commands import shell
 from harness.releases import page
 from harness.small_disks import on_a_disk_of
 from harness.uploads import curl, new_token
 
 
+@pytest.mark.short
 def test_the_answer_is_507(single):
     node = single.nodes[0]
     node.start(through=on_a_disk_of(node, "40m"))

@@ -56,6 +56,7 @@ def outside(single):
     return single, node, new_token(node)
 
 
+@pytest.mark.short
 def test_a_token_is_good_from_anywhere_over_https_and_only_at_home_over_http(outside):
     lab, node, token = outside
     pack(lab, "from outside")

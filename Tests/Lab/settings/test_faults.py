@@ -70,6 +70,7 @@ def test_a_port_that_is_taken_on_one_node_is_refused_and_an_address_that_nobody_
         wait_well(lab)
 
 
+@pytest.mark.promise(8)
 def test_changes_on_both_sides_of_a_split_survive():
     with cluster() as lab:
         first, second, alone = lab.nodes
@@ -90,6 +91,7 @@ def test_changes_on_both_sides_of_a_split_survive():
             assert "31s" in said and "32s" in said, said
 
 
+@pytest.mark.promise(8)
 def test_a_node_that_cannot_store_a_change_neither_answers_nor_leads():
     with cluster() as lab:
         behind = wait_shared(lab)

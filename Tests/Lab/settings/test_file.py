@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from harness.cluster_settings import (
     cluster,
     config,
@@ -29,6 +30,7 @@ from lab import FLOATING
 LISTINGS = {"listings": True}
 
 
+@pytest.mark.short
 def test_an_edit_goes_to_all_nodes_and_a_removed_line_goes_back_to_the_default():
     with cluster() as lab:
         first, second, third = lab.nodes

@@ -52,6 +52,7 @@ def test_a_blank_node_that_is_admitted_takes_over_at_the_fixed_address():
         wait_well(lab)
 
 
+@pytest.mark.promise(11)
 def test_private_pages_stay_private_when_each_node_is_wiped_in_turn():
     with cluster(protection()) as lab:
         for node in lab.nodes:

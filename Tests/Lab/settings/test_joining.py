@@ -1,5 +1,6 @@
 """Whoever joins takes the cluster's settings. Its own go to the history."""
 
+import pytest
 from harness.cluster_settings import (
     SHARED,
     add_pages,
@@ -21,6 +22,7 @@ from lab import FLOATING, Lab
 OTHER = {"addresses": ["10.77.0.251"], "router_id": 61}
 
 
+@pytest.mark.short
 def test_a_node_that_is_admitted_takes_the_settings_and_admit_warns_of_its_private_page():
     with cluster(protection(), nodes=2) as lab:
         member = lab.nodes[0]

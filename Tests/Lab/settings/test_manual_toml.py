@@ -31,6 +31,7 @@ def complaints(text: str, folder: Path) -> list[str]:
 
 @pytest.mark.parametrize("before", ["", SHIPPED], ids=["alone", "appended"])
 @pytest.mark.parametrize("snippet", [each for each in BLOCKS if each.language == "toml"], ids=str)
+@pytest.mark.short
 def test_a_toml_block_is_accepted(snippet, before, tmp_path):
     found = complaints(before + snippet.text, tmp_path)
     assert not found, "\n".join(found)

@@ -278,7 +278,7 @@ NODE_CASES = {
     "log.level": Case("warning", effects.logs_no_reload),
 }
 CASES = CLUSTER_CASES | NODE_CASES
-# These run in `make test`, too.
+# The others are marked slow.
 QUICK = ("floating.addresses", "floating.router_id", "https.port", "protect", "app", "http.addresses")
 
 
@@ -296,6 +296,7 @@ def shipped_settings() -> set[str]:
     return found
 
 
+@pytest.mark.short
 def test_every_setting_has_a_case():
     with cluster(nodes=1) as lab:
         rows = request(lab.nodes[0], "show", defaults=True)["settings"]["settings"]

@@ -25,6 +25,7 @@ def shared():
         yield lab, wait_shared(lab), content
 
 
+@pytest.mark.short
 def test_all_nodes_answer_and_one_has_the_address(shared):
     lab, leader, _ = shared
     assert lab.holders() == [leader]
@@ -57,6 +58,7 @@ def test_it_works_for_ipv6():
 
 
 @pytest.mark.parametrize("how", ["kill", "cut off"])
+@pytest.mark.promise(6)
 def test_what_others_send_goes_on_when_the_holder_dies(shared, how):
     lab, leader, content = shared
     downloads = downloads_from_all(lab)
@@ -152,6 +154,7 @@ def test_one_after_the_other_is_restarted_under_load_and_no_request_fails(shared
     assert answers.failures == {}, f"{answers.failures}\n{lab.describe()}"
 
 
+@pytest.mark.promise(6)
 def test_a_node_that_joins_or_is_drained_breaks_no_connection():
     with Lab(3, SHARED) as lab:
         content = large_file(lab.nodes)

@@ -5,6 +5,7 @@ import signal
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
 from harness.commands import command
 from harness.downloads import Download, downloads_from_all, large_file
 from harness.floating import active, rules
@@ -59,6 +60,7 @@ def start_download(lab: Lab) -> Download:
     return lab.wait_until(attempt, "the site is served")
 
 
+@pytest.mark.short
 def test_a_holder_keeps_its_connections_before_the_others_have_it_in_their_rules():
     """In a rolling restart, a node can get the address right after its start."""
     with Lab(2, SHARED) as lab:
@@ -78,6 +80,7 @@ def test_a_holder_keeps_its_connections_before_the_others_have_it_in_their_rules
             assert all(download.finish() == content for download in downloads), lab.describe()
 
 
+@pytest.mark.short
 def test_a_new_holder_passes_on_the_connections_of_a_node_that_its_rules_lack():
     with Lab(2, SHARED) as lab:
         first, second = lab.nodes
@@ -96,6 +99,7 @@ def test_a_new_holder_passes_on_the_connections_of_a_node_that_its_rules_lack():
             assert all(download.finish() == content for download in downloads), lab.describe()
 
 
+@pytest.mark.short
 def test_a_new_holder_stops_using_the_former_one_when_its_rules_are_complete():
     """The former holder has exited by then. The download times out before the handover would end by itself."""
     with Lab(1, SHARED) as lab:

@@ -79,6 +79,7 @@ def test_a_client_that_only_listens_is_reset_and_the_others_are_not(role, addres
 
 
 @pytest.mark.alone
+@pytest.mark.short
 def test_with_default_settings_only_the_lost_nodes_visitors_are_reset():
     with Lab(3) as lab, contextlib.ExitStack() as stack:
         lab.start()
@@ -117,6 +118,7 @@ def test_a_node_that_was_cut_off_resets_nobody_when_it_returns():
         assert lab.wait_settled() is not victim
 
 
+@pytest.mark.short
 def test_a_stream_of_an_app_is_reset():
     with Lab(3, SHARED) as lab, running(lab):
         victim = lab.backups(wait_shared(lab))[0]

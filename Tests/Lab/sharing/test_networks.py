@@ -40,6 +40,7 @@ def tunnelled(lab) -> str:
 
 
 @pytest.mark.parametrize(("address", "visitor"), [(FLOATING, "10.9.9.2"), (FLOATING6, "fd99::2")])
+@pytest.mark.short
 def test_word_that_a_packet_is_too_big_reaches_the_node_that_sent_it(address, visitor):
     with Lab(3, with_addresses(address)) as lab:
         content, inner, senders = large_file(lab.nodes), tunnelled(lab), set()
@@ -59,6 +60,7 @@ def test_word_that_a_packet_is_too_big_reaches_the_node_that_sent_it(address, vi
 
 
 @pytest.mark.parametrize("obstacle", ["switch", "firewall"])
+@pytest.mark.short
 def test_a_node_that_is_kept_from_answering_says_so_and_gets_no_visitors(obstacle):
     with Lab(3, SHARED) as lab:
         lab.start()
@@ -79,6 +81,7 @@ def test_a_node_that_is_kept_from_answering_says_so_and_gets_no_visitors(obstacl
         wait_answering(lab, lab.nodes)
 
 
+@pytest.mark.short
 def test_rules_that_another_program_removes_come_back():
     with Lab(3, SHARED) as lab:
         lab.start()

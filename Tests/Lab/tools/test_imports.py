@@ -22,12 +22,14 @@ def imports_under(folder: Path) -> list[tuple[Path, list[str]]]:
     return [(path, parts) for path in folder.rglob("*.py") for parts in imports(path.read_text(encoding="utf-8"))]
 
 
+@pytest.mark.short
 def test_no_file_imports_a_test_file():
     tests = {path.stem for path in [*LAB.parent.rglob("test_*.py"), *LAB.glob("mixed/mixed_*.py")]}
     wrong = [f"{path}: {'.'.join(parts)}" for path, parts in imports_under(LAB.parent) if tests.intersection(parts)]
     assert not wrong, "move what is shared into a helper module"
 
 
+@pytest.mark.short
 def test_the_harness_imports_no_feature():
     # bench has the load generators, which tests use too.
     features = {path.parent.name for path in LAB.glob("*/__init__.py")} - {"harness", "bench"}

@@ -3,6 +3,7 @@
 import subprocess
 import sys
 
+import pytest
 from harness.features import LAB
 
 CONFTEST = f"""
@@ -29,6 +30,7 @@ def test_fails_afterwards(bad_teardown): pass
 """
 
 
+@pytest.mark.short
 def test_a_resumed_run_leaves_out_only_what_has_passed(tmp_path):
     def run(*options):
         command = [sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", *options]

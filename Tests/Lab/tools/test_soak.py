@@ -17,6 +17,7 @@ def test_two_rounds_have_no_problem():
     "name, per_round",
     [("memory", 0.1), ("anonymous", 0.05), ("descriptors", 0.25), ("threads", 0.1), ("data", 0.02), ("files", 0.25)],
 )
+@pytest.mark.short
 def test_a_slow_leak_is_found(name, per_round):
     samples = [BASE._replace(**{name: getattr(BASE, name) + per_round * index}) for index in range(120)]
     assert [line.split()[0] for line in growth(samples)] == [name]

@@ -26,7 +26,6 @@ from updates.server import (
     wait_stored,
 )
 
-pytestmark = pytest.mark.update
 MB = 1 << 20
 
 

@@ -10,8 +10,6 @@ from lab import Lab
 from updates.card import cards
 from updates.cluster import order, phases, start, update, wait_state
 
-pytestmark = pytest.mark.update
-
 
 def test_no_node_switches_off_while_one_installs():
     with Lab(3, SHARED) as lab, cards(lab) as all_cards, contextlib.ExitStack() as stack:
@@ -41,6 +39,7 @@ def test_no_node_switches_off_while_one_installs():
         lab.wait_until(lambda: helpers[idle].commands == ["poweroff"], "it switches off")
 
 
+@pytest.mark.short
 def test_a_restart_says_that_it_interrupts_the_update():
     with Lab(2, SHARED) as lab, cards(lab) as all_cards, contextlib.ExitStack() as stack:
         for card in all_cards:

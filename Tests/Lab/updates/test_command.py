@@ -16,8 +16,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
 from pc import Pc  # noqa: E402
 
-pytestmark = pytest.mark.update
-
 QUESTION = "Continue anyway?"
 
 

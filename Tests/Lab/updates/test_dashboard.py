@@ -3,14 +3,11 @@
 import re
 from pathlib import Path
 
-import pytest
 from harness.dashboard import Dashboard, expect, open_dashboard
 from harness.dashboard_uploads import drop
 from updates.card import bundle, cards, write_bundle
 from updates.cluster import ONE_NODE, cluster, start
 from updates.server import release_server
-
-pytestmark = pytest.mark.update
 
 
 def wait_for(dashboard: Dashboard, verdict: str) -> None:

@@ -14,7 +14,6 @@ from node import Node
 from updates.card import Card, System
 from updates.cluster import ONE_NODE, cluster, order, status, update, visitor, wait_phase, wait_state, wait_trial
 
-pytestmark = pytest.mark.update
 BLOG = "blog.example.org"
 
 

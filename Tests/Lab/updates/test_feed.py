@@ -21,7 +21,6 @@ from updates.server import (
     wait_stored,
 )
 
-pytestmark = pytest.mark.update
 # Several times the interval at which the worker looks whether something is due.
 QUIET = 6
 
@@ -63,6 +62,7 @@ def install_at_any_time(node: Node, server: ReleaseServer) -> None:
         config(node, "set", f"update.{key}", value)
 
 
+@pytest.mark.short
 def test_one_node_looks_and_tells_the_owner_who_installs_with_one_command(lab):
     content = bundle("2.0")
     with cards(lab), release_server(lab) as server, stand_ins(lab.client) as services:

@@ -9,8 +9,6 @@ from harness.links import wait_linked
 from updates.card import Card
 from updates.cluster import ONE_NODE, order, status, update, wait_known, wait_state
 
-pytestmark = pytest.mark.update
-
 
 @contextlib.contextmanager
 def linked_cards(internet: Internet, *names: str, hub_has_card: bool = True) -> Iterator[list[Card]]:

@@ -28,8 +28,6 @@ from updates.cluster import (
 )
 from updates.faults import NETWORK_DELAY
 
-pytestmark = pytest.mark.update
-
 
 def test_three_nodes_update_one_after_the_other_and_no_request_fails():
     with cluster(sections=SETTINGS) as (lab, all_cards), contextlib.ExitStack() as stack:
@@ -107,6 +105,7 @@ def test_a_node_on_trial_takes_no_visitors_and_no_address_while_its_network_is_l
         wait_phase(card, "trial")
 
 
+@pytest.mark.short
 def test_cancel_sends_the_node_on_trial_back_and_blocks_nothing():
     with cluster() as (lab, all_cards), visitor(lab):
         order(lab.nodes[0], "2.0")

@@ -3,7 +3,10 @@
 import json
 import os
 
+import pytest
 
+
+@pytest.mark.short
 def test_requests_are_in_a_file_also_after_it_was_moved_away(single):
     node = single.nodes[0]
     path = os.path.join(node.directory, "access.log")

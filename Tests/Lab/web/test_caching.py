@@ -37,6 +37,7 @@ class Cache:
         return answer
 
 
+@pytest.mark.short
 def test_a_cache_before_all_nodes_never_has_an_old_or_a_strange_answer(formed):
     lab, leader = formed
     made = random.Random(1)

@@ -100,6 +100,7 @@ def served():
 
 
 @pytest.mark.parametrize("way", ["HTTP/1.1", "HTTPS", "HTTP/2"])
+@pytest.mark.short
 def test_each_request_is_answered_as_the_standards_say(served, way):
     wrong = []
     for case in CASES:

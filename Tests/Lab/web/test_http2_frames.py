@@ -143,6 +143,7 @@ def test_headers_are_remembered_for_the_client(served):
             assert (connection.answer(stream)[1] == LARGE) == (path == "/large.bin")
 
 
+@pytest.mark.short
 def test_a_strict_client_gets_many_files_at_once(served):
     client = H2Connection(H2Configuration(client_side=True))
     client.initiate_connection()

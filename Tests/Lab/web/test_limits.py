@@ -31,6 +31,7 @@ def descriptor_limit(node, limit: int):
             pytest.skip("libdispatch has trapped for lack of a descriptor")
 
 
+@pytest.mark.short
 def test_the_settings_limit_connections_and_their_time(single):
     node = single.nodes[0]
     node.configuration["http"] = {

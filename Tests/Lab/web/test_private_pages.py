@@ -3,6 +3,7 @@
 import os
 import subprocess
 
+import pytest
 from harness.private_pages import hash_of, protect
 from lab import Lab
 from node import Node, toml
@@ -26,6 +27,7 @@ def status(lab: Lab, node: Node, path: str, *arguments: str) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
 
+@pytest.mark.promise(8)
 def test_private_pages_follow_the_settings_and_no_mistake_opens_them(single):
     node = single.nodes[0]
     os.makedirs(os.path.join(node.site_path, "team"))

@@ -1,11 +1,13 @@
 """A page on the Internet can point its own name at a node. It must not get the status that way."""
 
+import pytest
 from lab import FLOATING, Lab
 
 STATUS = "/.bramble/api/status"
 PROMETHEUS = {"Accept": "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"}
 
 
+@pytest.mark.short
 def test_the_status_is_only_shown_under_names_that_strangers_cannot_have():
     with Lab(1, {"http": {"status_names": ["pi.example.org"]}}) as lab:
         lab.start()

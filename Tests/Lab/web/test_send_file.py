@@ -13,6 +13,7 @@ SIZES = {"cached": 200_000, "small": 100, "on-disk": 700_000, "large": 2_200_000
 
 
 @pytest.mark.parametrize("pipelined", [1, 32], ids=["in turn", "to a full socket"])
+@pytest.mark.short
 def test_files_arrive_whole(single, pipelined):
     node = single.nodes[0]
     contents = {name: os.urandom(size) for name, size in SIZES.items()}

@@ -6,6 +6,7 @@ import os
 import signal
 import subprocess
 
+import pytest
 from namespace import within
 
 
@@ -52,6 +53,7 @@ def write(node, path: str, text: str) -> None:
         file.write(text)
 
 
+@pytest.mark.short
 def test_a_folder_is_served_by_its_rules_and_changes_at_once(single):
     node = single.nodes[0]
     long = "<p>a page</p>\n" * 200

@@ -4,6 +4,7 @@ import os
 import socket
 import time
 
+import pytest
 from harness.uploads import curl, new_token
 from lab import Lab
 from namespace import socket_in
@@ -25,6 +26,7 @@ def connect(lab: Lab) -> socket.socket:
     return client
 
 
+@pytest.mark.short
 def test_the_settings_hold():
     with Lab(1) as lab:
         node = lab.nodes[0]

@@ -3,6 +3,7 @@
 import json
 import subprocess
 
+import pytest
 from lab import Lab
 from node import Node
 
@@ -61,6 +62,7 @@ def metrics(lab: Lab, node: Node) -> dict[str, float]:
     }
 
 
+@pytest.mark.short
 def test_metrics_tell_protocols_codes_and_times(single):
     node = single.nodes[0]
     node.start()
