@@ -17,7 +17,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
             PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$(abspath Tests/Lab)"
 SOURCES  := Package.swift Sources Tests
 
-.PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures unit scenarios simulate simulate-failover simulate-update fuzz \
+.PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures unit scenarios simulate simulate-failover simulate-update fuzz \
         lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
@@ -33,6 +33,12 @@ setup-run:
 
 setup-lab: setup
 	@.ci/setup lab
+
+# As the user, or the tests would install them as root. Status 3: there is no micromamba.
+setup-tools: setup-lab
+	@mkdir -p .build/test
+	@.ci/setup-providers
+	@.ci/setup-tools browser schemathesis garage gitea ntfy || [ $$? = 3 ]
 
 setup-bench: setup-lab
 	@.ci/setup bench
@@ -156,13 +162,16 @@ OLD_PROGRAMS := $(or $(OLD),$(foreach commit,3ce8ddad $(OLD_COMMIT),.build/$(com
 	cp --parents .ci/build Package.resolved .build/$*
 	cd .build/$* && $(BUILD) --product bramble
 
-test-mixed: setup-lab program $(OLD_PROGRAMS) ## clusters of this version and earlier ones (OLD=file: that program)
-	@OLD_PROGRAMS="$(OLD_PROGRAMS)" Tests/run mixed
+# Suites have no terminal for sudo's prompt, so their runner is root already.
+RECORDED = $(LAB) PATH="$$PATH" OLD_PROGRAMS="$(OLD_PROGRAMS)" FEATURE="$(FEATURE)" RESUME="$(RESUME)" ARGS="$$ARGS"
+
+test-mixed: setup-tools program $(OLD_PROGRAMS) ## clusters of this version and earlier ones (OLD=file: that program)
+	@exec $(RECORDED) Tests/run mixed
 
 MIXED = $(filter mixed,$(or $(FEATURE),mixed))
 
-test-all: setup-lab $(if $(BRAMBLE),program,release) $(if $(MIXED),$(OLD_PROGRAMS)) ## the whole lab and the mixed versions, on the release build (FEATURE=homes: only that; RESUME=1: what hasn't passed yet)
-	@BRAMBLE="$(or $(BRAMBLE),$(RELEASE))" OLD_PROGRAMS="$(OLD_PROGRAMS)" Tests/run all all-slow all-alone $(MIXED)
+test-all: setup-tools $(if $(BRAMBLE),program,release) $(if $(MIXED),$(OLD_PROGRAMS)) ## the whole lab and the mixed versions, on the release build (FEATURE=homes: only that; RESUME=1: what hasn't passed yet)
+	@exec $(RECORDED) BRAMBLE="$(or $(BRAMBLE),$(RELEASE))" Tests/run all all-slow all-alone $(MIXED)
 
 # The processor of the nodes that are built for.
 ARCH     ?= arm64

@@ -3,6 +3,7 @@
 import fcntl
 import functools
 import os
+import re
 import shutil
 import sys
 from pathlib import Path
@@ -112,3 +113,21 @@ def usual_folder():
     with open(__file__, "rb") as turn:
         fcntl.flock(turn, fcntl.LOCK_EX)
         yield None if os.environ[HAD_USUAL_FOLDER] else USUAL_FOLDER
+
+
+@pytest.fixture(scope="session")
+def has_cluster_settings():
+    """Whether the earlier program has them."""
+    if not BRAMBLE_OLD:
+        pytest.skip("BRAMBLE_OLD names no earlier program")
+    with Lab(1) as lab:
+        (node,) = lab.nodes
+        node.program = BRAMBLE_OLD
+        return bool(re.search(r"^  config\b", node.run_command("--help").stdout, re.MULTILINE))
+
+
+@pytest.fixture
+def before_cluster_settings(has_cluster_settings):
+    """For tests of a version without cluster settings, and so without dashboard, sources and backups."""
+    if has_cluster_settings:
+        pytest.skip("needs a version from before cluster settings")

@@ -28,7 +28,7 @@ from blocks import block  # noqa: E402
 
 @pytest.mark.parametrize(
     ("program", "place"),
-    [(BRAMBLE_OLD, CARD), (BRAMBLE_OLD, PACKAGE), (BRAMBLE, CARD)],
+    [*(pytest.param(BRAMBLE_OLD, place, marks=pytest.mark.mixed) for place in (CARD, PACKAGE)), (BRAMBLE, CARD)],
     ids=["old-card", "old-package", "today"],
 )
 def test_the_manuals_commands_move_a_single_pi(single, program, place):

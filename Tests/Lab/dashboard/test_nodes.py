@@ -136,7 +136,8 @@ def test_at_a_terminal_the_last_node_asks_first(single):
         assert helpers[node].commands == ["poweroff"]
 
 
-@pytest.mark.skipif(not BRAMBLE_OLD, reason="BRAMBLE_OLD names no earlier version")
+@pytest.mark.mixed
+@pytest.mark.usefixtures("before_cluster_settings")
 def test_an_older_node_is_named_as_such():
     with Lab(2) as lab:
         new, old = lab.nodes

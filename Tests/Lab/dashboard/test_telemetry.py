@@ -314,7 +314,8 @@ def test_the_api_checks_its_parameters_and_keeps_sign_ins_from_readers(single):
         assert as_reader("event")["kind"] == "drain"
 
 
-@pytest.mark.skipif(not BRAMBLE_OLD, reason="BRAMBLE_OLD names no earlier version")
+@pytest.mark.mixed
+@pytest.mark.usefixtures("before_cluster_settings")
 def test_an_older_node_is_listed_without_readings_and_stays_well(lab):
     pi, old, other = lab.nodes
     hardware, old.program = Hardware(pi), BRAMBLE_OLD

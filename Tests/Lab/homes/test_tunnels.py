@@ -113,7 +113,8 @@ def test_a_node_that_cannot_serve_has_no_connector(internet, three):
     home.wait_until(lambda: not processes(node), "a running connector ends when its node becomes unhealthy")
 
 
-@pytest.mark.skipif(not BRAMBLE_OLD, reason="needs BRAMBLE_OLD")
+@pytest.mark.mixed
+@pytest.mark.usefixtures("before_cluster_settings")
 def test_an_older_node_runs_no_connector_and_serves_no_program(internet):
     Cloudflare(internet)
     home = internet.add_home("home", 2)
