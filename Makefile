@@ -62,7 +62,7 @@ setup-system: setup-lab setup-deb
 	@.ci/setup system
 
 setup-here: setup-lab
-	@.ci/setup lint deb system dist dist-test
+	@.ci/setup unit lint deb system dist dist-test
 
 build: setup ## build for debugging
 	@$(BUILD)
@@ -85,10 +85,10 @@ run: setup-run program ## three nodes in a lab, the page and the dashboard on 12
 smoke: setup-run program ## the same without a terminal: kill the leader, measure the outage
 	@exec $(LAB) $(PYTHON) Tests/Lab/smoke.py
 
-test: setup-here ## lint, unit tests, simulations, and the short lab tests of every feature (SUITES="unit lab lab-alone": only these)
+test: setup-here ## lint, unit tests, simulations, and the short lab tests of every feature (SUITES="build unit lab": only these)
 	@SWIFT="$(SWIFT)" Tests/run $(SUITES)
 
-pictures: setup-lab ## the pictures in the README, of `make run`, its page and the dashboard; 15 minutes
+pictures: setup-lab program ## the pictures in the README, of `make run`, its page and the dashboard; 15 minutes
 	@.ci/setup pictures
 	@.ci/setup-tools browser
 	@$(PYTHON) -B Tests/Manual/pictures.py
@@ -100,6 +100,7 @@ PARTS       = $(sort $(patsubst Tests/%Tests,%,$(wildcard Tests/*Tests)) Conform
 
 unit: setup ## the unit tests and the simulation (PART=Wire: builds and runs only those; ONLY=name: some of the tests)
 	$(if $(filter-out $(PARTS),$(PART))$(word 2,$(PART)),$(error PART must be one of: $(PARTS)))
+	@.ci/setup unit
 	@$(call build-tests,$(if $(PART),$(notdir $(wildcard Tests/$(PART)Tests Tests/$(PART)))))
 	@$(if $(PART)$(ONLY),$(UNIT) $(if $(ONLY),--filter '$(ONLY)'),Tests/run unit all-scenarios)
 
