@@ -42,6 +42,8 @@ class Again:
                 break
             self._told.append(f"{item.nodeid} ({failed[0].when}), for a processor was away for {away:.0f} ms:\n"
                               f"{failed[0].longreprtext[-TAIL:]}")
+            # A module-scoped fixture would keep its cluster, or its exception.
+            item.session._setupstate.teardown_exact(None)
             item._initrequest()
         if attempt and all(report.passed for report in reports):
             self._told.append(RETRIED + item.nodeid)

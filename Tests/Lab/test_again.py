@@ -26,13 +26,17 @@ TESTS = """
 import pytest
 tries = []
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def tried():
     tries.append(1)
     yield len(tries)
 
 def test_one(tried):
     assert tried >= {needed}, "too early"
+
+@pytest.mark.skip
+def test_that_keeps_the_module_set_up():
+    pass
 """
 
 
