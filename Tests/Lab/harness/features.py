@@ -18,6 +18,8 @@ TOP_LEVEL = {
     "tools": "again bench bench_curves bench_membership leftovers run",
     "web": "outsiders",
 }
+# `-m update` and `-m deploy` also select these features.
+ALIASES = {"updates": "update", "backups": "deploy"}
 # Chromium needs about a core, so at most this many dashboards are open at once.
 BROWSERS = 2
 
@@ -48,7 +50,7 @@ def interleaved(items: list[pytest.Item]) -> list[pytest.Item]:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    for feature in FEATURES:
+    for feature in sorted({*FEATURES, *ALIASES.values()}):
         config.addinivalue_line("markers", f"{feature}: the tests of this feature")
     if unknown := set(config.getoption("feature").split()) - set(FEATURES):
         raise pytest.UsageError(f"there is no feature {', '.join(unknown)}. There are: {', '.join(FEATURES)}")
@@ -63,6 +65,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         browser = f"browser{next(browsers)}" if "open_dashboard(" in path.read_text(encoding="utf-8") else None
         for item in tests:
             item.add_marker(feature_of(path))
+            for feature, alias in ALIASES.items():
+                if item.get_closest_marker(feature):
+                    item.add_marker(alias)
             if item.get_closest_marker("promise"):
                 item.add_marker("short")
             group = browser or (f"{path.parent.name}.{path.stem}" if shares_a_fixture(item) else None)
