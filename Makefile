@@ -152,16 +152,18 @@ test-soak: setup-lab $(if $(BRAMBLE),,release) ## everything at once for two hou
 	@.ci/setup-tools browser
 	@exec $(BENCH) -m tools.soak $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(SEED),--seed $(SEED))
 
-# The earlier versions that today's must work with. Each is built once, with today's flags and versions of the packages.
+# The earlier versions that today's must work with. Each is built once, without optimization and with today's packages.
+# They take turns in one folder, so the packages are compiled once.
 OLD_COMMIT   := 9aff1511
-OLD_PROGRAMS := $(or $(OLD),$(foreach commit,3ce8ddad $(OLD_COMMIT),.build/$(commit)/$(DEBUG)))
+OLD_PROGRAMS := $(or $(OLD),$(foreach commit,3ce8ddad $(OLD_COMMIT),.build/old/$(commit)/bramble))
+OLD_SOURCES  := .build/old/sources
 
-.build/%/$(DEBUG): | setup
-	mkdir -p .build/$*
-	git archive $* | tar -x -C .build/$*
+.build/old/%/bramble: | setup
 	$(SWIFT) package resolve
-	cp --parents .ci/build Package.resolved .build/$*
-	cd .build/$* && $(BUILD) --product bramble
+	mkdir -p $(OLD_SOURCES) $(@D)
+	flock $(OLD_SOURCES) sh -ec 'rm -rf $(OLD_SOURCES)/*; git archive $* | tar -x -C $(OLD_SOURCES); \
+	    cp --parents .ci/build Package.resolved $(OLD_SOURCES); \
+	    (cd $(OLD_SOURCES) && $(BUILD) --product bramble -Xswiftc -Onone); mv $(OLD_SOURCES)/$(DEBUG) $@'
 
 # Suites have no terminal for sudo's prompt, so their runner is root already.
 RECORDED = $(LAB) PATH="$$PATH" OLD_PROGRAMS="$(OLD_PROGRAMS)" FEATURE="$(FEATURE)" RESUME="$(RESUME)" ARGS="$$ARGS"
