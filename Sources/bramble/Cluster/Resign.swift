@@ -28,6 +28,10 @@ struct Resign: ParsableCommand {
 
     @OptionGroup var options: DaemonOptions
 
+    /// By then the daemon has abandoned a handover that no node accepted. A node that has just started serves the site
+    /// before it accepts one, so the request is repeated, with exponential backoff.
+    private static let firstRetry: Duration = .seconds(2)
+
     /// A floating address and the node that holds it now.
     private struct AddressHolder: Codable {
         var address: String
@@ -46,9 +50,18 @@ struct Resign: ParsableCommand {
             if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
+        let start = ContinuousClock.now
+        var retryAfter = Self.firstRetry
         let result = try monitor.poll { report -> (Bool, [AddressHolder]?) in
             let holders = Self.currentHolders(addresses, in: report)
             let ownID = report.node.id
+            if start.duration(to: .now) > retryAfter {
+                retryAfter *= 2
+                // A rejection isn't final: the address may just have moved. The next poll shows that.
+                for entry in holders where entry.holder == ownID {
+                    _ = try? options.client.send(.resign(address: entry.address))
+                }
+            }
             return (holders.allSatisfy { $0.holder != nil && $0.holder != ownID }, holders)
         }
         if waitOptions.json, result.isDone {
