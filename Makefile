@@ -72,6 +72,7 @@ program: $(if $(BRAMBLE),,setup)
 ifeq ($(BRAMBLE),)
 	@$(BUILD) --product bramble
 else
+	@[ -f "$(BRAMBLE)" ] || { echo "There is no file $(BRAMBLE). Leave BRAMBLE out to build the program." >&2; exit 1; }
 	@"$(abspath $(BRAMBLE))" --version >/dev/null || \
 	    { echo "$(BRAMBLE) doesn't run on this machine. Name a bramble that does, or leave BRAMBLE out to build one." >&2; exit 1; }
 endif
@@ -171,7 +172,13 @@ RECORDED = $(LAB) PATH="$$PATH" OLD_PROGRAMS="$(OLD_PROGRAMS)" FEATURE="$(FEATUR
 test-mixed: setup-tools program $(OLD_PROGRAMS) ## clusters of this version and earlier ones (OLD=file: that program)
 	@exec $(RECORDED) Tests/run mixed
 
-MIXED = $(filter mixed,$(or $(FEATURE),mixed))
+MIXED    = $(filter mixed,$(or $(FEATURE),mixed))
+FEATURES = $(filter-out harness bench,$(sort $(patsubst Tests/Lab/%/__init__.py,%,$(wildcard Tests/Lab/*/__init__.py))))
+
+# A typo must show before the release build.
+ifneq ($(and $(filter test-all,$(MAKECMDGOALS)),$(filter-out $(FEATURES),$(FEATURE))),)
+$(error FEATURE must be one of: $(FEATURES))
+endif
 
 test-all: setup-tools $(if $(BRAMBLE),program,release) $(if $(MIXED),$(OLD_PROGRAMS)) ## the whole lab and the mixed versions, on the release build (FEATURE=homes: only that; RESUME=1: what hasn't passed yet)
 	@exec $(RECORDED) BRAMBLE="$(or $(BRAMBLE),$(RELEASE))" Tests/run all all-slow all-alone $(MIXED)
