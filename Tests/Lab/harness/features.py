@@ -56,6 +56,12 @@ def pytest_configure(config: pytest.Config) -> None:
         raise pytest.UsageError(f"there is no feature {', '.join(unknown)}. There are: {', '.join(FEATURES)}")
 
 
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Skips the files of other features, which each worker would need seconds to import."""
+    wanted = config.getoption("feature").split()
+    return True if wanted and collection_path.match("test_*.py") and feature_of(collection_path) not in wanted else None
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     wanted = config.getoption("feature").split() or FEATURES
