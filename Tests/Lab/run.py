@@ -119,7 +119,9 @@ class Show:
             clock = time.strftime("%H:%M:%S", time.localtime(request.at))
             lines.append(f"  {clock}  {request.line[:50]:50}  {request.status}  by {request.served_by}")
         lines += [""] * (self.forwarder.recent.maxlen - len(self.forwarder.recent))
-        lines += ["", f"  {DIM}{self.ask}{RESET}", f"  {BOLD}1 2 3{RESET} pull or replug   {BOLD}k1{RESET} kill or start   {BOLD}h1{RESET} hang or resume   "
+        ask = self.ask if len(self.ask) <= 77 else self.ask.replace(" --socket", " \\\n  --socket")
+        lines += ["", *(f"  {DIM}{line}{RESET}" for line in ask.splitlines()),
+                  f"  {BOLD}1 2 3{RESET} pull or replug   {BOLD}k1{RESET} kill or start   {BOLD}h1{RESET} hang or resume   "
                   f"{BOLD}q{RESET} quit", f"  {DIM}{self.note}{RESET}"]
         return lines
 
