@@ -7,6 +7,7 @@ processor. There is one for each processor. It runs by itself, and ends with who
 import json
 import os
 import select
+import signal
 import sys
 import time
 from typing import NamedTuple
@@ -72,4 +73,6 @@ class Weather:
 
 
 if __name__ == "__main__":
+    # Ctrl-C is for the parent, whose exit closes standard input.
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
     probe(int(sys.argv[1]), int(sys.argv[2]))
