@@ -93,7 +93,8 @@ class StorageHelper:
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
         )
-        while not os.path.exists(self.path) and self._service.poll() is None:
+        # The file appears at bind(), but connections are refused until listen().
+        while not _run("ss", "-Hx", "state", "listening", "src", self.path) and self._service.poll() is None:
             time.sleep(0.01)
         return self
 
