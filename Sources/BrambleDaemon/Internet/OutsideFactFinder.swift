@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import HomeLink
 internal import Homes
 internal import LinuxPlatform
 internal import Membership
@@ -129,11 +130,28 @@ struct OutsideFactFinder: Sendable {
     private func askOtherHomes(_ request: ProbeRequest) async -> [OutsideFacts.Probe] {
         guard !request.addresses.isEmpty else { return [] }
         let answers = await (links.homes?.others ?? []).concurrentMap { home -> [OutsideFacts.Probe] in
-            guard let response = try? await links.request(.probe, request.encoded, to: home.id) else { return [] }
-            return zip(request.targets, request.results(in: response)).map {
+            zip(request.targets, await ask(home.id, request)).map {
                 OutsideFacts.Probe("\($0.ip)", port: $0.port, $1, prober: home.name)
             }
         }
         return Array(answers.joined())
+    }
+
+    /// Retries once after a transient failure. A link can close and reconnect at any time, and for a second after a
+    /// join or a rename, the cached `X-Served-From` header makes this home look like another cluster.
+    private func ask(_ home: HomeID, _ request: ProbeRequest) async -> [ProbeResult] {
+        var results: [ProbeResult] = []
+        for delay in [Duration.zero, .seconds(1)] {
+            guard await sleepUnlessCancelled(delay) else { break }
+            do {
+                let answer = request.results(in: try await links.request(.probe, request.encoded, to: home))
+                // A retry that exceeds the rate limit has no results.
+                if answer.contains(where: { $0 != .notProbed }) { results = answer }
+                if !results.contains(.otherCluster) { break }
+            } catch {
+                if error != .closed { break }
+            }
+        }
+        return results
     }
 }

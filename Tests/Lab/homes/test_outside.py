@@ -3,11 +3,13 @@
 import json
 import os
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness.internet_lines import make_router, nft
 from harness.programs import SETTINGS, Program
 from lab import FLOATING
+from namespace import ip
 
 NAME = "www.example.org"
 ECHO_SERVER = os.path.join(os.path.dirname(__file__), "echo_server.py")
@@ -169,6 +171,23 @@ def test_another_home_finds_closed_ports_and_blocked_ipv6(internet):
     assert (status, faults["port 443"]) == (1, "problem") and "serves it" in texts["name"]
     assert "could not take over" in " ".join(node.run("check", "--outside", NAME).stdout.split())
     assert json.loads(node.run("check", "--outside", NAME, "--json").stdout)["is_standby"]
+
+
+def test_a_check_survives_a_link_that_reconnects(internet):
+    home = add_home(internet)
+    vps = internet.add_vps("vps")
+    internet.start()
+    link(internet, vps, home)
+    home.router.forward(443)
+
+    def sockets(*words):
+        return ip("netns", "exec", vps.nodes[0].namespace, "ss", "-Htn", *words, "dst", home.public_address)
+
+    with ThreadPoolExecutor() as pool:
+        checked = pool.submit(check, home.nodes[0], NAME)
+        internet.wait_until(lambda: sockets("state", "syn-sent", "dport", "=", ":80"), "the probe of port 80 hangs")
+        assert sockets("--kill", "state", "established")
+        assert 'when the home "vps" tries' in checked.result()[2]["port 80"]
 
 
 def test_another_home_probes_no_address_but_the_one_that_it_sees(internet):
