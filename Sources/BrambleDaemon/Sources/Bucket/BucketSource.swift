@@ -85,7 +85,7 @@ final class BucketSource: SourceProvider {
     private func contents(prefix: String = "") async throws(SourceFailure) -> BucketContents {
         let objects: [S3Object]
         do { objects = try await client.list(prefix: prefix, maxCount: Manifest.maximumEntries) } catch {
-            throw failure(error)
+            throw failure(error, isListing: true)
         }
         return BucketContents(
             objects.map { .init(key: $0.key, size: $0.size, etag: $0.etag, modified: $0.modified) },
@@ -118,12 +118,13 @@ final class BucketSource: SourceProvider {
         throw SourceFailure(.refused, "\(source.address) has no files. Fill it, or check the source's prefix.")
     }
 
-    private func failure(_ error: S3Error) -> SourceFailure {
+    private func failure(_ error: S3Error, isListing: Bool = false) -> SourceFailure {
         let message = "A request to \(source.address) has failed, because \(error)."
         return switch error.kind {
-        case .changed, .noSuchKey: Self.changed
+        // Only an object can change. A listing that isn't found has the wrong endpoint or bucket.
+        case .changed where !isListing, .noSuchKey where !isListing: Self.changed
         case .unavailable: SourceFailure(.transient, message)
-        case .denied, .noSuchBucket, .rejected, .invalidResponse, .tooLarge:
+        case .denied, .noSuchBucket, .rejected, .invalidResponse, .tooLarge, .changed, .noSuchKey:
             SourceFailure(.refused, message + " Check the source's settings.")
         }
     }
