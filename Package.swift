@@ -75,14 +75,14 @@ let layers: [Target] = [
         name: "Telemetry",
         dependencies: [
             "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "ClusterState",
-            "Wire",
+            "Alerting", "Wire",
         ],
         swiftSettings: small),
     .target(
         name: "ControlAPI",
         dependencies: [
             "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Homes",
-            "Wire",
+            "Alerting", "Wire",
             crypto, system,
         ],
         swiftSettings: small),
@@ -139,7 +139,7 @@ let layers: [Target] = [
         dependencies: ["Homes", "Publishing", "Releases", "SiteRules", "ClusterState", "Wire", crypto],
         swiftSettings: small),
     .target(
-        name: "Homes", dependencies: ["Publishing", "Releases", "ClusterState", "Wire", crypto],
+        name: "Homes", dependencies: ["Alerting", "Publishing", "Releases", "ClusterState", "Wire", crypto],
         swiftSettings: simulated),
     .target(name: "Alerting", dependencies: ["Membership", "ClusterState", "Wire"], swiftSettings: small),
     .target(

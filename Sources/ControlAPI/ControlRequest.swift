@@ -79,6 +79,8 @@ public enum ControlRequest: Hashable, Sendable {
     case webhook(source: String)
     /// Sends a test message to the alert with this name, or to all of them and the heartbeat.
     case testAlert(name: String?)
+    /// Dismisses the current advice with this code, or shows it again.
+    case dismiss(code: String, isUndo: Bool)
     /// Returns the latest log lines of one or all nodes.
     case logs(LogRequest)
     /// Restarts a node's machine, or switches it off.

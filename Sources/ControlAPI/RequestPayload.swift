@@ -71,6 +71,7 @@ struct RequestPayload: Codable {
             }
             return .resign(address: address)
         case "check_outside": return .checkOutside(name: try site.map(Self.validateHost))
+        case "dismiss", "undismiss": return .dismiss(code: name ?? "", isUndo: command == "undismiss")
         case "test_alert": return .testAlert(name: name)
         case "mirror":
             guard let mirror else { throw ParseError(description: "the \"mirror\" with its \"action\" is missing") }
@@ -250,6 +251,7 @@ extension RequestPayload {
         case .update(let request): self.init(command: "update", update: request)
         case .support: self.init(command: "support")
         case .logs(let request): self.init(command: "logs", logs: request)
+        case .dismiss(let code, let isUndo): self.init(command: isUndo ? "undismiss" : "dismiss", name: code)
         case .testAlert(let name): self.init(command: "test_alert", name: name)
         case .mirror(let request): self.init(command: "mirror", mirror: request)
         case .reload: self.init(command: "reload")

@@ -50,7 +50,7 @@ public struct Health: Hashable, Sendable {
     /// All current reasons not to serve; empty on a healthy node.
     public var reasons: [Reason]
 
-    /// Whether a local problem that does not prevent serving needs an operator.
+    /// Whether a condition switches the attention light on.
     public var needsAttention: Bool
 
     /// Whether this node should lead only if no other node can: it has lost its data, including the cluster's site, or

@@ -1,6 +1,7 @@
+public import Alerting
 public import Wire
 
-/// A datagram about vitals, traffic or events. Trailing bytes come from a newer version and are ignored.
+/// A datagram about vitals, traffic, events or conditions. Trailing bytes come from a newer version and are ignored.
 public enum TelemetryMessage: Hashable, Sendable {
     /// Asks for the receiver's vitals now, and whenever its lights change within `seconds`.
     case watch(seconds: UInt8)
@@ -11,6 +12,8 @@ public enum TelemetryMessage: Hashable, Sendable {
     /// The increase of the sender's counters since its last such message, for ``TrafficBackups``. The other values name
     /// its session.
     case traffic(increase: [UInt32], bootCounter: UInt64, salt: UInt64)
+    /// A condition that only the sender can see.
+    case condition(ConditionGossip.Message)
 
     /// The max number of counters in `traffic`. Further ones come from a newer version and are ignored.
     private static let maxCounters = 32
@@ -20,6 +23,7 @@ public enum TelemetryMessage: Hashable, Sendable {
         static let vitals: UInt8 = 2
         static let event: UInt8 = 3
         static let traffic: UInt8 = 4
+        static let condition: UInt8 = 5
     }
 
     /// The encoded message.
@@ -30,6 +34,9 @@ public enum TelemetryMessage: Hashable, Sendable {
         case .vitals(let sample):
             writer.writeInteger(Code.vitals)
             sample.write(to: &writer)
+        case .condition(let message):
+            writer.writeInteger(Code.condition)
+            message.write(to: &writer)
         case .event(let event, let age, let date):
             writer.writeInteger(Code.event)
             writer.writeInteger(age)
@@ -51,6 +58,7 @@ public enum TelemetryMessage: Hashable, Sendable {
         switch try reader.readInteger(UInt8.self) {
         case Code.watch: self = .watch(seconds: try reader.readInteger())
         case Code.vitals: self = .vitals(try VitalsSample(from: &reader))
+        case Code.condition: self = .condition(try ConditionGossip.Message(from: &reader))
         case Code.event:
             let (age, date) = (try reader.readInteger(UInt32.self), try reader.readOptionalMilliseconds())
             self = .event(try LoggedEvent(from: &reader), ageMilliseconds: age, unixMilliseconds: date)

@@ -24,7 +24,8 @@ struct Bramble: AsyncParsableCommand {
             Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
             Logs.self, Support.self, Backup.self, Restore.self, Update.self, Reboot.self, Poweroff.self,
             MirrorCommand.self, Vitals.self, Traffic.self, Events.self,
-            Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Key.self, Pair.self, Admit.self,
+            Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Dismiss.self, Key.self, Pair.self,
+            Admit.self,
             Home.self, DNS.self, AlertCommand.self, Image.self, Tidy.self, PrintGitSettings.self,
         ])
 

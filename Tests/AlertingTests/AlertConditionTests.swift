@@ -18,13 +18,13 @@ struct AlertConditionTests {
 
     private func states(
         _ state: Member.State, records: SharedRecords = SharedRecords(), isForgotten: Bool = false
-    ) -> [AlertSubject.Kind: AlertCondition.State] {
+    ) -> [Condition.Code: AlertObservation.State] {
         var info = MemberInfo(name: "oak")
         info.isForgotten = isForgotten
         let member = Member(
             session: Session(node: id, bootCounter: 1, salt: 0), address: nil, state: state,
             incarnation: Incarnation(bootCounter: 1, salt: 0, counter: 0), info: info, since: .zero)
-        let conditions = AlertCondition.nodes([member], unseen: [], records: records)
+        let conditions = AlertObservation.nodes([member], unseen: [], records: records)
         return Dictionary(uniqueKeysWithValues: conditions.map { ($0.subject.kind, $0.state) })
     }
 
@@ -73,7 +73,7 @@ struct AlertConditionTests {
                 ObservedHome(
                     id: "\($0)", name: "", isOwn: $0 == own, isReachable: isBack || $0 != gone, sendsAlerts: $0 != 1)
             }
-            return AlertCondition.homes(homes).contains {
+            return AlertObservation.homes(homes).contains {
                 $0.subject.id == "\(gone)" && !$0.isReportedElsewhere
             }
         }

@@ -95,8 +95,8 @@ struct AlertSchedulerTests {
 
     @Test(
         "a target hears later of what it has missed, but not of homes, because this one was offline",
-        arguments: [(AlertSubject.Kind.nodeGone, ["phone: Earlier: oak is gone. Now: oak is back."]), (.homeGone, [])])
-    func missed(kind: AlertSubject.Kind, expected: [String]) {
+        arguments: [(Condition.Code.nodeGone, ["phone: Earlier: oak is gone. Now: oak is back."]), (.homeGone, [])])
+    func missed(kind: Condition.Code, expected: [String]) {
         var sender = Sender()
         sender.errors["phone"] = DeliveryError("No.")
         sender.set("oak", .failing, kind: kind)

@@ -51,7 +51,7 @@ private struct AlertSimulation {
         if !isCalm { injectFaults() }
         for subject in failing { failingSeconds[subject, default: 0] += 1 }
         for index in targets.indices where targets[index].request?.endsAt == time { finish(index, isCalm: isCalm) }
-        let conditions = Self.subjects.map { AlertCondition($0, name: $0.id, failing.contains($0) ? .failing : .ok) }
+        let conditions = Self.subjects.map { AlertObservation($0, name: $0.id, failing.contains($0) ? .failing : .ok) }
         let input = AlertScheduler.Input(conditions: conditions, targets: Self.settings, node: Sender.node)
         for delivery in scheduler.update(input, ledger: &ledger, at: now) {
             guard let index = Self.settings.firstIndex(of: delivery.target) else { continue }

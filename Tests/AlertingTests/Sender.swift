@@ -5,7 +5,7 @@ import Wire
 struct Sender {
     var scheduler = AlertScheduler(delay: .seconds(30))
     var ledger = AlertLedger()
-    var conditions: [AlertCondition] = []
+    var conditions: [AlertObservation] = []
     var targets = [AlertTarget(name: "phone", url: "https://example.org/hook")]
     /// The error with which each failing target answers.
     var errors: [String: DeliveryError] = [:]
@@ -15,9 +15,9 @@ struct Sender {
 
     static let node = NodeID(high: 0, low: 1)
 
-    mutating func set(_ name: String, _ state: AlertCondition.State, kind: AlertSubject.Kind = .nodeGone) {
+    mutating func set(_ name: String, _ state: AlertObservation.State, kind: Condition.Code = .nodeGone) {
         let subject = AlertSubject(kind, name)
-        conditions = conditions.filter { $0.subject != subject } + [AlertCondition(subject, name: name, state)]
+        conditions = conditions.filter { $0.subject != subject } + [AlertObservation(subject, name: name, state)]
     }
 
     /// Lets time pass, and returns each delivered message as "target: summary summary".
@@ -44,6 +44,6 @@ struct Sender {
     mutating func failOver() { scheduler = AlertScheduler(delay: .seconds(30)) }
 }
 
-extension AlertCondition.State {
+extension AlertObservation.State {
     static let failing = Self.failing(delayFactor: 1)
 }

@@ -10,7 +10,7 @@ struct AlertClientTests {
 
     private func message(_ names: [String]) -> AlertMessage {
         AlertMessage(
-            names.map { Alert(AlertCondition(AlertSubject(.nodeGone, $0), name: $0, .ok), .raised) }, home: "cabin")
+            names.map { Alert(AlertObservation(AlertSubject(.nodeGone, $0), name: $0, .ok), .raised) }, home: "cabin")
     }
 
     private func request(_ kind: AlertTarget.Kind, _ names: [String] = [hostile], url: String = "https://example.org/a")

@@ -11,7 +11,7 @@ public struct AlertMessage: Hashable, Sendable {
     }
 
     /// Whether something fails now.
-    public var isUrgent: Bool { alerts.contains { $0.change == .raised && !$0.subject.kind.isNotice } }
+    public var isUrgent: Bool { alerts.contains { $0.change == .raised && !$0.subject.isNotice } }
 
     /// Who sends the message, such as "Bramble at parents".
     public var sender: String { "Bramble" + (home.map { " at \($0)" } ?? "") }

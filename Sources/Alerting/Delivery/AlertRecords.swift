@@ -81,19 +81,17 @@ public struct AlertLedger: Hashable, Sendable {
 
     /// The targets that know that the subject fails.
     subscript(subject: AlertSubject) -> Set<String> {
-        get { receipts.isEmpty ? [] : receipts[Self.recordID(of: subject)] ?? [] }
-        set { receipts[Self.recordID(of: subject)] = newValue.isEmpty ? nil : newValue }
+        get { receipts.isEmpty ? [] : receipts[subject.recordID] ?? [] }
+        set { receipts[subject.recordID] = newValue.isEmpty ? nil : newValue }
     }
 
     /// The subjects that have a receipt, sorted. Kinds of a newer version are left out.
     var subjects: [AlertSubject] {
         receipts.keys.compactMap { id in
             let kind = id.prefix { $0 != " " }
-            return AlertSubject.Kind(rawValue: String(kind)).map {
+            return Condition.Code(rawValue: String(kind)).map {
                 AlertSubject($0, String(id.dropFirst(kind.count + 1)))
             }
         }.sorted()
     }
-
-    private static func recordID(of subject: AlertSubject) -> String { "\(subject.kind.rawValue) \(subject.id)" }
 }

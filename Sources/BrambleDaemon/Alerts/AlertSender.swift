@@ -74,12 +74,17 @@ struct AlertSender {
     private mutating func dueRequests(_ ledger: inout AlertLedger, at now: Instant) -> [@Sendable () async -> Event] {
         let (snapshot, homes, client) = (daemonState.snapshot, daemonState.homeLinks.homes, client)
         guard let node = snapshot.node, !snapshot.isNodeStale(at: now) else { return [] }
-        guard !AlertConditions.isCutOff(node) else {
+        // Without a network, what this node knows about the others is wrong.
+        if node.health.reasons.contains(where: \.isLinkDown)
+            || node.problems.contains(where: { $0.problem == .isolated })
+        {
             scheduler.reset()
             return []
         }
+        let conditions = ConditionCollector(snapshot, node, at: now).list
+        let inventory = AlertInventory(snapshot.configuration, node, homes: homes)
         let input = AlertScheduler.Input(
-            conditions: AlertConditions.all(snapshot, node, homes: homes, at: now),
+            conditions: inventory.observations(of: conditions, earlier: scheduler.subjects(ledger)),
             targets: AlertTargets(snapshot).used,
             node: node.session.node)
         var requests: [@Sendable () async -> Event] = []
@@ -100,7 +105,7 @@ struct AlertSender {
         } else if heartbeat?.settings != settings {
             heartbeat = (settings, Heartbeat(interval: settings.heartbeatInterval))
         }
-        let isAllWell = scheduler.isAllWell(ledger) && AlertConditions.isSiteServed(node)
+        let isAllWell = scheduler.isAllWell(ledger) && !conditions.hasOutage
         if heartbeat?.schedule.start(isAllWell: isAllWell, at: now) == true {
             requests.append { .pinged(await client.ping(settings.heartbeat)) }
         }

@@ -34,16 +34,15 @@ struct AlertTargets: Sendable {
         statuses.append(AlertTargetStatus(name: name, kind: name, problem: failure(name)))
     }
 
-    /// Adds the targets to a status report, with a warning for each that fails.
-    func add(to report: inout StatusReport) {
-        report.alerts = statuses.isEmpty ? nil : statuses
-        report.warnings += statuses.compactMap { status in
-            let subject =
+    /// A condition for each target that fails.
+    var conditions: [Condition] {
+        statuses.compactMap { status in
+            guard let problem = status.problem else { return nil }
+            let message = "\(problem) Bramble keeps trying. After a change, run `bramble alert test`."
+            let condition =
                 status.name == AlertTarget.heartbeatName
-                ? "The heartbeat doesn't arrive." : "Alerts to \(status.name) don't arrive."
-            return status.problem.map {
-                "\(subject) \($0) Bramble keeps trying. After a change, run `bramble alert test`."
-            }
+                ? Condition(.heartbeat, message: message) : Condition(.alertDelivery, status.name, message: message)
+            return condition.with(\.warnings, [condition.text])
         }
     }
 }

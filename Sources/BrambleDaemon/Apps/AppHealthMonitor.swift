@@ -231,13 +231,10 @@ final class AppHealthMonitor: Service {
         mailbox.post(.appReports(reports))
         let statuses = registry.statuses
         let programs = state.withLock(\.programs)
-        let hasFailedLocally = reports.contains { $0.problem != nil && everHealthy.contains($0.app) }
-        let isDownEverywhere = statuses.contains { status in
-            !status.upstreams.isEmpty && status.upstreams.allSatisfy { $0.state.problem != nil }
-        }
+        let stopped = reports.filter { $0.problem != nil && everHealthy.contains($0.app) }.map(\.app)
         daemonState.update {
             ($0.apps.statuses, $0.apps.programs) = (statuses, programs)
-            $0.hasAppOutage = hasFailedLocally || isDownEverywhere
+            $0.apps.stoppedApps = stopped
         }
     }
 }

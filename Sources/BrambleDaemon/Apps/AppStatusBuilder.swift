@@ -16,13 +16,15 @@ struct AppsSnapshot: Sendable {
     var totals: [UpstreamKey: AppStatistics.Total] = [:]
     /// The programs that each node runs.
     var programs: [NodeID: [ProgramReport]] = [:]
+    /// The apps that have answered on this node, and no longer do.
+    var stoppedApps: [String] = []
     /// The other linked homes, which a backup may name.
     var homes: [Home] = []
     /// Whether this home only follows, so that the others refuse its requests.
     var isFollowing = false
 }
 
-/// Builds the app section of the status report, and its warnings.
+/// Builds the app section of the status report.
 enum AppStatusBuilder {
     /// The status of each app; nil if there are no apps.
     static func status(_ apps: AppsSnapshot, of node: NodeSnapshot, at now: Instant) -> [AppStatus]? {
@@ -93,46 +95,6 @@ enum AppStatusBuilder {
         guard let prefix, prefix != 0 else { return nil }
         let digits = String(prefix, radix: 16)
         return String((String(repeating: "0", count: 16 - digits.count) + digits).prefix(8))
-    }
-
-    /// A warning about nodes whose settings lack the app, and which would serve the site in its place.
-    private static func missingAppWarning(_ app: AppStatus) -> String? {
-        guard let missing = app.unconfiguredNodes else { return nil }
-        return
-            "The settings of \(HumanFormat.list(missing.map { TerminalText.escape($0) })) have no app called \(app.name). Visitors who get to "
-            + "such a node can't open the app. Update Bramble there, or look at `bramble config show` there."
-    }
-
-    /// A warning about nodes that have rejected the app's current release.
-    private static func rejectedReleaseWarning(_ app: AppStatus) -> String? {
-        let nodes = app.upstreams.filter { $0.failedRelease != nil && $0.failedRelease == app.release }.map(\.name)
-        guard !nodes.isEmpty, let release = app.release else { return nil }
-        return
-            "Release \(release) of the app \(app.name) doesn't answer on \(HumanFormat.list(nodes)), so it doesn't run there. "
-            + "`journalctl -u bramble-app@\(app.name)` on that node shows what it said."
-    }
-
-    /// A warning about nodes on which the app's program has failed with its new settings.
-    private static func rejectedSettingsWarning(_ app: AppStatus) -> String? {
-        let nodes = app.upstreams.filter { $0.hasRejectedSettings == true }.map { TerminalText.escape($0.name) }
-        guard !nodes.isEmpty else { return nil }
-        return "The app \(app.name) doesn't answer with its new env, port or memory on \(HumanFormat.list(nodes)). It "
-            + "runs with the old ones there, and no more copies are restarted. `journalctl -u bramble -u "
-            + "bramble-app@\(app.name)` on that node shows why. Correct the setting, or run `bramble config undo`."
-    }
-
-    /// Warnings about rejected releases and settings, nodes that lack an app, and apps without a healthy upstream.
-    static func warnings(_ apps: [AppStatus]) -> [String] {
-        apps.compactMap(rejectedReleaseWarning) + apps.compactMap(rejectedSettingsWarning)
-            + apps.compactMap(missingAppWarning)
-            + apps.compactMap { app in
-                let upstreams = app.upstreams.filter { $0.state != .backup }
-                guard !upstreams.isEmpty, upstreams.allSatisfy({ $0.state == .down }) else { return nil }
-                let reason = app.upstreams.first { $0.isNodeUnreachable == nil }?.problem ?? ""
-                let backup = app.upstreams.first { $0.state == .backup }?.name
-                let backupHint = backup.map { " Until one can, visitors get the answers of \($0)." } ?? ""
-                return "No node can answer for the app \(app.name): \(reason).\(backupHint)"
-            }
     }
 }
 

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Homes
@@ -40,7 +41,7 @@ enum DNSReporting {
         let inputs = DNSInputs(configuration, homes: StoredHomes(node.settings.values).linked)
         // No worker runs, so the shared record is out of date.
         guard inputs.hasWork else {
-            return DNSReport(provider: dns.provider.rawValue, warnings: [inputs.unknownHomesWarning].compactMap { $0 })
+            return DNSReport(provider: dns.provider.rawValue, conditions: unknownHomes(inputs))
         }
         let isCurrent = { (name: DNSReport.Name) in
             dns.names.contains(name.name) || dns.homeNames.values.contains(name.name)
@@ -50,6 +51,14 @@ enum DNSReporting {
             report.names.allSatisfy(isCurrent)
         else { return DNSReport(provider: dns.provider.rawValue, names: dns.names.map(unreadName)) }
         return report
+    }
+
+    static func conditions(_ configuration: Configuration, _ node: NodeSnapshot) -> [Condition] {
+        guard let report = report(configuration, node) else {
+            return configuration.dns.incompleteWarning.map { [Condition(.dnsProvider, message: $0)] } ?? []
+        }
+        return report.conditions?.map { Condition($0.code, $0.subject, message: $0.details) }
+            ?? report.warnings.map { Condition(.unknown, "dns", message: $0) }
     }
 
     /// Returns the report on the worker.
@@ -73,7 +82,7 @@ enum DNSReporting {
         }
         return DNSReport(
             provider: inputs.dns.provider.rawValue, names: names, homes: homes,
-            warnings: status.warnings + [inputs.unknownHomesWarning].compactMap { $0 })
+            conditions: status.conditions + unknownHomes(inputs))
     }
 
     /// Returns the warning that no other home could take the shared names; nil if one could, or if there is none.
@@ -85,6 +94,10 @@ enum DNSReporting {
         return "No standby can take over the DNS names if \(owner) fails, because \(others) can't be reached from "
             + "outside. Forward ports 80 and 443 in the router there. Behind CGNAT, use a tunnel instead. "
             + "A home that has just joined only counts once it has copied the sites."
+    }
+
+    private static func unknownHomes(_ inputs: DNSInputs) -> [Condition] {
+        inputs.unknownHomesWarning.map { [Condition(.settingUnused, "dns", message: $0)] } ?? []
     }
 
     private static func unreadName(_ name: String) -> DNSReport.Name {

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Homes
@@ -119,7 +120,7 @@ final class DNSWorker: Sendable {
             let standbyWarning = DNSReporting.standbyWarning(report, settings)
             noStandbySince = standbyWarning == nil ? nil : noStandbySince ?? now
             if let standbyWarning, let noStandbySince, noStandbySince.duration(to: now) >= Self.standbyGracePeriod {
-                report.warnings.append(standbyWarning)
+                report.add(Condition(.dnsFailover, message: standbyWarning))
             }
             if let last, last.report == report, last.at.duration(to: now) < Self.reportCheckInterval { continue }
             for warning in report.warnings where last?.report.warnings.contains(warning) != true {

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import DHCP
@@ -108,8 +109,12 @@ final class DaemonState: Sendable {
         @Boxed var apps = AppsSnapshot()
         /// The state of the tunnels' connectors.
         @Boxed var connectors = ConnectorsSnapshot()
-        /// Whether an app has stopped running on this node, or runs on no node at all.
-        var hasAppOutage = false
+        /// Since when each condition holds.
+        var conditionTracker = ConditionTracker()
+        /// The conditions that the peers have sent.
+        @Boxed var conditionGossip = ConditionGossip()
+        /// Whether a condition switches the attention light on.
+        var needsAttention = false
         /// The clients that may see the status over HTTP.
         var trustedClients = TrustedClients()
         /// The addresses of all network interfaces.
@@ -136,7 +141,7 @@ final class DaemonState: Sendable {
         /// Whether the current configuration file was rejected, so that the previous configuration still applies.
         var isConfigRejected = false
         /// Warnings about cluster settings that are not in force as a person wrote them.
-        var settingsWarnings: [String] = []
+        @Boxed var settingsWarnings = SettingsWarnings()
         /// Messages from the operating system; see `SystemNotices`.
         var systemNotices: [String] = []
         /// The cluster keys in the configuration file.
@@ -145,8 +150,8 @@ final class DaemonState: Sendable {
         var hasCardPassword = false
         /// Warnings about the configured keys and the keys stored on disk.
         var keyWarnings: [String] = []
-        /// Other warnings, such as missing privileges.
-        var warnings: [String] = []
+        /// What this node can't do, for example for lack of privileges.
+        var limitations: [String] = []
 
         /// The port on which the web server listens for HTTP, or else the configured one.
         var httpPort: UInt16 { if case .open(let port, _) = httpListener { port } else { configuration.http.port } }

@@ -1,4 +1,3 @@
-internal import ClusterState
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
@@ -9,7 +8,7 @@ internal import Wire
 struct SelfCheckResult: Hashable, Sendable {
     /// Why the node can't serve; empty if it is healthy.
     var reasons: [Health.Reason]
-    /// Whether another problem on this node needs the operator's attention.
+    /// Whether a condition switches the attention light on.
     var needsAttention = false
     /// Whether the node has started without its data directory's earlier contents, for example after a card failure.
     var hasLostData = false
@@ -128,10 +127,9 @@ final class SelfCheckLoop: ThreadService {
             reasons.append(.starting)
         }
         if let reason = probe?.unhealthyReason(at: MonotonicClock.now()) { reasons.append(reason) }
-        let isHotOrUnderpowered = state.hardwareProblems.all.contains { $0 == .heat || $0 == .undervoltage }
         return SelfCheckResult(
             reasons: reasons,
-            needsAttention: state.isConfigRejected || !notices.isEmpty || state.hasAppOutage || isHotOrUnderpowered,
+            needsAttention: state.needsAttention,
             hasLostData: hasLostData,
             release: state.site?.shortRelease ?? 0, provesLiveness: provesLiveness)
     }

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import Balancing
 internal import Membership
 internal import NodeCore
@@ -24,11 +25,14 @@ struct HomeBackupRule {
         }
     }
 
-    /// Returns the warnings for `status`: an older node may come later, or the setting may come from another home.
-    func warnings(_ apps: [Configuration.App]) -> [String] {
+    /// Returns the conditions: an older node may come later, or the setting may come from another home.
+    func conditions(_ apps: [Configuration.App]) -> [Condition] {
         Self.affected(apps).map {
-            "An older version of Bramble runs on \(olderNodes). It doesn't serve the app \($0), whose `backup` names "
-                + "a home. The other nodes do. Update it, or remove the home from `backup`."
+            Condition(
+                .oldVersion,
+                message:
+                    "An older version of Bramble runs on \(olderNodes). It doesn't serve the app \($0), whose `backup` names "
+                    + "a home. The other nodes do. Update it, or remove the home from `backup`.")
         }
     }
 

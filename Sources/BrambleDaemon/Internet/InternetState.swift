@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ControlAPI
 internal import Outside
 internal import Wire
@@ -9,7 +10,10 @@ struct InternetState: Hashable, Sendable {
     /// The router's mappings; nil unless this node maintains them.
     var forwarding: PortForwardingState?
 
-    var warnings: [String] { (forwarding?.problems ?? []) + [addressWarning].compactMap { $0 } }
+    var conditions: [Condition] {
+        (forwarding?.problems ?? []).map { Condition(.portForwarding, message: $0) }
+            + (addressWarning.map { [Condition(.publicAddress, message: $0)] } ?? [])
+    }
 }
 
 /// The result of the last refresh of the router's mappings.

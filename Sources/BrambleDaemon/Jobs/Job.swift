@@ -30,12 +30,12 @@ protocol Job: SettingsSubscriber {
     /// Executes a request, in a task of its own. `RootOnlyRule` has allowed it.
     func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply
 
-    /// Adds the job's part of the status, and its warnings.
+    /// Adds the job's part of the status.
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport)
     /// Adds the job's metrics.
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage)
-    /// Returns a condition for each subject that exists, failing or not. A failure's `detail` says what to do.
-    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition]
+    /// Returns what is wrong now. Every node calls it about once a second.
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition]
 }
 
 extension Job {
@@ -50,7 +50,7 @@ extension Job {
     func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply { .failure("no such job") }
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {}
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {}
-    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] { [] }
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] { [] }
 }
 
 /// Among which nodes one does a job's work.

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
@@ -49,14 +50,15 @@ final class JobHomes: Job {
         }
     }
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
         let status = daemonState.worker.value
         guard isNeeded.value, Self.needsElection(daemonState.homeLinks.homes), status.worker != status.jobWorker,
             let name = status.worker.flatMap({ snapshot.node?.memberNames[$0] })
-        else { return }
-        report.warnings.append(
+        else { return [] }
+        let message =
             "This home runs no sources or mirrors, because \(TerminalText.escape(name)) keeps its links and has an "
-                + "older version. A linked home with this version runs them. Update Bramble on all nodes.")
+            + "older version. A linked home with this version runs them. Update Bramble on all nodes."
+        return [Condition(.oldVersion, message: message)]
     }
 
     private static func needsElection(_ homes: LinkedHomes?) -> Bool {

@@ -18,6 +18,7 @@ final class Jobs: Service, SettingsSubscriber {
             BundleService(context),
             UpdateFeedJob(context),
             UpdateJob(context),
+            ConditionJob(context),
         ]
     }
 

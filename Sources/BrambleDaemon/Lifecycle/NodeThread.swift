@@ -32,7 +32,7 @@ struct NodeThread: ThreadService {
         let warnings = realTimeStatus.isComplete ? [] : ["\(realTimeStatus)"]
         setup.daemonState.update {
             $0.isRealTime = realTimeStatus.priority != nil
-            $0.warnings += warnings
+            $0.limitations += warnings
         }
         if !realTimeStatus.isComplete { setup.logger.warning("\(realTimeStatus)") }
         do {

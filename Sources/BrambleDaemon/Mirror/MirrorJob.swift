@@ -87,14 +87,6 @@ final class MirrorJob: Job {
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
         let mirrors = statuses(snapshot)
         report.mirrors = mirrors.isEmpty ? nil : mirrors
-        for mirror in mirrors {
-            if let problem = mirror.problem {
-                report.warnings.append("The mirror \(mirror.name) is out of date. \(problem)")
-            }
-            if let warning = mirror.warning {
-                report.warnings.append("The mirror \(mirror.name) needs you. \(warning)")
-            }
-        }
     }
 
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
@@ -112,18 +104,24 @@ final class MirrorJob: Job {
         }
     }
 
-    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
-        statuses(snapshot).map { mirror in
-            let state: AlertCondition.State =
-                switch mirror.state {
-                case .current: .ok
-                case .failing: .failing(delayFactor: 2)
-                case .syncing where mirror.progress != nil: .unknown
-                case .syncing, .waiting: .failing(delayFactor: Self.stalledFactor)
-                }
-            let detail = mirror.problem ?? "No node has copied the release. `bramble mirror sync` says why."
-            return AlertCondition(AlertSubject(.mirror, mirror.name), name: mirror.name, state, detail: detail)
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        statuses(snapshot).flatMap { mirror in
+            let exposed = mirror.warning.map {
+                Condition(.mirrorExposed, mirror.name, message: $0)
+                    .with(\.warnings, ["The mirror \(mirror.name) needs you. \($0)"])
+            }
+            return [Self.lag(of: mirror), exposed].compactMap { $0 }
         }
+    }
+
+    private static func lag(of mirror: MirrorStatus) -> Condition? {
+        guard mirror.state != .current else { return nil }
+        let reason = mirror.problem ?? "No node has copied the release. `bramble mirror sync` says why."
+        var condition = Condition(.mirror, mirror.name, message: "The mirror \(mirror.name) is out of date. \(reason)")
+        condition.isExpected = mirror.problem == nil
+        condition.isRetrying = mirror.state == .syncing && mirror.progress != nil
+        if mirror.state != .failing { condition.delayFactor = stalledFactor }
+        return condition
     }
 
     private func statuses(_ snapshot: DaemonState.Snapshot) -> [MirrorStatus] {

@@ -72,9 +72,7 @@ final class NightlyJob: Job {
     }
 
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
-        guard let nightly = self.report(snapshot) else { return }
-        report.backup = nightly.status
-        report.warnings += nightly.warnings
+        report.backup = self.report(snapshot)?.status
     }
 
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
@@ -87,8 +85,8 @@ final class NightlyJob: Job {
             "bramble_backup_last_good_bytes", "The size of the last good backup.", Double(state.lastGood?.bytes ?? 0))
     }
 
-    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
-        report(snapshot).map { [$0.alertCondition] } ?? []
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        report(snapshot)?.conditions ?? []
     }
 
     private func report(_ snapshot: DaemonState.Snapshot) -> NightlyReport? {

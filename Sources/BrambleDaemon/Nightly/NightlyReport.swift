@@ -3,7 +3,7 @@ internal import Backups
 internal import ControlAPI
 internal import Settings
 
-/// Derives the status, the warnings and the alert of the nightly backup from the shared state.
+/// Derives the status and the conditions of the nightly backup from the shared state.
 struct NightlyReport {
     let settings: Configuration.Backup
     let state: NightlyState
@@ -11,8 +11,6 @@ struct NightlyReport {
     /// Unix time in seconds; nil if the clock isn't set.
     let now: UInt64?
 
-    /// The delay factor of the alert. A try may fail once, and its retry succeed.
-    private static let delayFactor = 10
     /// How far the clocks of two nodes may differ, in seconds.
     private static let maxSkew: UInt64 = 60
 
@@ -23,23 +21,14 @@ struct NightlyReport {
         return status
     }
 
-    var warnings: [String] {
+    var conditions: [Condition] {
         let warning = state.lastGood?.warning.map { "The last backup has a problem. \($0)" }
-        let failure = problem.map { "The nightly backup has failed. \($0)" }
-        return [isKeySaved ? nil : Self.keyAdvice, failure, staleness, warning].compactMap { $0 }
-    }
-
-    var alertCondition: AlertCondition {
-        let stale = staleness.map { isKeySaved ? $0 : "\($0) \(Self.keyAdvice)" }
-        let details = [problem, stale, state.lastGood?.warning].compactMap { $0 }
-        var condition = AlertCondition(AlertSubject(.backup, ""), name: "", .ok, detail: details.joined(separator: " "))
-        if state.running != nil, problem == nil || state.failures < 2, !details.isEmpty {
-            // A cluster that was off is catching up, or the first retry is running.
-            condition.state = .unknown
-        } else if !details.isEmpty {
-            condition.state = .failing(delayFactor: Self.delayFactor)
-        }
-        return condition
+        let messages = [problem.map { "The nightly backup has failed. \($0)" }, staleness, warning].compactMap { $0 }
+        // A cluster that was off is catching up, or the first retry is running.
+        let isRetrying = state.running != nil && (problem == nil || state.failures < 2)
+        // Without the key, backups get old. That stays one alert, of the kind `backup`.
+        let key = isKeySaved ? [] : [Condition(staleness == nil ? .backupKey : .backup, message: Self.keyAdvice)]
+        return messages.map { Condition(.backup, message: $0).with(\.isRetrying, isRetrying) } + key
     }
 
     /// What to say while the key isn't confirmed.

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
@@ -55,7 +56,10 @@ final class RestoreJob: Job {
 
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
         report.restore = snapshot.node.flatMap(RestoreReporting.status)
-        report.warnings += report.restore.map(RestoreReporting.warnings) ?? []
+    }
+
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        snapshot.node.flatMap(RestoreReporting.status).map(RestoreReporting.conditions) ?? []
     }
 
     private func execute(_ request: RestoreRequest) async throws(RestoreFailure) -> ControlReply {

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
@@ -14,13 +15,16 @@ enum RestoreReporting {
         return RestoreStatus(waiting: waiting, appState: states.map(StateChooser(node).report))
     }
 
-    /// Returns a warning for each thing that waits.
-    static func warnings(_ status: RestoreStatus) -> [String] {
+    /// Returns a condition for each thing that waits.
+    static func conditions(_ status: RestoreStatus) -> [Condition] {
         let confirmation =
             "A restore waits for your confirmation of \(HumanFormat.list(status.waiting)). If this cluster replaces "
             + "the one in the backup, run `bramble restore confirm`. If it is a trial, or the present settings "
             + "should stay, run `bramble restore cancel`."
-        return (status.waiting.isEmpty ? [] : [confirmation]) + status.appState.map(warning)
+        return (status.waiting.isEmpty ? [] : [Condition(.restoreWaiting, message: confirmation)])
+            + status.appState.map {
+                Condition($0.problem == nil ? .restoreWaiting : .restoreFailed, message: warning($0))
+            }
     }
 
     /// Says why a node's state isn't installed yet.

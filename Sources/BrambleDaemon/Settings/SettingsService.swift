@@ -186,9 +186,9 @@ actor SettingsService: Service {
     }
 
     private func publishWarnings() {
-        let (texts, previous) = (warnings.all, daemonState.snapshot.settingsWarnings)
+        let (texts, previous) = (warnings.all, daemonState.snapshot.settingsWarnings.all)
         guard texts != previous else { return }
         for text in texts where !previous.contains(text) { logger.warning("\(text)") }
-        daemonState.update { $0.settingsWarnings = texts }
+        daemonState.update { [warnings] in $0.settingsWarnings = warnings }
     }
 }

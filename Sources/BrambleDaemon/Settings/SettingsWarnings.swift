@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Membership
@@ -11,9 +12,21 @@ struct SettingsWarnings {
     var fileOutcome: ProposalOutcome?
     /// The changes that wait for this node's restart.
     var restartChanges: [SettingChange] = []
-    private var others: [String] = []
+    private var conflicts: [String] = []
+    private var trials: [Condition] = []
+    private var removal: String?
 
-    var all: [String] { [fileOutcome?.fileProblem].compactMap { $0 } + others }
+    /// The messages about this node, for the log.
+    var all: [String] { [fileOutcome?.fileProblem, removal].compactMap { $0 } + conflicts + trials.map(\.details) }
+
+    func conditions(_ node: NodeSnapshot) -> [Condition] {
+        let own = [
+            fileOutcome?.fileProblem.map { node.condition(.editRefused, $0) },
+            removal.map { node.condition(.settingsRemoved, $0) },
+        ]
+        return own.compactMap { $0 } + conflicts.map { Condition(.settingsConflict, message: $0) } + trials
+            + Self.clusterConditions(node)
+    }
 
     /// Drops the warning about the file if a person has followed its advice, which wasn't to reload.
     mutating func storeChanged(from old: SettingsStore, to new: SettingsStore) {
@@ -25,31 +38,35 @@ struct SettingsWarnings {
     }
 
     mutating func update(_ resolved: ResolvedConfiguration, file: Configuration.LoadResult, store: SettingsStore) {
-        others = resolved.skipped.map {
+        conflicts = resolved.skipped.map {
             "The setting \($0.key) isn't in force, because it doesn't go with the others: \($0.reason). "
                 + "Change it or them with `bramble config`."
         }
         // Nodes may have different certificate files, as they could before the upgrade.
-        others += store.shared.openConflicts.filter { !$0.isFile }.map {
+        conflicts += store.shared.openConflicts.filter { !$0.isFile }.map {
             "The nodes had different values for \($0) in their bramble.toml, so each keeps its own. To decide for "
                 + "all, run `bramble config set \(Self.shellWord("\($0)")) VALUE`, or `bramble config unset` for the "
                 + "default."
         }
-        others += store.shared.provisionalChanges.map {
-            "Change \($0.change.stamp.number) of the settings is undone within \($0.seconds) s, unless you keep it. "
-                + "If all works, run `bramble config keep`."
+        trials = store.shared.provisionalChanges.map {
+            Condition(
+                .settingsTrial, "\($0.change.stamp.number)",
+                message:
+                    "Change \($0.change.stamp.number) of the settings is undone within \($0.seconds) s, unless you keep it. "
+                    + "If all works, run `bramble config keep`.")
         }
         let held = FileChanges(from: store.baseline.values, to: file, cluster: store.values).heldRemovals
         let names = held.map(\.key).filter { !$0.isProtection || $0.isProtectedArea }.map(\.description)
-        guard !names.isEmpty else { return }
-        others.append(
-            "This node's bramble.toml no longer has \(HumanFormat.list(names)). A file that was cut off looks the "
+        removal =
+            names.isEmpty
+            ? nil
+            : "This node's bramble.toml no longer has \(HumanFormat.list(names)). A file that was cut off looks the "
                 + "same, so the old settings still apply. If you meant it, run `bramble config confirm` on this node. "
-                + "Otherwise put the lines back, and reload.")
+                + "Otherwise put the lines back, and reload."
     }
 
-    /// Returns the warnings about other nodes that have other settings.
-    static func clusterWarnings(_ node: NodeSnapshot) -> [String] {
+    /// Returns the conditions of other nodes that have other settings.
+    private static func clusterConditions(_ node: NodeSnapshot) -> [Condition] {
         let present = node.members.filter(\.state.isPresent)
         let older = present.filter { !$0.info.sharesSettings }
         let lagging = present.filter { node.settingsLaggingPeers.contains($0.id) }
@@ -57,8 +74,9 @@ struct SettingsWarnings {
             "This node and \(names(of: lagging)) can't bring their settings up to date with each other. A node with "
             + "older settings answers no visitors. Look for a full card or a bad cable in `bramble status` there."
         return [
-            lagging.isEmpty ? nil : laggingWarning, privatePagesWarning(older, node),
-            missingChangesWarning(older, node),
+            lagging.isEmpty ? nil : Condition(.settingsDiffer, message: laggingWarning),
+            privatePagesWarning(older, node).map { Condition(.oldVersion, message: $0).with(\.delayFactor, 1) },
+            missingChangesWarning(older, node).map { Condition(.oldVersion, message: $0) },
         ].compactMap { $0 }
     }
 
@@ -120,7 +138,7 @@ extension ProposalOutcome {
             } else {
                 "When you have fixed that, run `sudo systemctl reload bramble`."
             }
-        return self == .interrupted ? nil : problem.map { "\(StatusReport.fileEditWarningPrefix) \($0) \(advice)" }
+        return self == .interrupted ? nil : problem.map { "The edit of bramble.toml isn't in force. \($0) \(advice)" }
     }
 }
 

@@ -58,7 +58,6 @@ final class SourceJob: Job {
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
         let statuses = SourceStatusBuilder.statuses(snapshot)
         report.sources = statuses.isEmpty ? nil : statuses
-        report.warnings += statuses.compactMap(\.problem)
     }
 
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
@@ -75,11 +74,9 @@ final class SourceJob: Job {
         }
     }
 
-    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
-        SourceStatusBuilder.statuses(snapshot).map { status in
-            AlertCondition(
-                AlertSubject(.source, status.name), name: status.name,
-                status.problem == nil ? .ok : .failing(delayFactor: 1), detail: status.problem ?? "")
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        SourceStatusBuilder.statuses(snapshot).compactMap { status in
+            status.problem.map { Condition(.source, status.name, message: $0) }
         }
     }
 }

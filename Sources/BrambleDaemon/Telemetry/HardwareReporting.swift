@@ -1,25 +1,10 @@
 internal import ClusterState
 internal import ControlAPI
 internal import LinuxPlatform
-internal import Membership
-internal import NodeCore
-internal import Settings
 internal import Telemetry
-internal import Wire
 
-/// The hardware's part of the status, the lights and the metrics.
+/// The hardware's part of the metrics.
 enum HardwareReporting {
-    /// Returns a warning for each problem of each present member.
-    static func warnings(_ node: NodeSnapshot) -> [String] {
-        node.members.filter { $0.state.isPresent && !node.records.hardwareProblems(of: $0.id).isEmpty }
-            .sorted { NameOrder.isBefore($0.info.name, $1.info.name) }
-            .flatMap { member in
-                node.records.hardwareProblems(of: member.id).map {
-                    "\($0.summary(node: TerminalText.escape(member.info.name))) \($0.advice)"
-                }
-            }
-    }
-
     /// Writes this node's readings and problems. A sensor that doesn't exist has no metric.
     static func writeMetrics(_ snapshot: DaemonState.Snapshot, to page: inout MetricsPage) {
         let hardware = snapshot.hardware

@@ -6,13 +6,14 @@ internal import Settings
 internal import Telemetry
 internal import Wire
 
-/// Creates and runs the services for vitals, traffic and events. They have no thread and no timer of their own: the
-/// self-check calls `tick`.
+/// Creates and runs the services for vitals, traffic, events and conditions. They have no thread and no timer of their
+/// own: the self-check calls `tick`.
 final class TelemetryServices: Service {
     let hardware: HardwareService
     private let vitals: VitalsService
     private let traffic: TrafficService
     private let events: EventService
+    private let conditions: ConditionMonitor
     private let inbox: TelemetryInbox
 
     init(files: NodeFiles, fileWriter: NodeFileWriter, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
@@ -21,6 +22,7 @@ final class TelemetryServices: Service {
         vitals = VitalsService(daemonState: daemonState, mailbox: mailbox)
         traffic = TrafficService(daemonState: daemonState, mailbox: mailbox)
         events = EventService(files: files, fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox)
+        conditions = ConditionMonitor(daemonState: daemonState, mailbox: mailbox)
         inbox = daemonState.telemetry
         let name = daemonState.snapshot.configuration.node.name
         daemonState.events.record(.start, "\(name) has started, with Bramble \(Version.current).")
@@ -45,6 +47,7 @@ final class TelemetryServices: Service {
         hardware.tick(isDiskReadable: isDiskReadable, at: now)
         traffic.tick(at: now)
         events.tick(at: now)
+        conditions.tick(at: now)
     }
 
     func run() async throws {
@@ -69,6 +72,7 @@ final class TelemetryServices: Service {
         case .event(let event, let age, let date): events.receive(event, ageMilliseconds: age, date: date)
         case .traffic(let increase, let bootCounter, let salt):
             traffic.receive(increase, from: Session(node: sender, bootCounter: bootCounter, salt: salt))
+        case .condition(let message): conditions.receive(message, from: sender)
         case nil: break
         }
     }

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import Balancing
 internal import ControlAPI
 internal import Membership
@@ -14,7 +15,7 @@ struct ConnectorsSnapshot: Equatable, Sendable {
     var reports: [NodeID: [ConnectorReport]] = [:]
 }
 
-/// Builds the tunnel section of the status report, and its warnings.
+/// Builds the tunnel section of the status report, and its conditions.
 enum TunnelStatusBuilder {
     /// The status of each tunnel; nil if there are no tunnels.
     static func status(_ snapshot: DaemonState.Snapshot, of node: NodeSnapshot) -> [TunnelStatus]? {
@@ -39,31 +40,37 @@ enum TunnelStatusBuilder {
         }
     }
 
-    /// One warning for each lasting problem of a tunnel, with the nodes that have it.
-    static func warnings(_ tunnels: [TunnelStatus]) -> [String] {
-        tunnels.flatMap { tunnel in
-            var groups: [(advice: String, nodes: [String])] = []
-            for connector in tunnel.connectors where connector.needsAttention {
-                let (advice, name) = (advice(for: connector, of: tunnel), TerminalText.escape(connector.name))
-                if let index = groups.firstIndex(where: { $0.advice == advice }) {
-                    groups[index].nodes.append(name)
-                } else {
-                    groups.append((advice, [name]))
-                }
+    /// One condition for each problem of a tunnel, with the nodes that have it.
+    static func conditions(of tunnel: TunnelStatus) -> [Condition] {
+        var groups: [(advice: String, nodes: [String])] = []
+        for connector in tunnel.connectors where connector.needsAttention {
+            let (advice, name) = (advice(for: connector, of: tunnel), TerminalText.escape(connector.name))
+            if let index = groups.firstIndex(where: { $0.advice == advice }) {
+                groups[index].nodes.append(name)
+            } else {
+                groups.append((advice, [name]))
             }
-            let others =
-                tunnel.connectors.contains { $0.state == .connected }
-                ? "Visitors reach the other nodes." : "No visitor reaches this cluster through it."
-            let warnings = groups.map {
-                "The tunnel \(tunnel.name) isn't connected on \(HumanFormat.list($0.nodes)). \(others) \($0.advice)"
-            }
-            let outdated = tunnel.connectors.filter { $0.update == .failed && !$0.needsAttention }
-            return warnings
-                + outdated.map {
-                    "The new program of the tunnel \(tunnel.name) can't be installed on \(TerminalText.escape($0.name)), "
-                        + "which keeps the old one. `journalctl -u bramble` there shows why."
-                }
         }
+        let isDown = !tunnel.connectors.contains { $0.state == .connected }
+        let effect = isDown ? "No visitor reaches this cluster through it." : "Visitors reach the other nodes."
+        var found = groups.map {
+            Condition(
+                isDown ? .tunnelDown : .tunnelDegraded, tunnel.name,
+                message:
+                    "The tunnel \(tunnel.name) isn't connected on \(HumanFormat.list($0.nodes)). \(effect) \($0.advice)"
+            )
+        }
+        // The connectors may be starting.
+        if isDown, found.isEmpty {
+            found = [Condition(.tunnelDown, tunnel.name, message: effect).with(\.isExpected, true)]
+        }
+        for connector in tunnel.connectors where connector.update == .failed && !connector.needsAttention {
+            let message =
+                "The new program of the tunnel \(tunnel.name) can't be installed on \(TerminalText.escape(connector.name)), "
+                + "which keeps the old one. `journalctl -u bramble` there shows why."
+            found.append(Condition(.tunnelDegraded, tunnel.name, message: message))
+        }
+        return found
     }
 
     private static func advice(for connector: TunnelStatus.Connector, of tunnel: TunnelStatus) -> String {

@@ -177,21 +177,20 @@ final class UpdateJob: Job {
     // MARK: - Reports
 
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
-        if let problem = driver.slots.value.problem {
-            report.warnings.append("This node can't be updated, because its card's slots can't be read: \(problem)")
-        }
         guard let update = self.report(snapshot), update.hasCards else { return }
         report.update = status(of: update, snapshot)
-        report.warnings += update.warnings
     }
 
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
         if let report = report(snapshot), report.hasCards { report.writeMetrics(to: &page) }
     }
 
-    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
-        guard snapshot.node?.records[UpdatePlan.key] != nil else { return [] }
-        return report(snapshot)?.alertConditions ?? []
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        let slots = driver.slots.value.problem.flatMap {
+            snapshot.node?.condition(
+                .updateSlots, "This node can't be updated, because its card's slots can't be read: \($0)")
+        }
+        return [slots].compactMap { $0 } + (report(snapshot)?.conditions ?? [])
     }
 
     private func report(_ snapshot: DaemonState.Snapshot) -> UpdateReport? {

@@ -4,7 +4,7 @@ internal import Settings
 internal import Updates
 internal import Wire
 
-/// Presents a rollout: as status, warnings, metrics and the conditions of alerts.
+/// Presents a rollout: as status, metrics and conditions.
 struct UpdateReport {
     /// The delay factor for a step that fails and is repeated, and for a question that the owner may be answering.
     private static let retryFactor = 20
@@ -33,15 +33,18 @@ struct UpdateReport {
         return status
     }
 
-    var warnings: [String] {
-        let (name, reason) = (summary.plan?.isRollback == true ? "rollback" : "update", summary.reason ?? "")
-        switch summary.state {
-        case .failed where !isDismissed:
-            return [TerminalText.escape("The \(name) has failed. \(reason) \(Self.failureAdvice)")]
-        case .needsConsent:
-            return [TerminalText.escape("The \(name) waits for you. \(reason) \(Self.consentAdvice)")]
-        default: return mixedVersionsWarning.map { [TerminalText.escape($0)] } ?? []
+    var conditions: [Condition] {
+        let plans = summary.plan.map { [failure(of: $0), waiting(of: $0)].compactMap { $0 } } ?? []
+        let mixed = plans.allSatisfy(\.isExpected) ? mixedVersionsWarning : nil
+        let busy = summary.nodes.filter {
+            [.draining, .installing, .restarting, .checking, .soaking, .reverting].contains($0.step)
         }
+        let updating = busy.map {
+            Condition(.updating, "\($0.id)", name: TerminalText.escape($0.name), message: "Don't unplug the Pis.")
+                .withoutWarning
+        }
+        return plans + updating
+            + (mixed.map { [Condition(.oldVersion, message: TerminalText.escape($0)).with(\.severity, .advice)] } ?? [])
     }
 
     private var mixedVersionsWarning: String? {
@@ -60,37 +63,35 @@ struct UpdateReport {
         return "The cards run different versions: \(list). \(advice)"
     }
 
-    /// Empty before the first update.
-    var alertConditions: [AlertCondition] {
-        guard let plan = summary.plan else { return [] }
-        return [failureCondition(of: plan)] + [waitingCondition(of: plan)].compactMap { $0 }
-    }
-
     /// An update that started without the owner, as in a linked home, must not wait unnoticed.
-    private func waitingCondition(of plan: UpdatePlan) -> AlertCondition? {
-        guard !plan.isRollback, summary.state == .needsConsent || summary.state == .waiting else { return nil }
-        let needsConsent = summary.state == .needsConsent
+    private func waiting(of plan: UpdatePlan) -> Condition? {
+        let (needsConsent, reason) = (summary.state == .needsConsent, TerminalText.escape(summary.reason ?? ""))
+        guard needsConsent || summary.state == .waiting && !plan.isRollback else { return nil }
+        let title = "The \(plan.isRollback ? "rollback" : "update") waits" + (needsConsent ? " for you" : "")
+        let details = reason + (needsConsent ? " \(Self.consentAdvice)" : "")
         // Each plan and each cause gets its own alert.
-        return AlertCondition(
-            AlertSubject(.updateAvailable, "\(summary.state.rawValue)-\(plan.id)"), name: plan.version.text,
-            .failing(delayFactor: needsConsent ? Self.retryFactor : UpdateFeedReport.overdueFactor),
-            detail: "Its update waits. \(summary.reason ?? "")" + (needsConsent ? " \(Self.consentAdvice)" : ""))
+        var condition = Condition(
+            plan.isRollback ? .updating : .updateAvailable, "\(summary.state.rawValue)-\(plan.id)",
+            name: plan.version.text, message: plan.isRollback ? details : "Its update waits. \(details)")
+        if plan.isRollback { condition.title = title }
+        (condition.warnings, condition.isExpected) = (["\(title). \(details)"], !needsConsent)
+        return condition.with(\.delayFactor, needsConsent ? Self.retryFactor : UpdateFeedReport.overdueFactor)
     }
 
-    private func failureCondition(of plan: UpdatePlan) -> AlertCondition {
-        var condition = AlertCondition(AlertSubject(.update, ""), name: target ?? plan.version.text, .ok)
+    private func failure(of plan: UpdatePlan) -> Condition? {
+        let condition = { Condition(.update, name: target ?? plan.version.text, message: TerminalText.escape($0)) }
         if summary.state == .failed, !isDismissed {
-            (condition.state, condition.detail) = (
-                .failing(delayFactor: 1), "\(summary.reason ?? "") \(Self.failureAdvice)"
-            )
-        } else if let node = summary.nodes.first(where: { $0.step == .delayed }) {
-            condition.state = .failing(delayFactor: Self.retryFactor)
-            condition.detail = "\(node.name) still runs its old system, and will try again. \(node.detail ?? "")"
-        } else if summary.nodes.contains(where: { [.fetching, .draining, .installing].contains($0.step) }) {
-            // This may be the repetition of a step that has failed.
-            condition.state = .unknown
+            let failure = condition("\(summary.reason ?? "") \(Self.failureAdvice)")
+            return failure.with(
+                \.warnings, ["The \(plan.isRollback ? "rollback" : "update") has failed. \(failure.details)"])
         }
-        return condition
+        if let node = summary.nodes.first(where: { $0.step == .delayed }) {
+            return condition("\(node.name) still runs its old system, and will try again. \(node.detail ?? "")")
+                .with(\.delayFactor, Self.retryFactor).with(\.isExpected, true)
+        }
+        // This may be the repetition of a step that has failed.
+        let isRunning = summary.nodes.contains { [.fetching, .draining, .installing].contains($0.step) }
+        return isRunning ? condition("").with(\.isRetrying, true).with(\.isExpected, true) : nil
     }
 
     func writeMetrics(to page: inout MetricsPage) {

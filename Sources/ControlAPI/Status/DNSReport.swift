@@ -1,3 +1,5 @@
+public import Alerting
+
 /// Where the names in `[dns]` point and why, as the home's worker last saw it.
 ///
 /// It is also stored as a shared record, so fields that are added must be optional.
@@ -43,10 +45,20 @@ public struct DNSReport: Codable, Hashable, Sendable {
     /// The homes, preferred one first.
     public var homes: [Home]
     /// What is wrong and what to do, in full sentences.
-    public var warnings: [String]
+    public private(set) var warnings: [String] = []
+    /// The same as conditions; nil if there are none, or from an older version.
+    public private(set) var conditions: [Condition]?
 
     /// Creates a report.
-    public init(provider: String, names: [Name] = [], homes: [Home] = [], warnings: [String] = []) {
-        (self.provider, self.names, self.homes, self.warnings) = (provider, names, homes, warnings)
+    public init(provider: String, names: [Name] = [], homes: [Home] = [], conditions: [Condition] = []) {
+        (self.provider, self.names, self.homes) = (provider, names, homes)
+        for condition in conditions { add(condition) }
+    }
+
+    /// Adds a problem.
+    public mutating func add(_ condition: Condition) {
+        warnings += condition.warnings
+        // Without the properties that aren't encoded, a report is equal to its stored copy.
+        conditions = (conditions ?? []) + [condition.with(\.warnings, []).with(\.delayFactor, 1)]
     }
 }

@@ -1,3 +1,4 @@
+public import Alerting
 public import NodeCore
 internal import Settings
 public import Wire
@@ -71,8 +72,24 @@ public struct PairingReport: Codable, Hashable, Sendable {
         }
     }
 
+    /// The condition for all join requests; nil if there are none.
+    public var condition: Condition? {
+        guard !joinRequests.isEmpty else { return nil }
+        let nodes = joinRequests.map {
+            "\(TerminalText.escape($0.name)) at \($0.address), with the fingerprint \($0.fingerprint)."
+        }
+        let exposures = joinRequests.compactMap {
+            $0.hasPrivatePages == true ? PrivatePageExposure(node: $0.name).warning : nil
+        }
+        var condition = Condition(
+            .joinRequest, joinRequests.map(\.fingerprint).sorted().joined(separator: " "), name: "",
+            message: (nodes + ["Admit only Pis that are yours."] + exposures).joined(separator: " "))
+        if nodes.count > 1 { condition.title = "\(nodes.count == 2 ? "Two" : "\(nodes.count)") new Pis want to join" }
+        return condition.with(\.warnings, warnings)
+    }
+
     /// One warning per join request, telling the user how to admit the node.
-    public var warnings: [String] {
+    private var warnings: [String] {
         joinRequests.map {
             let exposure = $0.hasPrivatePages == true ? PrivatePageExposure(node: $0.name).warning : nil
             return

@@ -1,3 +1,4 @@
+public import Alerting
 public import Wire
 
 /// A node's complete status, as returned by `bramble status` and `/.bramble/api/status`.
@@ -67,10 +68,10 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var realTime: Bool
     /// The idle connections that detect a peer's crash; nil from an older version.
     public var lifelines: LifelineStatus?
-    /// Warnings for the user in full sentences, most important first.
+    /// What is wrong, worst first; nil from an older version.
+    public var conditions: [Condition]?
+    /// The conditions and their consequences in full sentences, except what `health` and `site` say.
     public var warnings: [String]
-    /// The start of the warning about an edit of the file that was refused or undone.
-    public static let fileEditWarningPrefix = "The edit of bramble.toml isn't in force."
 
     /// Creates a report with the current schema version.
     public init(
@@ -100,24 +101,31 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case forwarding, backup, mirrors, update
         case tunnels, sources
         case problems = "troubles"
-        case dns, dashboard, alerts, restore
+        case dns, dashboard, alerts, restore, conditions
         case realTime = "real_time"
     }
 
-    /// Whether the node can serve, has no warnings and no site problem, and each floating address has a holder.
-    public var isHealthy: Bool { health.serving && warnings.isEmpty && site.problem == nil && areAddressesHeld }
+    /// The conditions that the owner hasn't dismissed. Those of an older daemon are made from its other fields.
+    public var problemList: [Condition] {
+        if let conditions { return conditions.filter { !$0.isDismissed } }
+        let unheld = floating.filter { !$0.isHeld }.map { Condition(.addressDown, $0.address, message: "") }
+        return unheld
+            + (health.reasons + [site.problem].compactMap { $0 } + warnings).map {
+                Condition(
+                    site.replicationProblems?.contains($0) == true ? .releaseBehind : .unknown, name: "A Pi",
+                    message: $0)
+            }
+    }
 
-    /// Whether each floating address has a holder. A daemon of an earlier version gives no warning otherwise.
-    private var areAddressesHeld: Bool { floating.allSatisfy(\.isHeld) }
+    /// Whether there is at most advice, and this node is in service.
+    public var isHealthy: Bool { exitStatus == 0 }
 
-    /// The exit code of `bramble status`: 0 if healthy, 3 if all problems concern release replication (see
-    /// `SiteStatus.replicationProblems`), otherwise 1.
+    /// The exit code of `bramble status`: 0 if healthy, 3 if nodes are only behind the others, otherwise 1.
     public var exitStatus: Int32 {
-        if isHealthy { return 0 }
-        let releaseProblems = Set(site.replicationProblems ?? [])
-        let hasOnlyReleaseProblems =
-            releaseProblems.isSuperset(of: warnings) && releaseProblems.isSuperset(of: health.reasons)
-            && site.problem == nil && areAddressesHeld
-        return hasOnlyReleaseProblems ? 3 : 1
+        // A drain is intended, so it is only advice. But scripts ask a node whether it is in service.
+        guard !node.isDraining else { return 1 }
+        let serious = problemList.filter { $0.severity != .advice }
+        if serious.isEmpty { return 0 }
+        return serious.allSatisfy { $0.severity == .risk && $0.code.definition.traits.contains(.replication) } ? 3 : 1
     }
 }

@@ -29,6 +29,12 @@ enum NodeRoutes {
         action(.post, "/api/nodes/{node}/poweroff", "Lets a node finish its requests, and switches its machine off.") {
             .power(PowerRequest(.poweroff, node: try $0.required("node")))
         },
+        action(.put, "/api/dismissed/{code}", "Dismisses the current advice with this code.") {
+            .dismiss(code: try $0.required("code"), isUndo: false)
+        },
+        action(.delete, "/api/dismissed/{code}", "Shows dismissed advice again.") {
+            .dismiss(code: try $0.required("code"), isUndo: true)
+        },
         action(.delete, "/api/nodes/{node}", "Forgets a node that is dead or stopped.") {
             .forget(node: try $0.required("node"))
         },

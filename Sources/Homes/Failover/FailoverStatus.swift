@@ -1,3 +1,4 @@
+public import Alerting
 public import Wire
 
 /// Where one name points, as far as this home knows.
@@ -65,8 +66,8 @@ public struct FailoverStatus: Hashable, Sendable {
     public let names: [NameStatus]
     /// The public addresses of each home, as far as they are known.
     public let addresses: [HomeID: AddressPair]
-    /// What is wrong and what to do about it, in full sentences.
-    public private(set) var warnings: [String] = []
+    /// What is wrong and what to do about it.
+    public private(set) var conditions: [Condition] = []
     /// Whether the last call to the provider has failed, so that the names may have moved unnoticed.
     public internal(set) var isStale = false
 
@@ -75,33 +76,42 @@ public struct FailoverStatus: Hashable, Sendable {
         addresses = view.reports.mapValues(\.report.addresses).merging([view.settings.own: view.addresses]) { $1 }
         let check = "`bramble check --outside` finds out why."
         if let providerProblem {
-            warnings.append("Bramble can't update DNS: \(providerProblem). The records stay as they are.")
+            add(.dnsProvider, "Bramble can't update DNS: \(providerProblem). The records stay as they are.")
         }
         switch trouble {
         case nil: break
         case .unreachable:
-            warnings.append(
+            add(
+                .dnsFailover,
                 "The other homes can't reach this one at its public address, so visitors may not either. " + check)
         case .separated(let home):
-            warnings.append(
+            add(
+                .dnsFailover,
                 "This home can't reach \(view.settings.name(of: home)), which has the DNS names and is online. "
                     + "The names stay there. Check that home's line and its port forwarding.")
         case .cannotReplace(let home):
-            warnings.append(
+            add(
+                .dnsFailover,
                 "This home can't reach \(view.settings.name(of: home)), which has the DNS names. It doesn't take them "
                     + "over, as it isn't known that visitors can reach this home. " + check)
         }
-        warnings += names.compactMap(\.problem)
+        for status in names { if let problem = status.problem { add(.dnsName, of: status.name, problem) } }
         if let home = names.flatMap(\.route53Homes).first(where: { !view.settings.homes.contains($0) }) {
-            warnings.append(
+            add(
+                .dnsFailover,
                 "Route 53 can still send visitors to \(view.settings.name(of: home)), which is no longer linked. "
                     + "Run `bramble dns route53 setup` again, or `bramble dns route53 remove`.")
         }
         for status in names {
             guard let address = status.foreignAddresses.first else { continue }
-            warnings.append(
+            add(
+                .dnsRecord, of: status.name,
                 "\(status.name) also points to \(address), which Bramble didn't write. Some visitors go there. Delete "
                     + "that \(address.isIPv4 ? "A" : "AAAA") record at your DNS provider, if it is out of date.")
         }
+    }
+
+    private mutating func add(_ code: Condition.Code, of name: String = "", _ message: String) {
+        conditions.append(Condition(code, name, message: message))
     }
 }

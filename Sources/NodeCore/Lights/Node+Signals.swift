@@ -53,9 +53,7 @@ extension Node {
         case .otherKey:
             !membershipView.hasPresentPeers && !isPairingOrUnpaired && diagnosis.hasProblem(\.indicatesUnknownKey)
         case .smallMTU: diagnosis.hasProblem { if case .pathFault(_, .mtuTooSmall) = $0 { true } else { false } }
-        case .needsAttention:
-            (health.needsAttention || servesDifferentRelease || siteGossip.areReleaseSourcesUnreachable)
-                && !isStarting(at: now)
+        case .needsAttention: health.needsAttention && !isStarting(at: now)
         case .starting: isStarting(at: now)
         case .draining: isDraining
         case .pairing: pairing?.closesAt != nil
@@ -78,11 +76,6 @@ extension Node {
         return diagnosis.hasProblem { problem in
             problem.isVersionMismatch || isAlone && problem == .unreadable(.otherVersion)
         }
-    }
-
-    /// Whether this node serves a different release than the rest.
-    private var servesDifferentRelease: Bool {
-        diagnosis.hasProblem { $0 == .releaseMismatch(session.node, isOwn: true) }
     }
 
     /// Whether there are floating addresses and this node can hold none of them. It still serves the site at its own

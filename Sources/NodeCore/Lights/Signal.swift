@@ -39,7 +39,7 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     case otherKey
     /// The path MTU to a member is too small: small datagrams arrive, but large ones do not.
     case smallMTU
-    /// Serving, but a local problem, such as the configuration file, the SD card or heat, needs an operator.
+    /// Serving, but a condition of this node or of the whole cluster needs an operator.
     case needsAttention
     /// Drained by an operator, or about to stop.
     case draining

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ControlAPI
 internal import Exchange
 internal import Glibc
@@ -28,8 +29,9 @@ public enum PreflightCheck {
         }
         let configuration = settings.configuration
         findings += settings.findings
-        for warning in daemon.report?.warnings ?? [] where warning.hasPrefix(StatusReport.fileEditWarningPrefix) {
-            findings.append(Finding(severity: .warning, subject: "cluster settings", message: warning))
+        for edit in daemon.report?.problemList ?? []
+        where edit.code == .editRefused && edit.subject == daemon.report?.node.id {
+            findings.append(Finding(severity: .warning, subject: "cluster settings", message: edit.details))
         }
         findings += serviceUser.withFilePermissions { KeyFileCheck.checkReadable(file.path, owner: serviceUser.owner) }
         findings.append(serviceUser.finding)

@@ -1,3 +1,4 @@
+internal import Alerting
 public import ControlAPI
 internal import NodeCore
 internal import Settings
@@ -75,15 +76,25 @@ public struct StatusRenderer: Sendable {
     }
 
     private var problemLines: [String] {
-        var lines: [String] = []
-        if !report.health.serving {
-            let reason =
-                report.health.reasons.isEmpty ? "no reason given" : report.health.reasons.joined(separator: "; ")
-            lines += wrapped("✗ this node is not serving: \(reason)", .error)
+        report.problemList.flatMap { condition in
+            let (mark, style): (String, StyledText.Style) =
+                switch condition.severity {
+                case .outage: ("✗", .error)
+                case .risk: ("!", .warning)
+                case .advice: ("i", .bold)
+                }
+            let age = condition.sinceSeconds < 10 ? "" : " (\(HumanFormat.duration(seconds: condition.sinceSeconds)))"
+            var rest = [condition.details, "\(condition.fix.label): \(condition.fix.command)"]
+            if condition.severity == .advice {
+                rest.append("To hide this: sudo bramble dismiss \(condition.code.rawValue)")
+            }
+            return wrapped("\(mark) \(condition.title)\(age)", style)
+                + rest.filter { !$0.isEmpty }.flatMap { text in
+                    LineWrap.lines(of: TerminalText.escape(text), width: terminal.width - 2, indent: 0).map {
+                        "  " + $0
+                    }
+                }
         }
-        if let problem = report.site.problem { lines += wrapped("! the site: \(problem)", .warning) }
-        for warning in report.warnings { lines += wrapped("! \(warning)", .warning) }
-        return lines
     }
 
     private var memberTable: [String] {
@@ -185,6 +196,8 @@ public struct StatusRenderer: Sendable {
         if let dns = report.dns.flatMap({ DNSRenderer($0, terminal: terminal).summary }) { rows.append(("dns", dns)) }
         if let backup = report.backup { rows.append(("backup", NightlyText.summary(backup))) }
         if let update = report.update { rows.append(("system", UpdateText.summary(update))) }
+        let dismissed = Set((report.conditions ?? []).filter(\.isDismissed).map(\.code.rawValue)).sorted()
+        if !dismissed.isEmpty { rows.append(("dismissed", dismissed.joined(separator: ", "))) }
         if report.drops.total > 0 { rows.append(("dropped", droppedDatagramsText)) }
         return rows.flatMap { label, text in
             wrapped("\(label)\(String(repeating: " ", count: 13 - label.count))\(text)", .plain, indent: 13)

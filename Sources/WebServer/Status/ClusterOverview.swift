@@ -16,8 +16,10 @@ public struct ClusterOverview: Hashable, Sendable {
         }
     }
 
-    /// The node's warnings, one sentence each; empty if all is well.
+    /// The problems and the advice, in full sentences.
     public var warnings: [String]
+    /// Whether there is at most advice.
+    public var isWell: Bool
     /// A sentence about the nodes and their addresses.
     public var summary = ""
     /// The members of the cluster.
@@ -26,5 +28,5 @@ public struct ClusterOverview: Hashable, Sendable {
     public var apps: [Item] = []
 
     /// Creates an overview without nodes and apps.
-    public init(warnings: [String] = []) { self.warnings = warnings }
+    public init(warnings: [String] = []) { (self.warnings, isWell) = (warnings, warnings.isEmpty) }
 }

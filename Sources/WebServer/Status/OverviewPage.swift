@@ -23,8 +23,8 @@ enum OverviewPage {
             <header><div><h1>Bramble</h1><p>Answered by node \(escaped(node))</p></div>
             \(hasDashboard ? "<a class=\"button\" href=\"dashboard\">Open the dashboard</a>" : "")</header>
             <main>
-            <section class="summary \(warnings.isEmpty ? "good" : "warning")">
-            <h2>\(warnings.isEmpty ? "All is well." : "What you should know")</h2>
+            <section class="summary \(overview.isWell ? "good" : "warning")">
+            <h2>\(overview.isWell ? "All is well." : "What you should know")</h2>
             \(warnings.isEmpty ? "" : "<ul>\(warnings)</ul>")<p>\(escaped(overview.summary))</p>
             </section>
             \(section("Nodes", overview.nodes))

@@ -1,3 +1,4 @@
+import Alerting
 import ArgumentParser
 import ControlAPI
 import Glibc
@@ -48,7 +49,9 @@ struct TunnelRollout: ParsableArguments {
             }
             if now - lastUntroubled >= Self.problemTime || now >= deadline {
                 progressLine.clear()
-                let warnings = try client.requireStatus().warnings.filter { $0.contains("he tunnel \(name) ") }
+                let warnings = try client.requireStatus().problemList.filter {
+                    $0.code == .offline || $0.page == .tunnels && $0.subject == name
+                }.map(\.details)
                 let reason = (warnings.isEmpty ? ["\(summary) so far."] : warnings).joined(separator: " ")
                 if options.json { try Output.writeJSON(tunnel, failure: reason) }
                 Output.writeDiagnostic("bramble: \(reason) The settings are in force, and the nodes keep trying.")

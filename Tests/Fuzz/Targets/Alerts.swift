@@ -19,7 +19,7 @@ extension FuzzTarget {
         var reader = ByteReader(bytes)
         let receipt = try? AlertReceipt(from: &reader)
         try require(receipt?.targets.count ?? 0 <= AlertTarget.maxCount, "a receipt has too many targets")
-        let alert = Alert(AlertCondition(AlertSubject(.nodeGone, "1"), name: text, .ok, detail: text), .raised)
+        let alert = Alert(AlertObservation(AlertSubject(.nodeGone, "1"), name: text, .ok, detail: text), .raised)
         let url = AlertTarget.isValidURL(text) ? text : "https://example.org"
         for kind in AlertTarget.Kind.allCases {
             let request = AlertRequest.make(AlertMessage([alert], home: text), for: AlertTarget(kind: kind, url: url))

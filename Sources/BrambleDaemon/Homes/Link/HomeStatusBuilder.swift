@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Homes
@@ -24,28 +25,37 @@ struct HomeStatusBuilder {
 
     var report: HomesReport { HomesReport(homes: homes, invited: stored.openInvitations.map(\.name).sorted()) }
 
-    /// Adds the homes and their warnings to a status report.
-    static func addHomes(of snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
-        let stored = StoredHomes(snapshot.node?.settings.values ?? [:])
-        let builder = HomeStatusBuilder(stored, snapshot, at: now)
-        let homes = builder.homes
-        guard !homes.isEmpty else { return }
-        report.homes = homes
-        let cutOff = homes.filter { !$0.reachable && $0.through == nil }
-        report.warnings += cutOff.filter { $0.sinceSeconds ?? 0 >= warningDelay }.map { home in
-            "The home \"\(home.name)\" can't be reached, so changes don't get there. "
-                + "\(home.problem.map { $0 + " " } ?? "")This home serves on, and they catch up when the link is back."
+    var conditions: [Condition] {
+        guard let linked = stored.linked, !linked.own.isRemoved else { return [] }
+        var found = homes.filter { !$0.reachable && $0.through == nil }.map { home in
+            let rest =
+                "\(home.problem.map { $0 + " " } ?? "")This home serves on, and they catch up when the link is back."
+            var gone = Condition(
+                .homeGone, home.id, name: home.name,
+                message: "Check its power and its Internet connection. Changes don't get there. \(rest)")
+            gone.warnings = ["The home \"\(home.name)\" can't be reached, so changes don't get there. \(rest)"]
+            gone.isExpected = home.sinceSeconds ?? 0 < Self.warningDelay
+            return gone
         }
-        guard let linked = stored.linked, !linked.own.isRemoved else { return }
-        report.warnings += linked.list.duplicates.map { name, home in
-            "The homes \(name) and \(home.name) were invited with the same name. Both are linked. Rename one with "
-                + "`bramble home rename`, or remove the one that you don't know with `bramble home remove`."
+        found += linked.list.duplicates.map { name, home in
+            Condition(
+                .homeDuplicate, "\(home.id)", name: name,
+                message:
+                    "The homes \(name) and \(home.name) were invited with the same name. Both are linked. Rename one with "
+                    + "`bramble home rename`, or remove the one that you don't know with `bramble home remove`.")
         }
-        report.warnings += linked.list.reusedCodes.filter { builder.isRecent($0.removed) }.map { kept, _ in
-            "Two homes used the code for \"\(kept.name)\" while the inviting nodes couldn't reach each other. One stays "
-                + "linked. The other was removed, but may have got secrets. Run `bramble home list --json` in the home "
-                + "that you invited. Unless its own ID is \(kept.id), run `bramble home remove \(kept.name)` here."
+        found += linked.list.reusedCodes.filter { isRecent($0.removed) }.map { kept, removed in
+            Condition(
+                .homeDuplicate, "\(removed.id)", name: kept.name,
+                message:
+                    "Two homes used the code for \"\(kept.name)\" while the inviting nodes couldn't reach each other. One stays "
+                    + "linked. The other was removed, but may have got secrets. Run `bramble home list --json` in the home "
+                    + "that you invited. Unless its own ID is \(kept.id), run `bramble home remove \(kept.name)` here.")
         }
+        if !linked.others.isEmpty, let problems = snapshot.node?.records[SyncProblems.key] {
+            found += problems.messages.map { Condition(.homeSync, message: $0) }
+        }
+        return found + snapshot.homeCertificateWarnings.map { Condition(.homeCertificate, message: $0) }
     }
 
     /// Whether a removed home has joined lately. Without clocks, that is until it has confirmed its removal.
@@ -54,7 +64,7 @@ struct HomeStatusBuilder {
         return time - min(joined, time) < Self.reusedCodeWarningPeriod
     }
 
-    private var homes: [HomeStatus] {
+    var homes: [HomeStatus] {
         guard let linked = stored.linked, let node = snapshot.node else { return [] }
         return (linked.own.isRemoved ? [linked.own] : linked.list.active).map { home in
             let (isSelf, link) = (home.id == linked.own.id, node.records[.link(to: home.id)])

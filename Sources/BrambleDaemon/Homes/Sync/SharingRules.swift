@@ -61,13 +61,3 @@ struct FollowerRule {
         return refused.map { "this home, which only follows. Change \($0.key) in \(otherHomes)." }
     }
 }
-
-extension SyncProblems {
-    /// Returns the warnings for `status`.
-    static func warnings(_ node: NodeSnapshot) -> [String] {
-        guard let problems = node.records[key], StoredHomes(node.settings.values).linked?.others.isEmpty == false else {
-            return []
-        }
-        return problems.messages
-    }
-}

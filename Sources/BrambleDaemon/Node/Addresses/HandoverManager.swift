@@ -80,7 +80,7 @@ private final class HandoverWorker {
                 "when a floating address moves (after a drain, a resign or a stop), its open connections will be "
                 + "cut off: \(error). Everything else works. \(error.advice)"
             logger.notice("\(warning)")
-            daemonState.update { $0.warnings.append(warning) }
+            daemonState.update { $0.limitations.append(warning) }
         }
     }
 

@@ -33,7 +33,7 @@ final class StandardModeVRRP {
 
     /// Opens the VRRP sockets, once per change to standard mode. If that fails, the node still serves but never leads.
     private func openTransportIfNeeded() {
-        if !isEnabled, let old = warning.take() { daemonState.update { $0.warnings.removeAll { $0 == old } } }
+        if !isEnabled, let old = warning.take() { daemonState.update { $0.limitations.removeAll { $0 == old } } }
         guard isEnabled, transport == nil, warning == nil else { return }
         do throws(SystemError) {
             let opened = try VRRPTransport(driver.configuration)
@@ -43,7 +43,7 @@ final class StandardModeVRRP {
             let text =
                 "this node can't become leader, because [floating] mode = \"standard\" doesn't work here: \(error)"
             warning = text
-            daemonState.update { $0.warnings.append(text) }
+            daemonState.update { $0.limitations.append(text) }
             logger.error("\(text)")
         }
     }

@@ -75,7 +75,7 @@ final class NodeLoop {
         } catch {
             announcer = nil
             let warning = "this node can't tell the network when it takes over the floating address: \(error)"
-            setup.daemonState.update { $0.warnings.append(warning) }
+            setup.daemonState.update { $0.limitations.append(warning) }
             setup.logger.warning("\(warning)")
         }
         driver = NodeDriver(setup.makeNode(at: now), setup.configuration)
@@ -89,7 +89,7 @@ final class NodeLoop {
             token: WakeSource.addressClaims.token)
         lifelines = Lifelines(port: gossip.port, floating: Set(driver.floatingAddresses.map(\.ip)))
         if let problem = lifelines.problem {
-            setup.daemonState.update { $0.warnings.append(problem) }
+            setup.daemonState.update { $0.limitations.append(problem) }
             setup.logger.warning("\(problem)")
         }
         try poller.add(setup.mailbox.wakeUp.descriptor, token: WakeSource.mailbox.token)

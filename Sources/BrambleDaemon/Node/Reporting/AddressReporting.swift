@@ -1,25 +1,57 @@
+internal import Alerting
+internal import ControlAPI
+internal import Membership
 internal import NodeCore
 internal import Wire
 
-/// Builds the warnings about floating addresses at which visitors get nothing.
+/// The conditions of the floating addresses, and of the cluster's mDNS name.
 enum AddressReporting {
-    /// The warning for a report that is built from an old state. The kernel has removed the node's addresses by then.
-    static let staleWarning =
-        "Bramble hangs on this node, so this status is out of date, and the node has no floating address. If that "
-        + "doesn't end, run `sudo systemctl restart bramble`."
-
-    /// Returns a warning for each of the node's `AddressProblem`s, unless another warning already explains it.
-    static func warnings(_ node: NodeSnapshot, _ names: [NodeID: String], hasLeaseWarning: Bool) -> [String] {
-        node.addressProblems.filter { problem in
-            switch problem {
-            case .notLeased: !hasLeaseWarning
-            case .notHeld(let ip, nil):
-                !node.floatingAddresses.contains {
-                    $0.address.ip == ip && ($0.conflictingMAC != nil || $0.fault == .starting)
-                }
-            default: true
+    static func conditions(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, at now: Instant) -> [Condition] {
+        let names = node.memberNames
+        var found = node.floatingAddresses.compactMap { obstacle(to: $0, node) }
+        for problem in node.addressProblems {
+            let message = problem.text(names: names)
+            guard let ip = problem.address else {
+                found.append(
+                    Condition(.noLease, message: LeaseReporting.report(node, names, at: now)?.problem ?? message))
+                continue
             }
-        }.map { $0.text(names: names) }
+            let isExplained = node.floatingAddresses.contains {
+                problem == .notHeld($0.address.ip, rival: nil) && ($0.conflictingMAC != nil || $0.fault == .starting)
+            }
+            found.append(
+                Condition(.addressDown, "\(ip)", message: message).with(\.warnings, isExplained ? [] : [message]))
+        }
+        // The cluster that this node waits for has the same name by default. The mDNS row still shows the conflict.
+        if let mdns = snapshot.mdnsName.map({ MDNSReport($0.name, $0.status) }), mdns.state == .taken,
+            node.pairing?.isWaitingForAdmission != true, let problem = mdns.problem
+        {
+            found.append(Condition(.nameTaken, mdns.name, message: StatusBuilder.sentence(problem)))
+        }
+        return found
+    }
+
+    /// Why this node can't hold an address.
+    private static func obstacle(to floating: NodeSnapshot.AddressStatus, _ node: NodeSnapshot) -> Condition? {
+        let ip = "\(floating.address.ip)"
+        if let owner = floating.conflictingMAC {
+            // A node that is alone may simply not have joined the cluster that owns the address.
+            let isAlone = !node.members.contains { $0.id != node.session.node && $0.state.isPresent }
+            let effect =
+                isAlone
+                ? "this node doesn't take it. If that device is one of your nodes, let this node join its cluster. "
+                    + "Otherwise, give" : "no node takes it. Give"
+            return Condition(
+                .addressConflict, ip,
+                message: "Another device on this network (\(owner)) is using \(ip), so \(effect) the cluster or that "
+                    + "device another address.")
+        }
+        guard let fault = floating.fault else { return nil }
+        let message =
+            fault == .starting
+            ? "\(ip): checking whether another device has this address."
+            : "\(ip) is left to other nodes: \(fault.text)."
+        return Condition(.addressUnusable, ip, message: message)
     }
 }
 

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ControlAPI
 internal import Settings
 internal import WebServer
@@ -5,10 +6,8 @@ internal import WebServer
 extension ClusterOverview {
     /// Summarizes a status report for `/.bramble/`.
     init(_ report: StatusReport) {
-        let reasons = report.health.reasons.joined(separator: "; ")
-        let notServing = report.health.serving ? [] : ["This node isn't serving: \(reasons)."]
-        let siteProblem = report.site.problem.map { ["The site: \($0)"] } ?? []
-        self.init(warnings: notServing + siteProblem + report.warnings)
+        self.init(warnings: report.problemList.map(\.text))
+        isWell = report.problemList.allSatisfy { $0.severity == .advice }
         let members = report.cluster.members.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         nodes = members.map { Self.item($0, floating: report.floating) }
         apps = (report.apps ?? []).map(Self.item)

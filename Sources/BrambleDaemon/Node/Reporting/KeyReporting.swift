@@ -33,11 +33,6 @@ enum KeyReporting {
             configuredKeyState: file.map { KeyStatus.fileStatus(of: $0, in: ring) } ?? "current")
     }
 
-    /// Returns warnings that tell the user what to do, as whole sentences.
-    static func warnings(_ keys: KeyStatus) -> [String] {
-        keys.configuredKeyState == "dropped" ? [KeyStatus.droppedFileKeyWarning] : []
-    }
-
     private static func memberStatus(_ member: KeyRotationError.OutdatedMember) -> KeyStatus.OutdatedMember {
         KeyStatus.OutdatedMember(
             id: "\(member.node)", name: member.name, state: StatusBuilder.state(member.state),

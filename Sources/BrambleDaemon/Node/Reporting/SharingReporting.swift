@@ -1,3 +1,4 @@
+internal import Alerting
 internal import Balancing
 internal import ControlAPI
 internal import Membership
@@ -40,19 +41,18 @@ enum SharingReporting {
         }
     }
 
-    /// Returns warnings about services that may be unreachable or run on no node.
-    static func warnings(_ services: [ServiceStatus]?, _ node: NodeSnapshot, _ sharingProblem: String?) -> [String] {
+    /// Returns the conditions of services that may be unreachable or run on no node.
+    static func conditions(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) -> [Condition] {
+        let sharingProblem = node.sharing == nil ? snapshot.sharingProblem : nil
+        let reason = sharingProblem.map { " (\($0))." } ?? ". `sudo bramble check` on each of them says why."
+        let down = (services(snapshot, node) ?? []).filter(\.nodes.isEmpty).map {
+            Condition(.serviceDown, "\($0.port)", message: "No node has the service at port \($0.port)\(reason)")
+        }
         let localMember = node.sharing?.plan?.members.first { $0.node == node.session.node }
-        let mayBeUnreachable = localMember?.services.isEmpty == false && node.sharing?.isBlocked == true
-        let reachabilityWarnings =
-            mayBeUnreachable
-            ? ["Services on this node may be out of reach: \(packetsDroppedMessage). If that's ufw, they still work."]
-            : []
-        return reachabilityWarnings
-            + (services ?? []).filter(\.nodes.isEmpty).map { service in
-                let reason = sharingProblem.map { " (\($0))." } ?? ". `sudo bramble check` on each of them says why."
-                return "No node has the service at port \(service.port)\(reason)"
-            }
+        guard localMember?.services.isEmpty == false, node.sharing?.isBlocked == true else { return down }
+        let message =
+            "Services on this node may be out of reach: \(packetsDroppedMessage). If that's ufw, they still work."
+        return down + [node.condition(.nodeLimited, message)]
     }
 
     /// Writes the number of nodes per service, and each node's share of new connections.

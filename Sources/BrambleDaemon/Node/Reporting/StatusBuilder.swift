@@ -1,5 +1,6 @@
+internal import ClusterState
+internal import Alerting
 internal import ControlAPI
-internal import Exchange
 internal import Homes
 internal import LinuxPlatform
 internal import Membership
@@ -18,59 +19,12 @@ enum StatusBuilder {
         let configuration = snapshot.configuration
         guard let node = snapshot.node else { return notRunningReport(["the node has just started"], configuration) }
         let names = node.memberNames
-        let pairing = node.pairing.map { PairingReport($0, at: now) }
-        let lease = LeaseReporting.report(node, names, at: now)
-        let keys = KeyReporting.report(node, file: snapshot.configuredKeys)
-        let isWaitingForAdmission = node.pairing?.isWaitingForAdmission ?? false
-        // A keyless cluster of one requests admission too, but the new node is the one that should join.
-        let isNewcomer = isWaitingForAdmission && node.pairing?.closesAt != nil
-        let joinRequests: [String] = isNewcomer ? [] : (pairing?.warnings ?? [])
-        var warnings: [String] = snapshot.warnings + joinRequests + snapshot.keyWarnings
-        warnings += KeyReporting.warnings(keys)
-        warnings +=
-            snapshot.networkWarnings + snapshot.configurationProblems + snapshot.systemNotices + addressWarnings(node)
-        warnings += AddressReporting.warnings(node, names, hasLeaseWarning: lease?.problem != nil)
-        if snapshot.isNodeStale(at: now) { warnings.append(AddressReporting.staleWarning) }
-        warnings += node.problems.map { sentence($0.text) }
-        warnings += HardwareReporting.warnings(node)
-        let differences = ReleaseStatusBuilder.replicationWarnings(
-            node, names, unreachablePeers: snapshot.unreachablePeers,
-            port: ReleasePort.forGossipPort(configuration.cluster.port))
-        warnings += differences.filter { !warnings.contains($0) }
-        let webServerProblems = [
-            // Without a listener, the problem is among the health reasons.
-            snapshot.httpListener == .closed ? nil : snapshot.httpProblem,
-            snapshot.httpsProblem, snapshot.certificateProblem, snapshot.accessLogProblem,
-        ]
-        warnings +=
-            webServerProblems.compactMap { $0 } + snapshot.homeCertificateWarnings + snapshot.siteSettingsWarnings
-        warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
-        warnings += snapshot.settingsWarnings + snapshot.sharedFileWarnings + SettingsWarnings.clusterWarnings(node)
-        warnings += SyncProblems.warnings(node) + (HomeBackupRule(node.members)?.warnings(configuration.apps) ?? [])
-        warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
-        warnings += snapshot.internet.warnings + snapshot.dashboard.warnings
-        warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)
-        let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
-        warnings += AppStatusBuilder.warnings(apps ?? [])
-        let tunnels = TunnelStatusBuilder.status(snapshot, of: node)
-        warnings += TunnelStatusBuilder.warnings(tunnels ?? [])
-        let dns = DNSReporting.report(configuration, node)
-        warnings += dns?.warnings ?? [configuration.dns.incompleteWarning].compactMap { $0 }
-        let services = SharingReporting.services(snapshot, node)
-        warnings += SharingReporting.warnings(services, node, node.sharing == nil ? snapshot.sharingProblem : nil)
+        let conditions = ConditionCollector(snapshot, node, at: now).list
         var site = siteStatus(snapshot, at: now)
-        let isBehind = node.siteAccess.isBlocked
-        if isBehind || !differences.isEmpty {
-            site.replicationProblems =
-                differences + [isBehind ? node.siteAccess.unavailableReason : nil].compactMap { $0 }
-        }
-        if let warning = site.skippedFiles?.warning { warnings.append(warning) }
-        if let problem = lease?.problem { warnings.append(problem) }
-        let mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.status) }
-        // The cluster that this node waits for has the same name by default. The mDNS row still shows the conflict.
-        if let mdns, mdns.state == .taken, !isWaitingForAdmission, let problem = mdns.problem {
-            warnings.append(sentence(problem))
-        }
+        let differences =
+            conditions.own.filter { $0.code.definition.traits.contains(.replication) }.flatMap(\.warnings)
+            + [node.siteAccess.isBlocked ? node.siteAccess.unavailableReason : nil].compactMap { $0 }
+        site.replicationProblems = differences.isEmpty ? nil : differences
         var report = StatusReport(
             node: NodeStatus(
                 id: "\(node.session.node)", short: node.session.node.short, name: configuration.node.name,
@@ -78,24 +32,28 @@ enum StatusBuilder {
                 signal: LightsReport.name(of: node.signal), isDraining: node.isDraining),
             cluster: ClusterStatus(
                 keyFingerprint: node.keyFingerprint,
-                members: node.members.map { memberStatus($0, of: node, at: now) }),
+                members: node.members.map { memberStatus($0, of: node, at: now) } + missingMembers(node, at: now)),
             floating: node.floatingAddresses.map { floatingStatus($0, configuration, names, at: now) },
             site: site, health: healthStatus(node),
             drops: drops(snapshot, node),
             http: httpStatus(snapshot), lights: lightStatus(snapshot),
             hooks: HookStatus.all(snapshot.hooks, configuration.hooks, at: now), realTime: snapshot.isRealTime,
             lifelines: lifelineStatus(snapshot.lifelines, of: node, names),
-            warnings: warnings)
-        (report.lease, report.apps, report.services) = (lease, apps, services)
+            warnings: conditions.warnings)
+        report.conditions = conditions.shown
+        report.lease = LeaseReporting.report(node, names, at: now)
+        report.apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
+        report.services = SharingReporting.services(snapshot, node)
         report.sharing = SharingReporting.status(node, names, sharingProblem: snapshot.sharingProblem)
-        report.mdns = mdns
+        report.mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.status) }
         report.forwarding = snapshot.internet.forwarding?.status
-        report.tunnels = tunnels
-        report.pairing = pairing
-        report.cluster.keys = keys
-        HomeStatusBuilder.addHomes(of: snapshot, at: now, to: &report)
-        report.dns = dns
-        AlertTargets(snapshot).add(to: &report)
+        report.tunnels = TunnelStatusBuilder.status(snapshot, of: node)
+        report.pairing = node.pairing.map { PairingReport($0, at: now) }
+        report.cluster.keys = KeyReporting.report(node, file: snapshot.configuredKeys)
+        report.dns = DNSReporting.report(configuration, node)
+        let homes = HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).homes
+        let alerts = AlertTargets(snapshot).statuses
+        (report.homes, report.alerts) = (homes.isEmpty ? nil : homes, alerts.isEmpty ? nil : alerts)
         for job in snapshot.jobs { job.addStatus(snapshot, at: now, to: &report) }
         report.dashboard = DashboardStatus(snapshot)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
@@ -115,7 +73,7 @@ enum StatusBuilder {
 
     /// Returns the report of a daemon whose node isn't running.
     static func notRunningReport(_ problems: [String], _ configuration: Configuration) -> StatusReport {
-        StatusReport(
+        var report = StatusReport(
             node: NodeStatus(
                 id: "", short: "", name: configuration.node.name, version: Version.current, uptimeSeconds: 0,
                 signal: LightsReport.name(of: .cannotServe), isDraining: false),
@@ -123,6 +81,20 @@ enum StatusBuilder {
             health: HealthStatus(serving: false, reasons: problems), drops: DroppedDatagramStatus([:]),
             http: WebServerStatus(port: configuration.http.port, requests: 0, openConnections: 0),
             lights: LightStatus(output: configuration.lights.output.rawValue), realTime: false, warnings: [])
+        let message = problems.map(withPeriod).joined(separator: " ")
+        report.conditions = [Condition(.notServing, name: configuration.node.name, message: message)]
+        return report
+    }
+
+    /// The known nodes that haven't answered since this one started. They get a few seconds for that.
+    private static func missingMembers(_ node: NodeSnapshot, at now: Instant) -> [MemberStatus] {
+        let uptime = node.startedAt.elapsedSeconds(to: now)
+        return (uptime < 3 ? [] : node.unseenPeers).map {
+            MemberStatus(
+                id: "\($0.id)", name: $0.name, address: "\($0.lastAddress)", state: .dead, sinceSeconds: uptime,
+                isServing: false, isDraining: node.records[.drain(of: $0.id)]?.isDrained == true, release: nil,
+                isSelf: false)
+        }
     }
 
     private static func memberStatus(_ member: Member, of node: NodeSnapshot, at now: Instant) -> MemberStatus {
@@ -207,28 +179,10 @@ enum StatusBuilder {
         return HealthStatus(serving: reasons.isEmpty, reasons: reasons)
     }
 
-    /// Returns a warning for each floating address that this node can't hold.
-    private static func addressWarnings(_ node: NodeSnapshot) -> [String] {
-        node.floatingAddresses.compactMap { floating in
-            if let owner = floating.conflictingMAC {
-                // A node that is alone may simply not have joined the cluster that owns the address.
-                let isAlone = !node.members.contains { $0.id != node.session.node && $0.state.isPresent }
-                return "Another device on this network (\(owner)) is using \(floating.address.ip), so "
-                    + (isAlone
-                        ? "this node doesn't take it. If that device is one of your nodes, let this node join its "
-                            + "cluster. Otherwise, give"
-                        : "no node takes it. Give") + " the cluster or that device another address."
-            }
-            return switch floating.fault {
-            case nil: nil
-            case .starting: "\(floating.address.ip): checking whether another device has this address."
-            case .some(let problem): "\(floating.address.ip) is left to other nodes: \(problem.text)."
-            }
-        }
-    }
-
     /// Capitalizes a log message and adds a period.
-    static func sentence(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() + "." }
+    static func sentence(_ text: String) -> String {
+        text.prefix(1).uppercased() + text.dropFirst() + (text.hasSuffix(".") ? "" : ".")
+    }
 
     private static func siteStatus(_ snapshot: DaemonState.Snapshot, at now: Instant) -> SiteStatus {
         var status = SiteStatus(

@@ -30,14 +30,12 @@ final class UpdateFeedJob: Job {
         }
     }
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
-        guard !isCard, UpdateFeedReport(snapshot)?.hasCards == false else { return }
-        report.warnings.append(
-            "update.from does nothing, because no node that is running is a card with two system slots. A node "
-                + "with the package gets its updates from apt.")
-    }
-
-    func alertConditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [AlertCondition] {
-        UpdateFeedReport(snapshot)?.alertConditions ?? []
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        guard let report = UpdateFeedReport(snapshot) else { return [] }
+        guard !isCard, !report.hasCards else { return report.conditions }
+        let message =
+            "update.from does nothing, because no node that is running is a card with two system slots. A node with the "
+            + "package gets its updates from apt."
+        return report.conditions + [Condition(.settingUnused, "update", message: message)]
     }
 }

@@ -17,7 +17,7 @@ struct UpdateFeedReport {
     let available: UpdateFeedState.Offer?
     /// Why the last look or download has failed, or why `available` doesn't install itself, in full sentences.
     let problem: String?
-    let alertConditions: [AlertCondition]
+    let conditions: [Condition]
     /// Whether any node that is on is a card.
     let hasCards: Bool
 
@@ -42,20 +42,13 @@ struct UpdateFeedReport {
             ?? found.flatMap { version, _ in waiting.map { "Version \(version) is available. \($0)" } }
 
         let isFailing = refusal != nil || state.failures >= Self.failuresForAlert
-        var conditions = [
-            AlertCondition(
-                AlertSubject(.updateFeed, ""), name: "", isFailing ? .failing(delayFactor: 1) : .ok,
-                detail: problem ?? "")
-        ]
+        var conditions = isFailing ? [Condition(.updateFeed, message: problem ?? "")] : []
         if let version = found?.version.text {
-            // The ID is a part of a record's name.
-            conditions.append(
-                AlertCondition(
-                    AlertSubject(.updateAvailable, String(version.suffix(48))), name: version,
-                    .failing(delayFactor: settings.installs ? Self.overdueFactor : 1),
-                    detail: (waiting.map { $0 + " " } ?? "")
-                        + "Install it on the dashboard, or with `sudo bramble update`."))
+            let message =
+                (waiting.map { $0 + " " } ?? "") + "Install it on the dashboard, or with `sudo bramble update`."
+            let offer = Condition(.updateAvailable, version, message: message).withoutWarning
+            conditions.append(offer.with(\.delayFactor, settings.installs ? Self.overdueFactor : 1))
         }
-        alertConditions = conditions
+        self.conditions = conditions
     }
 }

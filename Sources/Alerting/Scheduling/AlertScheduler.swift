@@ -8,15 +8,15 @@ public import Wire
 public struct AlertScheduler: Sendable {
     /// What the sender sees at one moment.
     public struct Input: Sendable {
-        /// The conditions of all subjects that exist.
-        public var conditions: [AlertCondition]
+        /// The subjects that fail, and those that have failed and still exist.
+        public var conditions: [AlertObservation]
         /// The targets to which this home sends.
         public var targets: [AlertTarget]
         /// The sending node.
         public var node: NodeID
 
         /// Creates an input.
-        public init(conditions: [AlertCondition], targets: [AlertTarget], node: NodeID) {
+        public init(conditions: [AlertObservation], targets: [AlertTarget], node: NodeID) {
             (self.conditions, self.targets, self.node) = (conditions, targets, node)
         }
     }
@@ -48,9 +48,12 @@ public struct AlertScheduler: Sendable {
 
     /// Whether no alert is raised, on this node or by an earlier sender, apart from notices and subjects that work now.
     public func isAllWell(_ ledger: AlertLedger) -> Bool {
-        states.allSatisfy { $0.key.kind.isNotice || !$0.value.isRaised }
-            && ledger.subjects.allSatisfy { $0.kind.isNotice || states[$0]?.condition.state == .ok }
+        states.allSatisfy { !$0.key.stopsHeartbeat || !$0.value.isRaised }
+            && ledger.subjects.allSatisfy { !$0.stopsHeartbeat || states[$0]?.condition.state == .ok }
     }
+
+    /// The subjects that have failed, on this node or under an earlier sender.
+    public func subjects(_ ledger: AlertLedger) -> [AlertSubject] { Set(states.keys).union(ledger.subjects).sorted() }
 
     /// Applies the current conditions, and returns the requests that are due. Call it at least once a second.
     public mutating func update(_ input: Input, ledger: inout AlertLedger, at now: Instant) -> [Delivery] {
@@ -101,12 +104,12 @@ public struct AlertScheduler: Sendable {
         }
     }
 
-    private mutating func updateStates(_ conditions: [AlertCondition], ledger: inout AlertLedger, at now: Instant) {
+    private mutating func updateStates(_ conditions: [AlertObservation], ledger: inout AlertLedger, at now: Instant) {
         let elapsed = min(lastUpdate?.duration(to: now) ?? .zero, Self.maxStep)
         lastUpdate = now
         let current = Dictionary(conditions.map { ($0.subject, $0) }) { first, _ in first }
         for subject in conditions.map(\.subject) + ledger.subjects where states[subject] == nil {
-            states[subject] = AlertState(AlertCondition(subject, name: "", .unknown), at: now)
+            states[subject] = AlertState(AlertObservation(subject, name: subject.id, .unknown), at: now)
         }
         // The subjects are independent, so their order doesn't matter.
         for (subject, var state) in states {
@@ -119,9 +122,10 @@ public struct AlertScheduler: Sendable {
         }
     }
 
-    private mutating func noteMissed(_ condition: AlertCondition, by targets: Set<String>) {
+    private mutating func noteMissed(_ condition: AlertObservation, by targets: Set<String>) {
         // If neither the target nor the other home could be reached, this home was offline. The other reports that.
-        guard condition.subject.kind != .homeGone else { return }
+        // Nor is it news that the other targets have failed at the same time.
+        guard !condition.subject.dependsOnConnection else { return }
         for name in targets {
             guard let queue = queues[name], !Self.isMuted(condition, for: queue.target) else { continue }
             queues[name]?.missed[condition.subject] = Alert(condition, .missed)
@@ -135,8 +139,10 @@ public struct AlertScheduler: Sendable {
         for (subject, state) in states {
             let isKnown = ledger[subject].contains(target.name)
             // A retry leaves out what has just recovered: the cause of both may have been this node's connection.
-            let isHeld = (isRetry || subject.kind == .homeGone) && state.okSince != nil && !state.isFlapping
-            let isNew = state.isRaised && !isKnown && !isHeld
+            let isHeld = (isRetry || subject.dependsOnConnection) && state.okSince != nil && !state.isFlapping
+            // Targets that fail together would otherwise keep each other's failure pending.
+            let isMutual = isRetry && subject.isAboutDelivery
+            let isNew = state.isRaised && !isKnown && !isHeld && !isMutual
             guard isNew || isKnown && state.isHealthy else { continue }
             if Self.isMuted(state.condition, for: target) {
                 ledger[subject].formSymmetricDifference([target.name])
@@ -161,12 +167,14 @@ public struct AlertScheduler: Sendable {
     /// Whether no alert for a target is about to be raised or resolved.
     private func isSettled(for target: AlertTarget, _ ledger: AlertLedger) -> Bool {
         states.allSatisfy { subject, state in
+            guard !subject.isAboutDelivery else { return true }
             let isFailing = state.isRaised || state.condition.state != .ok
             return state.condition.state == .unknown || isFailing == ledger[subject].contains(target.name)
         }
     }
 
-    private static func isMuted(_ condition: AlertCondition, for target: AlertTarget) -> Bool {
+    private static func isMuted(_ condition: AlertObservation, for target: AlertTarget) -> Bool {
         condition.isReportedElsewhere && !target.isLocal
+            || condition.subject == AlertSubject(.alertDelivery, target.name)
     }
 }

@@ -6,7 +6,7 @@ struct AlertState: Sendable {
     enum Transition { case raised, resolved }
 
     /// The last condition.
-    private(set) var condition: AlertCondition
+    private(set) var condition: AlertObservation
     /// Whether the alert is raised.
     private(set) var isRaised = false
     /// Whether the subject has worked for long enough to say so.
@@ -22,7 +22,7 @@ struct AlertState: Sendable {
     /// When the alert was last raised, oldest first.
     private var raiseTimes: [Instant] = []
 
-    init(_ condition: AlertCondition, at now: Instant) { (self.condition, failedAt) = (condition, now) }
+    init(_ condition: AlertObservation, at now: Instant) { (self.condition, failedAt) = (condition, now) }
 
     /// Whether the alert has been raised so often that it now stays raised for longer.
     var isFlapping: Bool { raiseTimes.count >= AlertTiming.flapCount }
@@ -33,11 +33,13 @@ struct AlertState: Sendable {
     }
 
     /// Applies the current condition, which is nil if the subject doesn't exist.
-    mutating func update(_ new: AlertCondition?, elapsed: Duration, _ timing: AlertTiming, at now: Instant)
+    mutating func update(_ new: AlertObservation?, elapsed: Duration, _ timing: AlertTiming, at now: Instant)
         -> Transition?
     {
         missingSince = new == nil ? missingSince ?? now : nil
+        let lastName = condition.name
         if let new { condition = new } else { condition.state = .unknown }
+        if condition.name.isEmpty { condition.name = lastName }
         okSince = condition.state == .ok ? okSince ?? now : nil
         isHealthy = false
         if case .failing(let factor) = condition.state, !isRaised {

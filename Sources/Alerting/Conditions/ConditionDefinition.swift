@@ -1,0 +1,65 @@
+/// What all conditions with one code have in common.
+public struct ConditionDefinition: Sendable {
+    /// A kind of subject that the owner can remove. Its alerts then end without a message.
+    public enum SubjectKind: Sendable {
+        /// Identified by its ID.
+        case node, home
+        /// Identified by its name.
+        case app, source, mirror, tunnel, alertTarget
+        /// There is at most one, with an empty ID.
+        case backup, updateFeed
+    }
+
+    /// How a condition differs from most.
+    public struct Traits: OptionSet, Sendable {
+        /// The bits.
+        public let rawValue: UInt8
+
+        /// Creates a set.
+        public init(rawValue: UInt8) { self.rawValue = rawValue }
+
+        /// Other nodes can't see it, so the node that does tells them.
+        public static let local = Self(rawValue: 1)
+        /// A node is behind the others. `bramble status` has an exit code for this.
+        public static let replication = Self(rawValue: 2)
+        /// Advice that is sent once. It isn't urgent, and doesn't stop the heartbeat.
+        public static let notice = Self(rawValue: 4)
+        /// It leaves the attention light off, because another signal shows it, or other nodes have the fault.
+        public static let noLight = Self(rawValue: 8)
+        /// Advice that switches the attention light on.
+        public static let light = Self(rawValue: 16)
+    }
+
+    /// The default severity.
+    public let severity: Condition.Severity
+    /// The default multiple of the configured delay after which it alerts.
+    public let delayFactor: Int
+    /// How it differs from most conditions.
+    public let traits: Traits
+    let page: Fix.Page
+    let action: Fix.Action
+    let subjectKind: SubjectKind?
+    /// The conditions that hide this one.
+    let causes: [Condition.Code]
+    /// The conditions that hide this one if they have the same subject.
+    let ownCauses: [Condition.Code]
+    /// In these templates, % stands for the subject's name.
+    private let title: String
+    private let recovery: String?
+
+    init(
+        _ severity: Condition.Severity, _ page: Fix.Page, _ title: String, of subjectKind: SubjectKind? = nil,
+        fix: Fix.Action = .open, delay: Int = 1, traits: Traits = [], causes: [Condition.Code] = [],
+        ownCauses: [Condition.Code] = [], recovery: String? = nil
+    ) {
+        (self.severity, self.page, self.title, self.subjectKind) = (severity, page, title, subjectKind)
+        (action, delayFactor, self.traits) = (fix, delay, traits)
+        (self.causes, self.ownCauses, self.recovery) = (causes, ownCauses, recovery)
+    }
+
+    /// Returns the title for a subject's name.
+    public func title(for name: String) -> String { title.replacing("%", with: name) }
+
+    /// Returns the line that says that the problem has ended, without a period.
+    public func recovery(for name: String) -> String { (recovery ?? "Solved: " + title).replacing("%", with: name) }
+}

@@ -1,0 +1,91 @@
+public import ClusterState
+public import Membership
+internal import Wire
+
+/// The subjects that exist. It tells a problem that was solved from one whose subject was removed or can't be seen.
+public struct AlertInventory: Sendable {
+    private struct Entry {
+        let id: String
+        let name: String
+        var isVisible = true
+        var isReportedElsewhere = false
+    }
+
+    private var entries: [ConditionDefinition.SubjectKind: [Entry]] = [:]
+
+    /// Creates an empty inventory.
+    public init() {}
+
+    /// Adds subjects that are identified by their names.
+    public mutating func add(
+        _ kind: ConditionDefinition.SubjectKind, _ names: [String], isReportedElsewhere: Bool = false
+    ) {
+        entries[kind] = names.map { Entry(id: $0, name: $0, isReportedElsewhere: isReportedElsewhere) }
+    }
+
+    /// Adds the nodes. Drained ones don't count while they are away: their alerts would never end, and keep the
+    /// heartbeat silent.
+    public mutating func add(_ members: [Member], unseen: [KnownPeer], records: SharedRecords) {
+        entries[.node] = KnownNode.all(members, unseen: unseen, records: records)
+            .filter { $0.state.isPresent || !$0.isDrained }
+            .map { Entry(id: "\($0.id)", name: $0.name, isVisible: $0.state == .alive) }
+    }
+
+    /// Adds the other homes. Each is reported by the first of the remaining homes that can be reached, so that a shared
+    /// target gets one message.
+    /// - Parameter homes: All homes, in an order on which they agree.
+    public mutating func add(_ homes: [ObservedHome]) {
+        entries[.home] = homes.filter { !$0.isOwn }.map { home in
+            let reporter = homes.first { $0.id != home.id && ($0.isOwn || $0.isReachable && $0.sendsAlerts) }
+            return Entry(id: home.id, name: home.name, isReportedElsewhere: reporter?.isOwn == false)
+        }
+    }
+
+    /// Returns the scheduler's input: the conditions that alert, and the state of the subjects that have failed before.
+    public func observations(of list: ConditionList, earlier: [AlertSubject]) -> [AlertObservation] {
+        let alerting = (list.shown + list.expected).filter {
+            $0.severity != .advice || $0.id.isNotice && !$0.isDismissed
+        }
+        var current = alerting.map {
+            let state: AlertObservation.State = $0.isRetrying ? .unknown : .failing(delayFactor: $0.delayFactor)
+            return AlertObservation($0.id, name: $0.name, state, detail: $0.code == .unknown ? $0.text : $0.details)
+        }
+        current += list.hidden.map { AlertObservation($0.id, name: $0.name, .unknown) }
+        for subject in Set(earlier).subtracting(current.map(\.subject)).sorted() where !subject.isNotice {
+            let entry = entry(for: subject)
+            guard entry != nil || subject.kind.definition.subjectKind == nil else { continue }
+            let state: AlertObservation.State = entry?.isVisible == false ? .unknown : .ok
+            current.append(AlertObservation(subject, name: entry?.name ?? "", state))
+        }
+        for index in current.indices {
+            current[index].isReportedElsewhere = entry(for: current[index].subject)?.isReportedElsewhere == true
+        }
+        return current
+    }
+
+    private func entry(for subject: AlertSubject) -> Entry? {
+        subject.kind.definition.subjectKind.flatMap { entries[$0] }?.first {
+            AlertSubject(subject.kind, $0.id) == subject
+        }
+    }
+}
+
+/// A linked home, as far as alerts need it.
+public struct ObservedHome: Hashable, Sendable {
+    /// The home's ID.
+    public let id: String
+    /// The home's name.
+    public let name: String
+    /// Whether it is this home.
+    public let isOwn: Bool
+    /// Whether there is a link to it, directly or through another home.
+    public let isReachable: Bool
+    /// Whether it has the shared targets.
+    public let sendsAlerts: Bool
+
+    /// Creates an entry.
+    public init(id: String, name: String, isOwn: Bool, isReachable: Bool, sendsAlerts: Bool) {
+        (self.id, self.name, self.isOwn) = (id, name, isOwn)
+        (self.isReachable, self.sendsAlerts) = (isReachable, sendsAlerts)
+    }
+}

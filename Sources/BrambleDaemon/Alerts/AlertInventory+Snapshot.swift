@@ -1,0 +1,31 @@
+internal import Alerting
+internal import ClusterState
+internal import Homes
+internal import NodeCore
+internal import Settings
+
+extension AlertInventory {
+    /// Lists the subjects that the cluster has now.
+    init(_ configuration: Configuration, _ node: NodeSnapshot, homes: LinkedHomes?) {
+        self.init()
+        let records = node.records
+        let isWorkElsewhere = JobHomes.otherWorkingHome(homes, records) != nil
+        add(node.members, unseen: node.unseenPeers, records: records)
+        add(.app, configuration.apps.map(\.name))
+        add(.tunnel, configuration.tunnels.map(\.name))
+        add(.alertTarget, configuration.alerts.targets.map(\.name))
+        add(.source, configuration.sources.map(\.name), isReportedElsewhere: isWorkElsewhere)
+        add(.mirror, configuration.mirrors.map(\.name), isReportedElsewhere: isWorkElsewhere)
+        add(.backup, configuration.backup.destination != .off ? [""] : [])
+        add(.updateFeed, configuration.update.feedURL.isEmpty ? [] : [""])
+        guard let homes, !homes.own.isRemoved else { return }
+        add(
+            homes.list.active.map { home in
+                let isLinked = records[.link(to: home.id)]?.isReachable == true
+                return ObservedHome(
+                    id: "\(home.id)", name: home.name, isOwn: home.id == homes.own.id,
+                    isReachable: isLinked || records[.release(of: home.id)]?.relay != nil,
+                    sendsAlerts: home.getsCredentials)
+            })
+    }
+}

@@ -1,0 +1,60 @@
+internal import Alerting
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Asks every part of the daemon for its conditions.
+struct ConditionCollector {
+    /// The cluster's conditions.
+    let list: ConditionList
+    /// The snapshot's tracker after this update. `ConditionMonitor` stores it.
+    private(set) var tracker: ConditionTracker
+
+    init(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, at now: Instant) {
+        let peers = node.members.filter(\.state.isPresent).flatMap {
+            snapshot.conditionGossip.conditions(of: $0.id, named: TerminalText.escape($0.info.name))
+        }
+        let features = Self.features(snapshot, node, at: now)
+        let members = MemberConditions(node, others: features + peers, at: now).all
+        tracker = snapshot.conditionTracker
+        list = tracker.update(
+            own: features + members, peers: peers, dismissed: node.records[Dismissals.key] ?? Dismissals(),
+            delay: snapshot.configuration.alerts.delay, at: now)
+    }
+
+    private static func features(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, at now: Instant) -> [Condition]
+    {
+        let configuration = snapshot.configuration
+        var all = LocalConditions(snapshot: snapshot, node: node, now: now).all
+        all += AddressReporting.conditions(snapshot, node, at: now)
+        all += ReleaseConditions(snapshot: snapshot, node: node).all
+        all += snapshot.settingsWarnings.conditions(node)
+        all += (AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? []).flatMap { AppConditions(app: $0).all }
+        all += SharingReporting.conditions(snapshot, node)
+        all += (TunnelStatusBuilder.status(snapshot, of: node) ?? []).flatMap(TunnelStatusBuilder.conditions)
+        all += DNSReporting.conditions(configuration, node)
+        all += snapshot.internet.conditions
+        all += HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).conditions
+        all += HomeBackupRule(node.members)?.conditions(configuration.apps) ?? []
+        all += AlertTargets(snapshot).conditions
+        return all + snapshot.jobs.flatMap { $0.conditions(snapshot, at: now) }
+    }
+}
+
+extension NodeSnapshot {
+    /// Returns a condition about a member, by default this node.
+    func condition(_ code: Condition.Code, of member: NodeID? = nil, _ message: String) -> Condition {
+        let id = member ?? session.node
+        let name = members.first { $0.id == id }?.info.name ?? id.short
+        return Condition(code, "\(id)", name: TerminalText.escape(name), message: message)
+    }
+}
+
+extension Condition {
+    /// A copy that adds nothing to the status's `warnings`, for what another field of the status says.
+    var withoutWarning: Self { with(\.warnings, []) }
+}

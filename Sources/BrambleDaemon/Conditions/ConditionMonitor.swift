@@ -1,0 +1,44 @@
+internal import Alerting
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
+internal import Synchronization
+internal import Telemetry
+internal import Wire
+
+/// Tracks the conditions over time, exchanges them with the peers, and sets the attention light.
+final class ConditionMonitor: Sendable {
+    private let daemonState: DaemonState
+    private let mailbox: Mailbox
+    private let gossip = Mutex(ConditionGossip())
+
+    init(daemonState: DaemonState, mailbox: Mailbox) { (self.daemonState, self.mailbox) = (daemonState, mailbox) }
+
+    /// Call it about once a second, from one thread.
+    func tick(at now: Instant) {
+        let snapshot = daemonState.snapshot
+        guard let node = snapshot.node else { return }
+        let collector = ConditionCollector(snapshot, node, at: now)
+        let needsAttention = collector.list.needsAttention(on: node.session.node)
+        if collector.tracker != snapshot.conditionTracker || needsAttention != snapshot.needsAttention {
+            daemonState.update { ($0.conditionTracker, $0.needsAttention) = (collector.tracker, needsAttention) }
+        }
+        let hasPeers = node.members.count { $0.state.isPresent } > 1
+        for message in updateGossip({ $0.update(collector.list, hasPeers: hasPeers, at: now) }) {
+            mailbox.post(.telemetry(TelemetryMessage.condition(message).bytes, to: nil))
+        }
+    }
+
+    func receive(_ message: ConditionGossip.Message, from peer: NodeID) {
+        updateGossip { $0.receive(message, from: peer, at: MonotonicClock.now()) }
+    }
+
+    private func updateGossip<Result: Sendable>(_ change: (inout ConditionGossip) -> Result) -> Result {
+        gossip.withLock { gossip in
+            let old = gossip
+            let result = change(&gossip)
+            if gossip != old { daemonState.update { [gossip] in $0.conditionGossip = gossip } }
+            return result
+        }
+    }
+}

@@ -1,0 +1,75 @@
+internal import Alerting
+internal import ControlAPI
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// The conditions of this node's own services and files.
+struct LocalConditions {
+    let snapshot: DaemonState.Snapshot
+    let node: NodeSnapshot
+    let now: Instant
+
+    var all: [Condition] { serving + system + keys + web }
+
+    private var serving: [Condition] {
+        var found = node.health.reasons.map { node.condition(.notServing, StatusBuilder.sentence($0.text)) }
+        if let problem = snapshot.siteProblem {
+            found.append(node.condition(.notServing, StatusBuilder.sentence(problem)))
+        }
+        if let message = node.siteAccess.unavailableMessage {
+            let code: Condition.Code =
+                switch node.siteAccess {
+                case .open, .awaitingPeers: .notServing
+                case .behind: .releaseBehind
+                case .settingsBehind: .settingsBehind
+                case .lacksPrivatePages, .settingsDamaged: .settingsDamaged
+                }
+            found.append(node.condition(code, message))
+        }
+        // The kernel has removed a hung node's addresses.
+        let hang =
+            "Bramble hangs on this node, so this status is out of date, and the node has no floating address. If that "
+            + "doesn't end, run `sudo systemctl restart bramble`."
+        return found.map(\.withoutWarning) + own(.nodeHangs, snapshot.isNodeStale(at: now) ? [hang] : [])
+    }
+
+    private var system: [Condition] {
+        var found = own(.nodeLimited, snapshot.limitations + snapshot.dashboard.warnings)
+        found += own(.interfaceDown, snapshot.networkWarnings) + own(.systemNotice, snapshot.systemNotices)
+        found += own(.settingsFile, snapshot.configurationProblems).map {
+            $0.with(\.severity, snapshot.isConfigRejected ? .risk : .advice)
+        }
+        found += own(.sharedFile, snapshot.sharedFileWarnings)
+        found += own(.hookFailed, HookStatus.warnings(snapshot.hooks, snapshot.configuration.hooks))
+        let stopped = snapshot.apps.stoppedApps.map { "The app \($0) no longer answers on this node." }
+        return found + own(.appStopped, stopped).map(\.withoutWarning)
+    }
+
+    private var keys: [Condition] {
+        let isDropped = snapshot.configuredKeys.map { KeyStatus.fileStatus(of: $0, in: node.keyRing) } == "dropped"
+        // The owner may have meant these.
+        let harmless = [StartupKeys.clusterChangedWarning, StartupKeys.keyRemovedWarning]
+        return (snapshot.keyWarnings + (isDropped ? [KeyStatus.droppedFileKeyWarning] : [])).map {
+            node.condition(.keyProblem, $0).with(\.severity, harmless.contains($0) ? .advice : .risk)
+        }
+    }
+
+    private var web: [Condition] {
+        // Without a listener, the problem is among the health reasons.
+        let ports = [snapshot.httpListener == .closed ? nil : snapshot.httpProblem, snapshot.httpsProblem]
+        let skipped = snapshot.site.flatMap { SkippedFilesStatus($0.skippedFiles).warning }
+        let others: [Condition?] = [
+            snapshot.certificateProblem.map { Condition(.certificate, message: $0) },
+            snapshot.accessLogProblem.map { Condition(.accessLog, message: $0) },
+            skipped.map { Condition(.filesSkipped, message: $0) },
+            snapshot.siteWarning.map { node.condition(.siteFolder, $0).withoutWarning },
+        ]
+        return own(.webPort, ports.compactMap { $0 }) + others.compactMap { $0 }
+            + snapshot.siteSettingsWarnings.map { Condition(.settingUnused, "site", message: $0) }
+    }
+
+    private func own(_ code: Condition.Code, _ messages: [String]) -> [Condition] {
+        messages.map { node.condition(code, $0).with(\.details, StatusBuilder.withPeriod($0)) }
+    }
+}

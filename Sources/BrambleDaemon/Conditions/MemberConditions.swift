@@ -1,0 +1,84 @@
+internal import Alerting
+internal import ControlAPI
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// The conditions of the members, of the network between them, and of nodes that want to join.
+struct MemberConditions {
+    private let node: NodeSnapshot
+    private let known: [KnownNode]
+    private let others: [Condition]
+    private let now: Instant
+
+    /// How long a peer may take to begin serving.
+    private static let startupTime = Duration.seconds(10)
+
+    /// - Parameter others: The conditions of the features and of the peers, which may explain a member's state.
+    init(_ node: NodeSnapshot, others: [Condition], at now: Instant) {
+        (self.node, self.others, self.now) = (node, others, now)
+        known = KnownNode.all(node.members, unseen: node.unseenPeers, records: node.records)
+    }
+
+    var all: [Condition] {
+        presence + serving + joinRequests + node.problems.filter { !isAway($0.problem.node) }.compactMap(network)
+    }
+
+    private var presence: [Condition] {
+        let presentCount = known.count { $0.state.isPresent }
+        return known.flatMap { member in
+            let diagnosis = node.problems.filter { $0.problem.node == member.id }.map {
+                StatusBuilder.sentence($0.text)
+            }
+            return member.conditions(presentCount: presentCount, diagnosis: diagnosis).map {
+                $0.with(\.isExpected, $0.code == .nodeGone && has(member.id, [.updating]))
+            }
+        }
+    }
+
+    private var serving: [Condition] {
+        // A node of an older version doesn't tell its reason.
+        let unexplained = node.members.filter {
+            $0.state == .alive && !$0.info.isServing && !$0.info.isDraining && $0.id != node.session.node
+                && $0.since.duration(to: now) > Self.startupTime
+                && !has($0.id, [.notServing, .releaseBehind, .settingsBehind, .settingsDamaged])
+        }
+        var found = unexplained.map { node.condition(.notServing, of: $0.id, "Its log says why.") }
+        if !node.members.contains(where: { $0.state.isPresent && $0.info.isServing && !$0.info.isDraining }) {
+            found.append(Condition(.noNodeServes, message: "Each one is off, out of service or has a problem."))
+        }
+        return found.map(\.withoutWarning)
+    }
+
+    private var joinRequests: [Condition] {
+        // A keyless cluster of one requests admission too, but the new node is the one that should join.
+        guard let status = node.pairing, !status.isWaitingForAdmission || status.closesAt == nil else { return [] }
+        return [PairingReport(status, at: now).condition].compactMap { $0 }
+    }
+
+    private func network(_ report: NodeSnapshot.ProblemReport) -> Condition? {
+        let message = StatusBuilder.sentence(report.text)
+        switch report.problem {
+        case .isolated: return node.condition(.isolated, message)
+        case .duplicateIdentity: return Condition(.duplicateCard, message: message)
+        case .pathFault, .unanswered: return Condition(.networkFault, message: message)
+        case .versionMismatch: return Condition(.oldVersion, message: message)
+        case .releaseMismatch(let id, _): return node.condition(.releaseBehind, of: id, message)
+        // The member is back or forgotten, and the next diagnosis drops these.
+        case .dead, .hung, .udpBlocked, .keyMismatch: return nil
+        case .unreadable(.otherKey):
+            if node.pairing?.isWaitingForAdmission == true { return Condition(.awaitingAdmission, message: message) }
+            // A node that has peers has the right key, so the datagrams are from another cluster.
+            return known.count > 1 ? nil : Condition(.foreignTraffic, message: message)
+        // Anybody can send these, so they must not alert.
+        case .unreadable: return Condition(.foreignTraffic, message: message)
+        }
+    }
+
+    private func isAway(_ id: NodeID?) -> Bool { known.contains { $0.id == id && !$0.state.isPresent } }
+
+    private func has(_ id: NodeID, _ codes: [Condition.Code]) -> Bool {
+        others.contains { codes.contains($0.code) && $0.subject == "\(id)" }
+    }
+}
