@@ -51,7 +51,7 @@ extension SWIM {
         public var leftPeerHelloInterval: Duration
         /// How long changes are batched before the known peers are written to disk.
         public var storeDelay: Duration
-        /// The minimum time between two writes of the known peers.
+        /// The minimum time between two writes of the known peers, unless one was added or forgotten.
         public var minStoreInterval: Duration
         /// How long a live member's address must be silent before another address that the member sends from replaces
         /// it.

@@ -22,11 +22,12 @@ struct KnownPeerCache: Sendable {
 
     subscript(node: NodeID) -> KnownPeer? { known.first { $0.id == node } }
 
-    /// Schedules a write after `delay`, but no earlier than `minInterval` after the previous write.
+    /// Schedules a write after `delay`, but no earlier than `minInterval` after the previous write. A write that is
+    /// due sooner keeps its deadline.
     mutating func scheduleStore(at now: Instant, delay: Duration, minInterval: Duration) {
-        guard deadline == nil else { return }
         let earliest = now.advanced(by: delay)
-        deadline = max(earliest, lastStoredAt?.advanced(by: minInterval) ?? earliest)
+        let due = max(earliest, lastStoredAt?.advanced(by: minInterval) ?? earliest)
+        deadline = min(due, deadline ?? due)
     }
 
     /// Clears the deadline and returns the list to write; nil if it equals the list last written.

@@ -57,10 +57,11 @@ extension SWIM {
         }
     }
 
-    /// Schedules a write of the known peers, after the set of peers or a name or address has changed.
-    mutating func schedulePeerStore(at now: Instant) {
+    /// Schedules a write of the known peers. Only changes of names and addresses are rate-limited: a power cut must not
+    /// undo that a peer has joined or was forgotten.
+    mutating func schedulePeerStore(hasSetChanged: Bool = false, at now: Instant) {
         knownPeerCache.scheduleStore(
-            at: now, delay: configuration.storeDelay, minInterval: configuration.minStoreInterval)
+            at: now, delay: configuration.storeDelay, minInterval: hasSetChanged ? .zero : configuration.minStoreInterval)
     }
 
     /// Emits a `store` action if the known peers differ from the list on disk.

@@ -150,6 +150,7 @@ extension SWIM {
         }
         let hasSameAddressAndName =
             before?.record.address == peer.record.address && before?.record.info.name == peer.record.info.name
-        if !hasSameAddressAndName || before?.isForgotten != peer.isForgotten { schedulePeerStore(at: now) }
+        let hasSetChanged = before?.isForgotten != peer.isForgotten
+        if !hasSameAddressAndName || hasSetChanged { schedulePeerStore(hasSetChanged: hasSetChanged, at: now) }
     }
 }
