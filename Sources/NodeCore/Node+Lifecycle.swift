@@ -106,12 +106,13 @@ extension Node {
         _ draining: Bool, of node: NodeID, at now: Instant
     ) -> (delivery: DrainDelivery, actions: [Action]) {
         guard node != session.node else { return (.immediate, setDraining(draining, at: now)) }
-        guard let member = membership.members.first(where: { $0.id == node }) else { return (.undeliverable, []) }
-        guard member.info.replicatesSite else {
+        let member = membership.members.first { $0.id == node }
+        guard member != nil || unseenPeers.contains(where: { $0.id == node }) else { return (.undeliverable, []) }
+        guard member?.info.replicatesSite != false else {
             return sendCommand(.setDraining(node, draining), to: node).map { (.immediate, $0) } ?? (.undeliverable, [])
         }
         let actions = updateRecords(at: now) { $0.write(NodeDrain(isDrained: draining), to: .drain(of: node)) }
-        return (member.state.isPresent ? .immediate : .deferred, actions)
+        return (member?.state.isPresent == true ? .immediate : .deferred, actions)
     }
 
     // MARK: - Startup

@@ -26,7 +26,7 @@ extension Node {
         let confirmed = site.replica.confirmedPeers
         let others = membership.members.filter { $0.id != session.node && !confirmed.contains($0.id) }
         return ReplicationProgress(
-            unconfirmed: others.map(\.info.name).sorted(by: NameOrder.isBefore),
+            unconfirmed: (others.map(\.info.name) + unseenPeers.map(\.name)).sorted(by: NameOrder.isBefore),
             isPending: others.contains { $0.state == .alive && $0.info.replicatesSite })
     }
 

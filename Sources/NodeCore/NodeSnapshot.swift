@@ -132,6 +132,10 @@ public struct NodeSnapshot: Sendable {
     /// Lifeguard's local health score; 0 is healthy.
     public let localHealth: Int
 
+    /// Every node of the cluster: `members`, followed by `unseenPeers` as dead members. A statement about all nodes must
+    /// be based on this list, because after a power cut `members` has only those that have started.
+    public var knownMembers: [Member] { members + unseenPeers.map { $0.asMember(deadSince: startedAt) } }
+
     /// Whether the node is healthy and serves the site to clients, regardless of draining.
     public var isServing: Bool { health.isServing && siteAccess == .open }
 

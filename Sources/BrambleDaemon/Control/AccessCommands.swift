@@ -44,7 +44,7 @@ enum AccessCommands {
         case .signOut: change = "you are signed out"
         case .setupReport: return nil
         }
-        return { change + ($0.isEmpty ? " on every node" : ", but \(TokenCommands.describe(unconfirmed: $0))") }
+        return { ChangeReach(unconfirmed: $0).confirmed(change) }
     }
 
     private static func name(of role: DashboardRole) -> String {

@@ -13,7 +13,7 @@ struct DrainCommands {
 
     /// Drains or resumes the node called `name`, or this node if that is nil.
     func setDraining(_ draining: Bool, _ name: String?, at now: Instant) throws -> ControlReply {
-        let members = driver.node.snapshot.members
+        let members = driver.node.snapshot.knownMembers
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
         let target = id.flatMap(NodeID.init) ?? driver.node.session.node
         let name = members.first { $0.id == target }?.info.name

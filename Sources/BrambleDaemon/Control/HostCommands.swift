@@ -9,6 +9,8 @@ internal import Wire
 struct HostCommands {
     let driver: NodeDriver
 
+    private var reach: ChangeReach { ChangeReach(driver.node.snapshot) }
+
     /// Makes the named release or draft of a host's site live on all nodes, as soon as they have it. A nil `name`
     /// selects the previous release.
     func makeLive(_ name: String?, of host: HostName, at now: Instant) -> ControlReply {
@@ -32,7 +34,7 @@ struct HostCommands {
         }
         driver.perform(driver.node.updateSite(at: now) { $0.startRollout(target, at: now) })
         let action = target.isDraft ? "publishing draft" : "going back to release"
-        return .success("\(action) \(target.edition) of \(AppSite.displayName(host)) on all nodes")
+        return reach.reply("\(action) \(target.edition) of \(AppSite.displayName(host)) on \(reach.nodes)")
     }
 
     /// Removes a host's own site, so that the host serves the main site again. If `host` stands for an app, removes
@@ -47,11 +49,11 @@ struct HostCommands {
             })
         if let app = AppSite.app(of: host) {
             return isRemoved
-                ? .success("the program of \(app) is going off all nodes. What it stored stays on each of them")
+                ? reach.reply("the program of \(app) is going off \(reach.nodes). What it stored stays on each of them")
                 : Self.unknownHostReply(host)
         }
         return isRemoved
-            ? .success("\(host) has no site of its own any more, so its visitors see the main site")
+            ? reach.reply("\(host) has no site of its own any more, so its visitors see the main site")
             : Self.unknownHostReply(host)
     }
 

@@ -8,6 +8,8 @@ internal import Wire
 struct KeyCommands {
     let driver: NodeDriver
 
+    private var reach: ChangeReach { ChangeReach(driver.node.snapshot) }
+
     /// Starts a key rotation.
     func rotateKey(at now: Instant) -> ControlReply {
         let key = ClusterKey.generate()
@@ -16,7 +18,7 @@ struct KeyCommands {
         } catch {
             return .failure(Self.errorMessage(error))
         }
-        var reply = ControlReply.success("the new cluster key \(key.fingerprint) is on its way to all nodes")
+        var reply = reach.reply("the new cluster key \(key.fingerprint) is on its way to \(reach.nodes)")
         reply.key = key.fingerprint
         return reply
     }

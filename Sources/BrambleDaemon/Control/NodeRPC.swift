@@ -55,7 +55,7 @@ struct NodeRPC: Sendable {
         _ request: ControlRequest, timeout: Duration = defaultTimeout,
         where isIncluded: (Member) -> Bool = { _ in true }
     ) async -> [Response] {
-        let members = daemonState.snapshot.node?.members.filter(isIncluded) ?? []
+        let members = daemonState.snapshot.node?.knownMembers.filter(isIncluded) ?? []
         return await Self.map(members) { Response(member: $0, result: await send(request, to: $0, timeout: timeout)) }
     }
 

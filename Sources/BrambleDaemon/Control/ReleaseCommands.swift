@@ -9,6 +9,8 @@ internal import Wire
 struct ReleaseCommands {
     let driver: NodeDriver
 
+    private var reach: ChangeReach { ChangeReach(driver.node.snapshot) }
+
     /// Rolls back to an earlier release on all nodes. A nil `name` selects the previous one, a nil `host` the main
     /// site.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
@@ -34,9 +36,9 @@ struct ReleaseCommands {
                 number = release.edition.number
                 return actions
             })
-        var reply = ControlReply.success(
+        var reply = reach.reply(
             (target.isDraft ? "publishing draft \(target.edition)" : "going back to release \(target.edition)")
-                + " on all nodes, as release \(number)")
+                + " on \(reach.nodes), as release \(number)")
         reply.release = number
         return reply
     }
@@ -61,9 +63,9 @@ struct ReleaseCommands {
                 "release \(release.edition) is live, so it can't be removed. Publish another version of the site first, or go back "
                     + "to an earlier one with `bramble rollback\(host.siteOption)`")
         }
-        return .success(
-            "\(Self.releaseSubject(of: release.edition.release, in: site.releases(of: host))) removed, with all files that no other release has. Nodes that "
-                + "are off remove the files when they come back")
+        return reach.reply(
+            "\(Self.releaseSubject(of: release.edition.release, in: site.releases(of: host))) removed, with all files "
+                + "that no other release has")
     }
 
     /// Returns the URL of a draft's preview, below the site's URL `base`.

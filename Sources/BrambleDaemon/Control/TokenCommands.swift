@@ -46,18 +46,13 @@ enum TokenCommands {
     static func confirmationMessage(for request: ControlRequest) -> (([String]) -> String)? {
         switch request {
         case .newToken(let name, _, _):
-            { "the token \(name) works" + ($0.isEmpty ? " on every node" : ", but \(describe(unconfirmed: $0))") }
+            { ChangeReach(unconfirmed: $0).confirmed("the token \(name) works") }
         case .revokeToken(let name):
             {
-                "the token \(name) is revoked" + ($0.isEmpty ? " on every node" : ", but \(describe(unconfirmed: $0))")
+                ChangeReach(unconfirmed: $0).confirmed("the token \(name) is revoked")
                     + ". Nodes that are off hear of it before they take anything again"
             }
         default: nil
         }
-    }
-
-    /// Says which nodes have not confirmed a change.
-    static func describe(unconfirmed names: [String]) -> String {
-        "\(HumanFormat.list(names.map { TerminalText.escape($0) })) \(names.count == 1 ? "hasn't" : "haven't") confirmed that yet"
     }
 }

@@ -51,7 +51,7 @@ struct LogCollector: Sendable {
     }
 
     private func mergedReport(_ request: LogRequest) async throws -> LogReport {
-        var members = daemonState.snapshot.node?.members ?? []
+        var members = daemonState.snapshot.node?.knownMembers ?? []
         if let name = request.node {
             let id = try NodeLookup.find(name, among: members.map(NodeLookup.Candidate.init))
             members = members.filter { "\($0.id)" == id }

@@ -62,7 +62,8 @@ extension ClusterPublisher {
             outcome = publishDraft(release, reportProgress: reportProgress)
         } else if let current, current.release == id {
             outcome = .published(
-                number: current.number, release: id, nodes: report.replicaCount(of: id), isUnchanged: true)
+                number: current.number, release: id, nodes: report.replicaCount(of: id),
+                missing: LaggingNodes.list(lacking: id, in: node), isUnchanged: true)
         } else {
             outcome = rollOut(release, after: current, reportProgress: reportProgress)
         }

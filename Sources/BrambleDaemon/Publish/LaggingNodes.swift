@@ -8,18 +8,18 @@ internal import Wire
 enum LaggingNodes {
     /// The nodes that do not serve `edition`, as "name (reason)".
     static func list(notServing edition: Edition, in node: NodeSnapshot) -> [String] {
-        node.members.compactMap { member in
+        node.knownMembers.compactMap { member in
             let state = node.site.nodes.first { $0.node == member.id }
-            guard member.state != .left, let reason = reason(member, state, edition) else { return nil }
+            guard let reason = reason(member, state, edition) else { return nil }
             return "\(member.info.name) (\(reason))"
         }
     }
 
     /// The nodes that do not have the files of `release` yet, as "name (reason)".
     static func list(lacking release: ReleaseID, in node: NodeSnapshot) -> [String] {
-        node.members.compactMap { member in
+        node.knownMembers.compactMap { member in
             let state = node.site.nodes.first { $0.node == member.id }
-            guard member.state != .left, state?.hasOnDisk(release) != true else { return nil }
+            guard state?.hasOnDisk(release) != true else { return nil }
             let isFull = state?.lacksSpace(for: release) == true
             let reason = reason(member) ?? (isFull ? SiteProblem.noSpace.text : stillFetchingMessage)
             return "\(member.info.name) (\(reason))"

@@ -17,7 +17,7 @@ struct PeerReplies<Part: Sendable> {
         to request: TelemetryRequest, _ daemonState: DaemonState, part: @escaping @Sendable (ControlReply) -> Part?
     ) async {
         let node = daemonState.snapshot.node
-        let peers = node?.members.filter { $0.id != node?.session.node } ?? []
+        let peers = node?.knownMembers.filter { $0.id != node?.session.node } ?? []
         let timeout = Self.timeout
         let results = await NodeRPC.map(peers) { peer in
             let reply = try? await daemonState.nodeRPC.send(.telemetry(request), to: peer.id, timeout: timeout).get()

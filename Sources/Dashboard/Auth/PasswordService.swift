@@ -77,12 +77,14 @@ public struct PasswordService: Sendable {
                 status: 403, code: "wrong_password", message: "The current password is wrong. Nothing was changed.")
         }
         try await checker.requireDifferent(password, from: settledState().records.password(.read))
-        _ = try await execute(.setPassword(role: .admin, hash: hash))
+        let result = try await execute(.setPassword(role: .admin, hash: hash))
         let state = try await settledState()
         guard let stored = state.records.password(.admin), stored.hash == hash else {
             throw .refused("Someone else has changed the password at the same time, and theirs counts.")
         }
-        return grant(.admin, password: stored, in: state)
+        var session = grant(.admin, password: stored, in: state)
+        session.message = result.message
+        return session
     }
 
     /// Sets the read-only password, or removes it for nil.

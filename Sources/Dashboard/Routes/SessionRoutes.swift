@@ -44,9 +44,11 @@ struct SessionGrant: Codable, Hashable, Sendable {
     var role: DashboardRole
     /// The seconds until the session expires.
     var expiresIn: UInt64
+    /// After a change of the password: which nodes have it.
+    var message: String?
 
     enum CodingKeys: String, CodingKey {
-        case token, role
+        case token, role, message
         case expiresIn = "expires_in"
     }
 }

@@ -20,6 +20,13 @@ public struct KnownPeer: Sendable, Hashable, Identifiable {
         self.forgottenIncarnation = forgottenIncarnation
     }
 
+    /// The peer as a dead member. Only its ID, name and address are known.
+    public func asMember(deadSince since: Instant) -> Member {
+        Member(
+            session: Session(node: id, bootCounter: 0, salt: 0), address: lastAddress, state: .dead,
+            incarnation: Incarnation(bootCounter: 0, salt: 0, counter: 0), info: MemberInfo(name: name), since: since)
+    }
+
     /// Starts the line of a forgotten peer. Older versions skip such lines, because this is not a node ID.
     private static let forgottenMarker = "forgotten"
 

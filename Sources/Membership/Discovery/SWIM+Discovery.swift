@@ -61,7 +61,8 @@ extension SWIM {
     /// undo that a peer has joined or was forgotten.
     mutating func schedulePeerStore(hasSetChanged: Bool = false, at now: Instant) {
         knownPeerCache.scheduleStore(
-            at: now, delay: configuration.storeDelay, minInterval: hasSetChanged ? .zero : configuration.minStoreInterval)
+            at: now, delay: configuration.storeDelay,
+            minInterval: hasSetChanged ? .zero : configuration.minStoreInterval)
     }
 
     /// Emits a `store` action if the known peers differ from the list on disk.

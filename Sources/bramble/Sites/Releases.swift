@@ -160,7 +160,8 @@ extension ChangeMonitor {
         if waitOptions.json {
             Output.writeLine(try JSONCoding.string(reply))
         } else {
-            let missing = result.value ?? []
+            let lagging = result.value ?? []
+            let missing = lagging + (reply.missing ?? []).filter { !lagging.contains($0) }
             let suffix = missing.isEmpty ? "." : " that can be reached. Not yet on \(missing.joined(separator: ", "))."
             Output.writeMessage("Release \(number) is live on every node\(suffix)")
         }

@@ -78,10 +78,11 @@ struct Token: ParsableCommand {
 
         func run() throws {
             let (secret, scope) = (TokenSecret(), scope ?? .sites)
-            _ = try options.send(.newToken(name: name, digest: secret.digest, scope: scope))
+            let reply = try options.send(.newToken(name: name, digest: secret.digest, scope: scope))
             let created = CreatedToken(name: name, token: secret.text, scope: scope.description)
             if json { return Output.writeLine(try JSONCoding.string(created)) }
             Output.writeLine(secret.text)
+            if let message = reply.message { Output.writeDiagnostic("bramble: \(message)") }
             Output.writeDiagnostic(
                 "Keep this token: it isn't shown again. Whoever has it can \(Self.ability(scope)). To take that "
                     + "back, run `bramble token revoke \(ShellWord.quoted(name))`.")

@@ -22,7 +22,7 @@ struct SupportFileBuilder: Sendable {
     let daemonState: DaemonState
 
     func reply() async -> ControlReply {
-        let members = daemonState.snapshot.node?.members ?? []
+        let members = daemonState.snapshot.node?.knownMembers ?? []
         let parts = await NodeRPC.map(members) { await nodeFiles(of: $0, maxLogSize: Self.logBudget / members.count) }
         let missing = parts.compactMap(\.failure)
         let files = await [File(path: "README.txt", text: readme(missing))] + clusterFiles() + parts.flatMap(\.files)

@@ -51,8 +51,7 @@ struct DaemonAccessBackend: AccessBackend {
             case .failure: .unreachable
             }
         }
-        let unseenCount = daemonState.snapshot.node?.unseenPeers.count ?? 0
-        return SetupSurvey(answers + Array(repeating: .down, count: unseenCount))
+        return SetupSurvey(answers)
     }
 
     func recordEvent(_ text: String, isWarning: Bool) {

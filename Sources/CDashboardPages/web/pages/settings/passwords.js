@@ -1,7 +1,7 @@
 // Settings, Passwords: the admin password and the read-only one.
 import { api } from "../../api.js";
 import { session } from "../../session.js";
-import { badge, button, card, confirmDialog, field, formDialog, h, load, row, stack, toast } from "../../ui/index.js";
+import { badge, button, card, confirmDialog, field, format, formDialog, h, load, row, stack, toast } from "../../ui/index.js";
 
 /** @typedef {import("../../ui/form.js").Values} Values */
 /** @typedef {{has_password: boolean, has_read_only_password: boolean}} Passwords */
@@ -28,8 +28,9 @@ function newPassword({ password, again }) {
 function changeAdminPassword() {
   /** @param {Values} values */
   async function onsubmit(values) {
-    session.set(await api.put("/api/passwords/admin", { current_password: values.current, password: newPassword(values) }));
-    toast("The admin password is changed. Other browsers must sign in again.");
+    const { message = "", ...grant } = await api.put("/api/passwords/admin", { current_password: values.current, password: newPassword(values) });
+    session.set(grant);
+    toast(`${format.sentence(message.replace("is set", "is changed"))} Other browsers must sign in again.`);
   }
   return formDialog(
     { title: "Change the admin password", submit: "Change password", onsubmit },
@@ -43,8 +44,7 @@ function changeAdminPassword() {
 function setReadOnlyPassword(reload) {
   /** @param {Values} values */
   async function onsubmit(values) {
-    await api.put("/api/passwords/read-only", { password: newPassword(values) });
-    toast("The read-only password is set.");
+    toast(format.sentence((await api.put("/api/passwords/read-only", { password: newPassword(values) })).message));
     await reload();
   }
   return formDialog(
@@ -58,8 +58,7 @@ function setReadOnlyPassword(reload) {
 /** @param {() => Promise<void>} reload */
 function removeReadOnlyPassword(reload) {
   async function action() {
-    await api.delete("/api/passwords/read-only");
-    toast("The read-only password is removed.");
+    toast(format.sentence((await api.delete("/api/passwords/read-only")).message));
     await reload();
   }
   const text = "Everyone who has used it is signed out.";

@@ -17,10 +17,10 @@ async function create() {
   /** @param {string} kind @param {{name: string}[]} items */
   const named = (kind, items = []) => items.map(({ name }) => `${kind}:${name}`);
   const scopes = ["site", ...named("site", status?.site?.hosts), "sites", ...named("app", status?.apps), "read", "admin"];
-  let token = "";
+  let [token, message] = ["", ""];
   /** @param {import("../../ui/form.js").Values} values */
   async function onsubmit(values) {
-    ({ token } = await api.post("/api/tokens", values));
+    ({ token, message } = await api.post("/api/tokens", values));
   }
   await formDialog(
     { title: "New token", submit: "Create", onsubmit },
@@ -30,6 +30,7 @@ async function create() {
   if (!token) return;
   await dialog({ title: "Your new token" }, (close) => [
     copyable(token, "the token"),
+    h("p", { class: "quiet" }, format.sentence(message)),
     notice("warn", "Copy it now. It isn't stored, so nobody can show it again."),
     button("Done", { kind: "primary", onclick: () => close() }),
   ]);
@@ -41,7 +42,7 @@ export function show({ root, signal }) {
   /** @param {Token} token */
   async function revoke({ name }) {
     const action = async () => toast(format.sentence((await api.delete(`/api/tokens/${encodeURIComponent(name)}`)).message));
-    await confirmDialog({ title: `Revoke ${name}?`, text: "It stops working on all nodes. This can't be undone.", confirm: "Revoke", danger: true, action });
+    await confirmDialog({ title: `Revoke ${name}?`, text: "It stops working. This can't be undone.", confirm: "Revoke", danger: true, action });
     await reload();
   }
   const reload = load(content, () => api.get("/api/tokens", { signal }), (/** @type {{tokens: Token[]}} */ { tokens }) =>
