@@ -9,7 +9,7 @@ struct StartupInfo: Sendable {
     /// Whether the node started with its pairing window open.
     let isPairing: Bool
     /// The names of the peers stored by a previous run.
-    let storedPeerNames: [NodeID: String]
+    var storedPeerNames: [NodeID: String]
 }
 
 extension Node {

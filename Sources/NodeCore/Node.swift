@@ -18,7 +18,7 @@ public struct Node: Sendable {
     var configuration: Configuration
     /// The identity of the current run of this node.
     public let session: Session
-    let startup: StartupInfo
+    var startup: StartupInfo
 
     // MARK: Peers and transport
 

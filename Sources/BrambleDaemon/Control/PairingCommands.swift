@@ -70,7 +70,7 @@ struct PairingCommands {
             guard !applicants.isEmpty else {
                 return
                     "no node is asking to join, so there is none with the fingerprint \(fingerprint). Nothing was "
-                    + "changed. A node asks when it has no key and has found no other nodes. To make any other node "
+                    + "changed. A node asks when it is new and has no key. To make any other node "
                     + "ask, run `bramble pair join \(status?.fingerprint ?? "")` there; the nodes that it has found "
                     + "join too"
             }

@@ -4,7 +4,7 @@ import { APIError, api, every } from "./api.js";
 import { session } from "./session.js";
 import { button, codeBlock, details, field, form, h, load, notice, toastError } from "./ui/index.js";
 
-/** @typedef {{has_password: boolean, has_read_only_password: boolean, can_set_first_password: boolean, reason?: string, message?: string}} Setup */
+/** @typedef {{has_password: boolean, has_read_only_password: boolean, can_set_first_password: boolean, reason?: string, message?: string, cluster_dashboard?: string, fingerprint?: string}} Setup */
 
 /** Lets a password manager tell this password from others for the same host. */
 const userName = () => h("input", { hidden: true, autocomplete: "username", value: "bramble" });
@@ -62,6 +62,18 @@ function firstPasswordForm(reload) {
 
 /** @param {Setup} setup @param {() => Promise<void>} reload */
 function view(setup, reload) {
+  if (!setup.cluster_dashboard) return passwordView(setup, reload);
+  const link = h("a", { href: `${setup.cluster_dashboard}#/nodes`, target: "_blank", rel: "noreferrer" }, `open its dashboard at ${new URL(setup.cluster_dashboard).hostname}`);
+  const asking = notice(
+    "accent",
+    h("p", null, "This Pi asks to join a cluster on your network. If that cluster is yours, ", link, " and choose Admit. This Pi's fingerprint is ", h("code", { class: "nowrap" }, setup.fingerprint), "."),
+    setup.can_set_first_password && h("p", null, "Choose a password here only if you want a second cluster."),
+  );
+  return [asking, passwordView(setup, reload)];
+}
+
+/** @param {Setup} setup @param {() => Promise<void>} reload */
+function passwordView(setup, reload) {
   if (setup.has_password || setup.has_read_only_password) return signInForm();
   if (setup.can_set_first_password) return firstPasswordForm(reload);
   return [

@@ -33,12 +33,15 @@ public struct PairingReport: Codable, Hashable, Sendable {
     public var fingerprint: String
     /// The nodes that are requesting to join this cluster.
     public var joinRequests: [JoinRequest]
+    /// While this node asks to join a cluster, the URL of its dashboard, assuming the default port.
+    public var clusterDashboard: String?
 
     enum CodingKeys: String, CodingKey {
         case fingerprint
         case state = "standing"
         case groupSize = "found"
         case joinRequests = "asking"
+        case clusterDashboard = "cluster_dashboard"
         case closesInSeconds = "closes_in_seconds"
     }
 
@@ -48,6 +51,9 @@ public struct PairingReport: Codable, Hashable, Sendable {
         groupSize = status.groupSize
         closesInSeconds = status.closesAt.map { now.elapsedSeconds(to: $0) }
         fingerprint = status.fingerprint
+        if status.isWaitingForAdmission, let ip = status.otherCluster, !ip.isLinkLocal {
+            clusterDashboard = "http://\(SocketAddress(ip: ip, port: Configuration.DashboardSettings.defaultPort))/"
+        }
         joinRequests = status.awaitingAdmission.map {
             JoinRequest(
                 name: $0.name, address: "\($0.address.ip)", fingerprint: $0.key.fingerprint,

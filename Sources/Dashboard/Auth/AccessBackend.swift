@@ -17,6 +17,8 @@ public protocol AccessBackend: Sendable {
     func runSessionClock(until hour: UInt64)
     /// This node's reason against a first password in the browser.
     var setupObstacle: SetupObstacle? { get }
+    /// This node's pairing; nil if that is switched off.
+    var pairing: PairingReport? { get }
     /// Asks all nodes whether a browser may set the first password.
     func surveySetup() async -> SetupSurvey
     /// Adds a sentence to the cluster's events.

@@ -20,6 +20,9 @@ public struct PasswordService: Sendable {
         let records = (settled ?? backend.state).records
         var status = SetupStatus(
             hasPassword: records.password(.admin) != nil, hasReadOnlyPassword: records.password(.read) != nil)
+        if let pairing = backend.pairing, let url = pairing.clusterDashboard {
+            (status.clusterDashboard, status.fingerprint) = (url, pairing.fingerprint)
+        }
         guard !status.hasPassword else { return status }
         switch settled == nil ? .refused(.notReady) : await decideSetup() {
         case .allowed(let seconds): (status.canSetFirstPassword, status.secondsLeft) = (true, seconds)

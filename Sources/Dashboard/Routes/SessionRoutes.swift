@@ -69,9 +69,14 @@ struct SetupStatus: Codable, Hashable, Sendable {
     var reason: SetupObstacle?
     /// The reason for people, with what to do.
     var message: String?
+    /// The URL of the dashboard of the cluster that this node asks to join.
+    var clusterDashboard: String?
+    /// The fingerprint with which it asks.
+    var fingerprint: String?
 
     enum CodingKeys: String, CodingKey {
-        case reason, message
+        case reason, message, fingerprint
+        case clusterDashboard = "cluster_dashboard"
         case hasPassword = "has_password"
         case hasReadOnlyPassword = "has_read_only_password"
         case canSetFirstPassword = "can_set_first_password"

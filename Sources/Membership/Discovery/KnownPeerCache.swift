@@ -22,6 +22,9 @@ struct KnownPeerCache: Sendable {
 
     subscript(node: NodeID) -> KnownPeer? { known.first { $0.id == node } }
 
+    /// Drops the peers from memory. The next write drops them from the disk.
+    mutating func removeAll() { known = [] }
+
     /// Schedules a write after `delay`, but no earlier than `minInterval` after the previous write. A write that is
     /// due sooner keeps its deadline.
     mutating func scheduleStore(at now: Instant, delay: Duration, minInterval: Duration) {

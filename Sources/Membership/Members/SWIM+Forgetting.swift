@@ -17,6 +17,25 @@ extension SWIM {
         return actions
     }
 
+    /// Drops all peers, because this node moves to another cluster without them. There are no tombstones: the new
+    /// cluster must not learn of these peers, and some may be its members already.
+    public mutating func removeAllPeers(at now: Instant) -> [Action] {
+        let actions = peerTable.peers.filter { !$0.isForgotten }.map { peer -> Action in
+            var member = peer.member
+            member.state = .left
+            return .changed(member, before: peer.state)
+        }
+        for node in peerTable.peers.map(\.node) + unseenPeers.map(\.id) {
+            gossipQueue.remove(node)
+            helloSchedule.cancel(.peer(node))
+        }
+        (peerTable, probeList, pathMonitor) = (PeerTable(), ProbeList(), PathMonitor())
+        (probes, relays, mtuProbe) = ([], [], nil)
+        knownPeerCache.removeAll()
+        schedulePeerStore(hasSetChanged: true, at: now)
+        return actions
+    }
+
     private mutating func forget(_ record: MemberRecord, at now: Instant, into actions: inout [Action]) {
         var record = record
         record.state = .left

@@ -14,7 +14,12 @@ extension Node {
         _ fingerprint: String, at now: Instant
     ) throws(PairingError) -> (admitted: Pairing.Candidate, actions: [Action]) {
         guard !isStopped, !isStopping else { throw .stopping }
-        guard let others = pairing?.awaitingAdmission else { throw .disabled }
+        guard let current = pairing else { throw .disabled }
+        // A node that finds peers before it hears this cluster interrupts its request. The approval outlasts that.
+        let interrupted = current.recentCandidates.filter {
+            $0.hasRequestedAdmission && $0.isOpen && !$0.isEstablished && $0.group != current.record.group
+        }
+        let others = current.awaitingAdmission + interrupted
         guard let other = others.first(where: { $0.key.fingerprint == fingerprint }) else {
             throw .unknownFingerprint(fingerprint)
         }
@@ -102,6 +107,7 @@ extension Node {
         {
             perform(stored, at: now, into: &actions)
         }
+        reviewProvisionalGroup(at: now, into: &actions)
         // A record staged in `init` is written on the first event.
         storePairing(into: &actions)
     }
@@ -111,7 +117,14 @@ extension Node {
     mutating func receivePairingComplete(_ payload: [UInt8], at now: Instant, into actions: inout [Action]) {
         let isOperatorCommand = payload.count > 1 && payload[1] == 1
         let pairingActions = isOperatorCommand ? pairing?.closeNow() : pairing?.handleGroupComplete(at: now)
-        if let pairingActions { perform(pairingActions, at: now, into: &actions) }
+        let isSenderProvisional = payload.count > 1 && payload[1] == 2
+        let confirmation = isSenderProvisional ? nil : pairing?.confirm()
+        perform((pairingActions ?? []) + (confirmation ?? []), at: now, into: &actions)
+    }
+
+    /// The message that the window has closed. Older versions read the 2 of a provisional group as 0.
+    private var pairingComplete: [UInt8] {
+        [MessageKind.pairingComplete, pairing?.record.isProvisional == true ? 2 : 0]
     }
 
     mutating func perform(_ pairingActions: [Pairing.Action], at now: Instant, into actions: inout [Action]) {
@@ -125,9 +138,7 @@ extension Node {
             case .useKey(let offer, let bringsMembers):
                 joinGroup(from: offer, bringsMembers: bringsMembers, at: now, into: &actions)
             case .sendComplete(nil):
-                send(
-                    [MessageKind.pairingComplete, 0], to: membershipView.presentAddresses.map { .address($0) },
-                    into: &actions)
+                send(pairingComplete, to: membershipView.presentAddresses.map { .address($0) }, into: &actions)
             case .sendComplete(let address?): sendPairingComplete(to: address, at: now, into: &actions)
             case .log(let event): actions.append(.log(.pairing(event)))
             }
@@ -142,7 +153,7 @@ extension Node {
         guard pairingCompleteLimiter.tryAcquire(for: address, among: membershipView.presentAddresses, at: now) else {
             return
         }
-        send([MessageKind.pairingComplete, 0], to: .address(address), into: &actions)
+        send(pairingComplete, to: .address(address), into: &actions)
     }
 
     /// Whether this node has peers, or had some in its previous run.
@@ -184,6 +195,10 @@ extension Node {
             keyChanges.lastLoggedActiveKey = offer.key
             applyKeyChange(replacing: before, at: now, into: &actions)
             resetLease(for: offer.key, at: now, into: &actions)
+            if offer.isAdmission, hasCluster {
+                startup.storedPeerNames = [:]
+                perform(membership.removeAllPeers(at: now), at: now, into: &actions)
+            }
         }
         membership.restartDiscovery(at: now)
     }
@@ -237,7 +252,8 @@ extension Node {
             PairingStatus(
                 state: $0.record.state, group: $0.record.group, closesAt: $0.closesAt, groupSize: $0.groupSize,
                 publicKey: $0.publicKey, awaitingAdmission: awaitingAdmission,
-                isWaitingForAdmission: $0.acceptsAdmission && seesOtherCluster)
+                isWaitingForAdmission: $0.acceptsAdmission && seesOtherCluster,
+                otherCluster: $0.acceptsAdmission ? otherClusterAddress(at: lastTickAt) : nil)
         }
     }
 }

@@ -8,7 +8,7 @@ extension Pairing {
         let match = candidates.all.first { $0.group != record.group && $0.key.fingerprint == fingerprint }
         guard let key = match?.key else { return nil }
         admitted[key] = now.advanced(by: configuration.window)
-        return candidates.indices { $0.key == key }.flatMap { makeOffer(toCandidateAt: $0, at: now) }
+        return confirm() + candidates.indices { $0.key == key }.flatMap { makeOffer(toCandidateAt: $0, at: now) }
     }
 
     /// Switches to a key from the configuration and stops pairing, so that the node joins no other group.
@@ -36,7 +36,26 @@ extension Pairing {
     public mutating func closeNow() -> [Action] {
         var actions: [Action] = []
         if isOpen || hasPeers, record.state != .closed { close(into: &actions) }
-        return actions
+        return actions + confirm()
+    }
+
+    /// Whether the group is in its first window, in which it becomes provisional if it hears another cluster.
+    var mayBecomeProvisional: Bool { isOpen && !hasPrecedence && !isReopened && !isConfirmed }
+
+    /// Reports whether another cluster is on the network.
+    mutating func setHearsOtherCluster(_ isHeard: Bool) -> [Action] {
+        hearsOtherCluster = isHeard
+        guard mayBecomeProvisional, record.isProvisional != isHeard else { return [] }
+        record.isProvisional = isHeard
+        return [.store(record)]
+    }
+
+    /// Makes the group a cluster of its own. A last announcement withdraws this node's request.
+    mutating func confirm() -> [Action] {
+        isConfirmed = true
+        guard record.isProvisional else { return [] }
+        record.isProvisional = false
+        return [.store(record), .broadcast(announcement)]
     }
 
     /// Whether the group may still give way to another one without its own operator's approval.
@@ -59,7 +78,7 @@ extension Pairing {
         latestCloseAt = now.advanced(by: configuration.maxWindow)
         extendWindow(at: now)
         announceAt = now
-        return [.store(record), .log(.opened)]
+        return confirm() + [.store(record), .log(.opened)]
     }
 
     /// Logs an admission request, at most once per ten seconds to withstand floods. The status lists all requests.

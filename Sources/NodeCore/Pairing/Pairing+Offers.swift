@@ -19,8 +19,9 @@ extension Pairing {
         if joinsAutomatically(other) || admitted[other.key] != nil {
             actions += makeOffer(toCandidateAt: index, at: now)
         }
-        // The sender does not know yet that its group has closed.
-        if record.state == .closed, other.isOpen, other.group == record.group {
+        // The sender does not know yet that its group has closed, or was confirmed.
+        let isOutdated = other.isOpen || (other.requestsAdmission && !record.isProvisional)
+        if record.state == .closed, isOutdated, other.group == record.group {
             actions.append(.sendComplete(to: other.address))
         }
         return actions
@@ -106,7 +107,7 @@ extension Pairing {
         _ sealed: [UInt8], _ message: PairingMessage, from source: SocketAddress, at now: Instant
     ) -> [Action] {
         let sender = message.sender
-        guard !isKeyConfigured, record.state != .closed || requestExpiresAt != nil else { return ignore(.notWanted) }
+        guard !isKeyConfigured, record.state != .closed || acceptsAdmission else { return ignore(.notWanted) }
         matchExpectedKey(sender)
         guard rateLimiter.tryAcquire(source.ip, isApproved: sender == expectedKey, at: now) else {
             return ignore(.tooMany)
@@ -134,7 +135,8 @@ extension Pairing {
     /// Whether this node accepts an admission offer. If an operator named the admitting node, only that node's offer
     /// counts.
     var acceptsAdmission: Bool {
-        !isKeyConfigured && (requestExpiresAt != nil || (!isEstablished && !hasPeers && record.state != .closed))
+        let isLone = !isEstablished && !hasPeers && record.state != .closed
+        return !isKeyConfigured && (requestExpiresAt != nil || isLone || (record.isProvisional && hearsOtherCluster))
     }
 
     private func shouldAccept(_ offer: PairingOffer, from sender: PairingPublicKey, at now: Instant) -> Bool {
@@ -169,6 +171,7 @@ extension Pairing {
         record.key = offer.key
         record.isConfigured = false
         if offer.isAdmission { record.state = .closed }
+        if offer.isAdmission || offer.isEstablished { record.isProvisional = false }
         record.isEstablished = offer.isAdmission
         hasJoinedEstablishedGroup = offer.isEstablished
         record.hasMetOthers = true

@@ -20,6 +20,10 @@ public import Wire
 /// - A node with peers switches only to an open group, and stays open for a while so that its peers get the same offer.
 /// - It does not switch shortly before its own group closes, except to follow one of its peers.
 /// - Admission would separate it from its peers, so it accepts that only when alone, or from an operator-named node.
+///
+/// The exception to the last rule is a *provisional* group: one that hears another cluster during its first window, when
+/// any host could draw it away anyway. Its nodes request admission like lone ones until the group is *confirmed* by use or
+/// by an operator. Each needs its own approval, because any host may have joined the group.
 public struct Pairing: Sendable {
     /// The persistent state.
     public internal(set) var record: PairingRecord
@@ -75,6 +79,12 @@ public struct Pairing: Sendable {
     var latestCloseAt: Instant
     /// When to broadcast the next announcement.
     var announceAt: Instant
+    /// Whether the group was confirmed in this run, so that it cannot become provisional again.
+    var isConfirmed = false
+    /// Whether another cluster was on the network at the last review.
+    var hearsOtherCluster = false
+    /// The earliest time for the next review of whether the group is provisional.
+    var reviewAt = Instant.zero
     /// When an admission request was last logged.
     var lastLoggedAt: Instant?
 
@@ -126,10 +136,12 @@ public struct Pairing: Sendable {
 
     /// Whether this node is the one that asks to join: it is new, or an operator made the request. A node whose window
     /// has closed with no peers also accepts admission, but is a cluster of one, even if an operator reopens it.
-    var isAskingToJoin: Bool { acceptsAdmission && ((isOpen && !isReopened) || requestExpiresAt != nil) }
+    var isAskingToJoin: Bool {
+        acceptsAdmission && ((isOpen && !isReopened) || requestExpiresAt != nil || record.isProvisional)
+    }
 
     /// Whether this node has no cluster, and accepts admission from any node.
-    var isNewNode: Bool { acceptsAdmission && requestExpiresAt == nil }
+    var isNewNode: Bool { acceptsAdmission && requestExpiresAt == nil && !hasPeers }
 
     /// When to call `deadlineReached`.
     public var nextDeadline: Instant {
@@ -142,7 +154,7 @@ public struct Pairing: Sendable {
     }
 
     /// Whether the node sends announcements, which it does while it can join a group or let others join automatically.
-    private var isAnnouncing: Bool { isStored && (record.state != .closed || requestExpiresAt != nil) }
+    private var isAnnouncing: Bool { isStored && (record.state != .closed || acceptsAdmission) }
 
     var isOpen: Bool { record.state == .open }
 
@@ -161,7 +173,7 @@ public struct Pairing: Sendable {
         return other.group != record.group && other.requestsAdmission && !mergesAutomatically
     }
 
-    private var announcement: [UInt8] {
+    var announcement: [UInt8] {
         var body = PairingMessage.Announcement(
             group: record.group, isOpen: isOpen, isEstablished: isEstablished, requestsAdmission: acceptsAdmission,
             name: name)
@@ -277,6 +289,7 @@ public struct Pairing: Sendable {
         record.state = record.isEstablished ? .closed : .alone
         // If the former peers have not returned, request admission like a node that never had any.
         record.hasMetOthers = record.isEstablished
+        if record.state == .alone { record.isProvisional = false }
         actions += [.store(record), .log(.closed(isAlone: !record.isEstablished))]
         if record.state == .closed { actions.append(.sendComplete(to: nil)) }
     }

@@ -31,6 +31,8 @@ extension Pairing {
         var offeredAt: Instant?
         /// Whether the last announcement has been answered. Each gets at most one offer.
         var isAnswered = false
+        /// Whether an earlier announcement requested admission.
+        private(set) var hasRequestedAdmission = false
 
         init(
             key: PairingPublicKey, _ announcement: PairingMessage.Announcement, _ nonce: PairingNonce,
@@ -46,6 +48,7 @@ extension Pairing {
         mutating func update(by newer: Candidate) {
             var next = newer
             (next.offerNonce, next.offeredAt) = (offerNonce, offeredAt)
+            next.hasRequestedAdmission = hasRequestedAdmission || requestsAdmission
             self = next
         }
     }

@@ -27,6 +27,8 @@ public struct PairingRecord: Hashable, Sendable {
     /// Whether the key came from the configuration. If the key later disappears from the file, the node stays in its
     /// cluster.
     public var isConfigured = false
+    /// Whether the group has formed next to another cluster and is unused, so that its nodes still request admission.
+    public var isProvisional = false
 
     /// Creates a record.
     public init(group: UInt64, key: ClusterKey, state: State, isEstablished: Bool = false) {

@@ -16,6 +16,8 @@ public struct PairingStatus: Hashable, Sendable {
     public let awaitingAdmission: [Pairing.Candidate]
     /// Whether this node requests admission and has received datagrams from another cluster.
     public let isWaitingForAdmission: Bool
+    /// While this node requests admission, the address of a node of the other cluster. It is unauthenticated.
+    public let otherCluster: IPAddress?
 
     /// The fingerprint that operators compare. Derived on demand, because snapshots are taken many times per second.
     public var fingerprint: String { publicKey.fingerprint }

@@ -45,6 +45,7 @@ public struct PairingFile: Hashable, Sendable {
             group: group, key: key, state: status, isEstablished: fields["established"] == "true")
         record.hasMetOthers = fields["met"] == "true"
         record.isConfigured = fields["configured"] == "true"
+        record.isProvisional = fields["provisional"] == "true"
     }
 
     /// The file's contents. Secret.
@@ -58,7 +59,7 @@ public struct PairingFile: Hashable, Sendable {
         established \(record.isEstablished)
         met \(record.hasMetOthers)
         configured \(record.isConfigured)
-
+        \(record.isProvisional ? "provisional true\n" : "")
         """
     }
 

@@ -77,7 +77,7 @@ struct PairJoin: ParsableCommand {
 struct Admit: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "admit",
-        abstract: "Let a new node into this cluster.",
+        abstract: "Let new nodes into this cluster.",
         discussion: """
             `bramble status` lists the nodes that ask to join, each with a fingerprint. Anyone on the network can \
             ask, under any name, so compare the fingerprint with the one that the new node itself shows: run `bramble \
@@ -86,19 +86,32 @@ struct Admit: ParsableCommand {
             The node takes this cluster's settings, and its own go to `bramble config history`. If it has private \
             pages, this command warns you, and waits a few seconds to name those that have become public.
 
-            Exit status: 0 when the key is on its way, 1 if no node with this fingerprint is asking, 2 if the daemon \
-            on this machine can't be reached.
+            With several fingerprints, a wrong one doesn't stop the others, and --json prints a line for each node.
+
+            Exit status: 0 when the key is on its way, 1 if no node is asking with one of the fingerprints, 2 if the \
+            daemon on this machine can't be reached.
 
             EXAMPLES
               sudo bramble admit 4f1c-09aa-73d2-5b1e-88c0
+              sudo bramble admit 4f1c-09aa-73d2-5b1e-88c0 d27e-61b0-3c9f-a845-07e3
             """)
 
-    @Argument(help: "The whole fingerprint, as the new node shows it.")
-    var fingerprint: String
+    @Argument(help: .init("The whole fingerprint, as each new node shows it.", valueName: "fingerprint"))
+    var fingerprints: [String]
 
     @OptionGroup var pairingOptions: PairingOptions
 
-    func run() throws { try pairingOptions.send(.admit(fingerprint: fingerprint)) }
+    func run() throws {
+        var (seen, hasFailed) = (Set<String>(), false)
+        for fingerprint in fingerprints where seen.insert(fingerprint).inserted {
+            do {
+                try pairingOptions.send(.admit(fingerprint: fingerprint))
+            } catch let code as ExitCode where code == .failure {
+                hasFailed = true
+            }
+        }
+        if hasFailed { throw ExitCode.failure }
+    }
 }
 
 /// The options that the pairing commands share, with a helper that sends a request and prints the reply.

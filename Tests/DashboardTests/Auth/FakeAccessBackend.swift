@@ -66,6 +66,8 @@ final class FakeAccessBackend: AccessBackend {
     }
 
     func runSessionClock(until hour: UInt64) { with { $0.replica.runSessionClock(until: hour) } }
+    var pairing: PairingReport? { nil }
+
     var setupObstacle: SetupObstacle? { with { $0.obstacle } }
     func surveySetup() async -> SetupSurvey { SetupSurvey(with { $0.answers }) }
     func recordEvent(_ text: String, isWarning: Bool) { with { $0.events.append(text) } }

@@ -97,6 +97,21 @@ struct NodePairingTests {
         #expect(bench.node.pairingRecord?.state == .closed)
     }
 
+    @Test("a group asks to join only a cluster that it has heard in its first window", arguments: [true, false])
+    func provisional(isHeardEarly: Bool) throws {
+        var bench = try Self.bench(isOpen: true)
+        bench.run(for: .seconds(2))
+        if isHeardEarly { try bench.hearStranger(from: 1) }
+        bench.run(for: .seconds(2))
+        try bench.say([0x41, 2])
+        #expect(bench.snapshot.pairing?.state == .closed)
+        try bench.hearStranger(from: 1)
+        bench.run(for: .seconds(2))
+        #expect(bench.snapshot.pairing?.isWaitingForAdmission == isHeardEarly)
+        try bench.say([0x41, 0])
+        #expect(bench.snapshot.pairing?.isWaitingForAdmission == false, "a member has confirmed the group")
+    }
+
     @Test("a member that still gathers is told that its cluster is complete, and a stranger is told nothing")
     func complete() throws {
         var bench = try Self.bench()

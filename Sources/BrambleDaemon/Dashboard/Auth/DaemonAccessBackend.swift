@@ -42,6 +42,8 @@ struct DaemonAccessBackend: AccessBackend {
 
     var setupObstacle: SetupObstacle? { SetupInspector.obstacle(daemonState.snapshot) }
 
+    var pairing: PairingReport? { daemonState.snapshot.node?.pairing.map { .init($0, at: MonotonicClock.now()) } }
+
     func surveySetup() async -> SetupSurvey {
         let answers = await daemonState.nodeRPC.broadcast(.access(.setupReport)).map { response -> SetupSurvey.Answer in
             switch response.result {

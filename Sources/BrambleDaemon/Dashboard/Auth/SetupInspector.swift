@@ -28,8 +28,9 @@ enum SetupInspector {
         guard pairing.group == node.keyRing.newest.key.pairingGroup else { return .existingCluster }
         if isPublished(node.site) { return .published }
         if isConfigured(node, snapshot.configuration) { return .configured }
-        // Whoever owned it would get the other cluster's key when it is admitted.
-        if pairing.isWaitingForAdmission { return .waitingForAdmission }
+        // Whoever owned it would get the other cluster's key when it is admitted. Several nodes may be meant as a second
+        // cluster, and the password ends their requests.
+        if pairing.isWaitingForAdmission, node.knownMembers.count == 1 { return .waitingForAdmission }
         let hasReadSiteFolder = node.site.folderRelease != nil || snapshot.siteProblem != nil
         let hasListened = node.members.count > 1 || node.startedAt.advanced(by: discoveryTime) <= MonotonicClock.now()
         let isReady = node.siteAccess == .open && hasReadSiteFolder && hasListened && !snapshot.hasCardPassword

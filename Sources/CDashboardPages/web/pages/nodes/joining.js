@@ -80,7 +80,7 @@ export function addPi() {
       h("p", { class: "row quiet", role: "status" }, h("span", { class: "spinner" }), "Waiting for a new Pi"),
       details(
         "Several at once?",
-        h("p", { class: "quiet" }, "They would form a cluster of their own. Let them in first, then plug them in. For three minutes, any device on your network can join without a check."),
+        h("p", { class: "quiet" }, "Plug them all in, and each appears here. Or skip the fingerprints, and let them in before you plug them in. For three minutes, any device on your network can join without a check."),
         button("Let new Pis in", { onclick: openPairing }),
       ),
     ];

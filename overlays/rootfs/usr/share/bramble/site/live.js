@@ -58,25 +58,30 @@ function showStatus(status) {
   const addresses = (status.floating ?? []).map(floating => floating.address).join(", ");
   byID("summary").textContent =
     `${alive} of ${members.length} nodes alive` + (addresses ? `. Floating address: ${addresses}` : "");
-  byID("warnings").replaceChildren(...(status.warnings ?? []).map(text => {
-    const fingerprint = status.pairing?.fingerprint;
-    if (fingerprint && text.includes(`admit ${fingerprint}`)) return admissionNotice(fingerprint);
-    const item = document.createElement("li");
-    item.textContent = text;
-    return item;
-  }));
+  showWarnings(status.warnings ?? [], status.pairing ?? {});
   const holders = new Set((status.floating ?? []).map(floating => floating.holder_id));
   byID("members").replaceChildren(...members.map(member => row(member, holders.has(member.id))));
 }
 
+function showWarnings(warnings, { fingerprint, cluster_dashboard: dashboard }) {
+  const list = byID("warnings"), others = warnings.filter(text => !text.includes(`admit ${fingerprint}`));
+  const notice = dashboard || others.length < warnings.length ? admissionNotice(fingerprint, dashboard) : null;
+  // An unchanged notice stays, or its link would lose clicks and the focus.
+  for (const item of [...list.children]) if (!item.isEqualNode(notice)) item.remove();
+  if (notice && !list.firstElementChild) list.append(notice);
+  list.append(...others.map(text => Object.assign(document.createElement("li"), { textContent: text })));
+}
+
 // Replaces the warning of a node that waits to be admitted.
-function admissionNotice(fingerprint) {
+function admissionNotice(fingerprint, dashboard) {
+  const link = Object.assign(document.createElement("a"), { textContent: "open Nodes in its dashboard" });
+  if (dashboard) link.href = `${dashboard}#/nodes`;
   const [item, code] = [document.createElement("li"), document.createElement("code")];
   item.className = "asking";
   code.className = "fingerprint";
   code.textContent = fingerprint;
   item.append("This Pi asks to join a cluster on your network. Its fingerprint is", code,
-              "If that cluster is yours, open Nodes in its dashboard, and choose Admit.");
+              "If that cluster is yours, ", link, ", and choose Admit.");
   return item;
 }
 
