@@ -121,6 +121,27 @@ struct HostTests {
         #expect(served(by: network) == [node(1): release(7), node(2): release(7)])
     }
 
+    @Test(
+        "a leader that can't store it isn't waited for, and all nodes know why",
+        arguments: [SiteProblem.noSpace, .diskFailure])
+    func unwritableLeader(_ problem: SiteProblem) {
+        var network = ReplicationNetwork(2)
+        network.introduce(leader: 2)
+        launch(7, on: 1, of: &network)
+        network.tell(2) { $0.prefetchFailed(release(7), problem, at: $1) }
+        network.run(for: .seconds(1))
+        #expect(served(by: network) == [node(1): release(7)])
+        #expect(network.nodes[node(2)]?.lacksHostedSite == true)
+        for replication in network.nodes.values {
+            let report = replication.report
+            #expect(report.missingSites == [SiteReport.MissingSite(node: node(2), host: blog, problem: problem)])
+            #expect(report.upToDateNodes(of: blog).map(\.node) == [node(1)])
+        }
+        network.bring(to: 2)
+        #expect(network.nodes[node(1)]?.report.missingSites == [])
+        #expect(network.nodes[node(2)]?.lacksHostedSite == false)
+    }
+
     @Test("a node that was off doesn't bring back a site that was removed")
     func removal() {
         var network = ReplicationNetwork(2)

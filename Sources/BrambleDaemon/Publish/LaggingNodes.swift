@@ -20,8 +20,7 @@ enum LaggingNodes {
         node.knownMembers.compactMap { member in
             let state = node.site.nodes.first { $0.node == member.id }
             guard state?.hasOnDisk(release) != true else { return nil }
-            let isFull = state?.lacksSpace(for: release) == true
-            let reason = reason(member) ?? (isFull ? SiteProblem.noSpace.text : stillFetchingMessage)
+            let reason = reason(member) ?? state?.problem(fetching: release)?.text ?? stillFetchingMessage
             return "\(member.info.name) (\(reason))"
         }
     }

@@ -126,7 +126,7 @@ extension SiteReplication {
         let progress: ReplicaStatus.Progress =
             switch targetState {
             case .fetching(let missing): .missing(missing ?? .max)
-            case .persisting: .missing(0)
+            case .persisting: stateWrites.retryAt == nil ? .missing(0) : .stuck(.diskFailure)
             case .ready: .ready
             case .stuck(let problem, _): .stuck(problem)
             }
@@ -143,7 +143,8 @@ extension SiteReplication {
                     of: lists.hosted.lists.flatMap(\.releases).map(\.edition.release).filter {
                         storedReleases.contains($0)
                     }
-                ).prefix(ReplicaStatus.maxHostedPrefixes)))
+                ).prefix(ReplicaStatus.maxHostedPrefixes)),
+            hostedProblem: hostedProblem)
     }
 
     /// Sends this node's status to all peers when it changes, and retransmits it until each has acknowledged it.

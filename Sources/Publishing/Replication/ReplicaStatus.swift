@@ -33,6 +33,9 @@ struct ReplicaStatus: Hashable, Sendable {
     var hostedPrefixes: [UInt32] = []
     /// Whether the node supports hosted sites. Older versions don't.
     var supportsHostedSites = true
+    /// Why the node has failed to fetch a hosted site's pending or current release. Only versions that can relay
+    /// requests for a site send this.
+    var hostedProblem: SiteProblem?
 
     /// The maximum number of releases on the main site's list.
     static let maxPrefixes = ReleaseList.maxReleases + ReleaseList.maxUnnumbered
@@ -46,6 +49,15 @@ struct ReplicaStatus: Hashable, Sendable {
 
     /// Whether the node has no disk space for a release.
     func lacksSpace(for release: ReleaseID) -> Bool { noSpacePrefixes.contains(release.prefix32) }
+
+    /// Why the node can't get a hosted site's release; nil if no attempt has failed.
+    func problem(fetching release: ReleaseID) -> SiteProblem? {
+        if lacksSpace(for: release) { return .noSpace }
+        // Nothing is prefetched while the target is stuck.
+        if case .stuck(let problem) = progress { return problem }
+        // Too little space for one release says nothing about another.
+        return hostedProblem == .noSpace ? nil : hostedProblem
+    }
 
     /// Whether the node serves this edition or could activate it at once.
     func canServe(_ edition: Edition) -> Bool {
@@ -94,7 +106,9 @@ extension ReplicaStatus {
         guard supportsHostedSites else { return }
         writer.writeInteger(UInt8(hostedPrefixes.count))
         for release in hostedPrefixes { writer.writeInteger(release) }
-        if let horizon = records.tombstoneHorizon { writer.writeInteger(horizon) }
+        guard let horizon = records.tombstoneHorizon else { return }
+        writer.writeInteger(horizon)
+        if let hostedProblem { writer.writeInteger(hostedProblem.rawValue) }
     }
 
     /// Decodes a status. Trailing bytes come from a newer version and are ignored.
@@ -117,6 +131,9 @@ extension ReplicaStatus {
         supportsHostedSites = reader.readableBytes > 0
         if supportsHostedSites { hostedPrefixes = try Self.readPrefixes(from: &reader, atMost: Int(UInt8.max)) }
         records.tombstoneHorizon = reader.readableBytes >= 8 ? try reader.readInteger() : nil
+        if records.tombstoneHorizon != nil, reader.readableBytes > 0 {
+            hostedProblem = SiteProblem(rawValue: try reader.readInteger())
+        }
     }
 
     private static func readPrefixes(

@@ -30,6 +30,11 @@ extension SiteReplication {
     /// Whether any host has its own site.
     public var hasHostedSites: Bool { !lists.hosted.lists.isEmpty }
 
+    /// Whether a peer has a later release of a hosted site than this node. Apps' programs don't count.
+    public var lacksHostedSite: Bool {
+        prefetch.hasDiskInventory && servedHostedSites.contains { $0.isStale && AppSite.app(of: $0.host) == nil }
+    }
+
     /// Rebuilds the cache of release lists if the records' digest has changed.
     mutating func refreshLists() {
         if records.digest != lists.digest { lists = (ReleaseList(records), HostedSites(records), records.digest) }
@@ -104,7 +109,7 @@ extension SiteReplication {
 
     /// Makes each pending release current once this node and its peers have it.
     ///
-    /// Dead and incompatible peers are skipped, as are peers that time out or, except for the leader, lack disk space.
+    /// Dead and incompatible peers are skipped, as are peers that can't store it or, except for the leader, time out.
     mutating func completeRollouts(at now: Instant, into actions: inout [Action]) {
         refreshLists()
         for (host, rollout) in rollouts.sorted(by: { $0.key < $1.key }) {
@@ -135,10 +140,12 @@ extension SiteReplication {
         guard peer.member.isAlive else { return true }
         guard let status = peer.status else { return peer.firstSeen.advanced(by: Self.rolloutStatusTimeout) <= now }
         guard replica.isCompatible(with: status.records.lineage) else { return true }
-        // The transfer timeout and a full disk don't end the wait for the leader, because clients connect to it.
-        if status.hasOnDisk(id) || node == leader { return status.hasOnDisk(id) }
+        if status.hasOnDisk(id) { return true }
+        let cannotStore = [.noSpace, .diskFailure].contains(status.problem(fetching: id))
+        // Clients connect to the leader, so it must be able to relay their requests. After a timeout, that is unknown.
+        if node == leader { return cannotStore && status.hostedProblem != nil }
         let timeout = Self.baseRolloutTimeout + rollout.release.maxTransferDuration
-        return status.lacksSpace(for: id) || rollout.startedAt.advanced(by: timeout) <= now
+        return cannotStore || rollout.startedAt.advanced(by: timeout) <= now
     }
 
     /// Chooses the release to serve for each hosted site, and emits `serveHosts` if the result has changed.

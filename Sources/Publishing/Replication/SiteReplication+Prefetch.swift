@@ -60,6 +60,14 @@ extension SiteReplication {
         }
     }
 
+    /// Why a hosted site's pending or current release could not be fetched. A disk failure takes precedence.
+    var hostedProblem: SiteProblem? {
+        guard !prefetch.failures.isEmpty else { return nil }
+        let needed = lists.hosted.lists.flatMap(\.releases).filter { !$0.isDraft && hasPriority($0) }
+        let problems = needed.compactMap { prefetch.failures[$0.edition.release]?.problem }
+        return problems.contains(.diskFailure) ? .diskFailure : problems.first
+    }
+
     /// Whether a release is prefetched first: a draft, or a hosted site's pending or current release.
     private func hasPriority(_ release: PublishedRelease) -> Bool {
         release.isDraft || release.site != nil && release.edition.number == 0

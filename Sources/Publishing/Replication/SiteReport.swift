@@ -25,6 +25,9 @@ public struct SiteReport: Hashable, Sendable {
         /// Whether the node reports that it could not fetch this release for lack of disk space.
         public func lacksSpace(for release: ReleaseID) -> Bool { status.lacksSpace(for: release) }
 
+        /// Why the node can't get a hosted site's release that it lacks; nil while it is still copying.
+        public func problem(fetching release: ReleaseID) -> SiteProblem? { status.problem(fetching: release) }
+
         init(_ node: NodeID, _ status: ReplicaStatus, target: PublishedRelease?) {
             self.node = node
             served = status.served
@@ -36,6 +39,16 @@ public struct SiteReport: Hashable, Sendable {
             default: (missingBytes, problem) = (nil, nil)
             }
         }
+    }
+
+    /// A site whose current release a node lacks.
+    public struct MissingSite: Hashable, Sendable {
+        /// The node that lacks it.
+        public let node: NodeID
+        /// The site's host; nil for the main site.
+        public let host: HostName?
+        /// Why the node can't get it; nil while it is still copying.
+        public let problem: SiteProblem?
     }
 
     /// The edition that this node serves; nil until the first publish in this cluster.
@@ -61,6 +74,35 @@ public struct SiteReport: Hashable, Sendable {
     /// The releases of a host's site, the current one first; nil stands for the main site.
     public func releases(of host: HostName?) -> [PublishedRelease] {
         host == nil ? releases : hosts.first { $0.site == host }?.releases ?? []
+    }
+
+    /// The nodes with the latest release of a site that any node has; nil stands for the main site.
+    public func upToDateNodes(of host: HostName?) -> [Node] {
+        guard host != nil else {
+            let latest = nodes.compactMap(\.served).max()
+            return nodes.filter { $0.served == latest }
+        }
+        for release in releases(of: host) where release.edition.number > 0 {
+            let replicas = nodes.filter { $0.hasOnDisk(release.edition.release) }
+            if !replicas.isEmpty { return replicas }
+        }
+        return []
+    }
+
+    /// Which node lacks which site, this node included. Apps' programs are left out.
+    public var missingSites: [MissingSite] {
+        let latest = nodes.compactMap(\.served).max()
+        var missing = nodes.filter { $0.served != latest }.map {
+            MissingSite(node: $0.node, host: nil, problem: $0.problem)
+        }
+        for list in hosts {
+            guard let host = list.site, AppSite.app(of: host) == nil, let release = list.current?.edition.release
+            else { continue }
+            missing += nodes.filter { !$0.hasOnDisk(release) }.map {
+                MissingSite(node: $0.node, host: host, problem: $0.problem(fetching: release))
+            }
+        }
+        return missing
     }
 
     /// The edition that the cluster serves, as far as this node knows: `served`, or the target if this node is behind.

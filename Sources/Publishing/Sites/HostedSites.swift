@@ -58,6 +58,6 @@ public struct HostedSite: Hashable, Sendable {
     public let host: HostName
     /// The site's latest release on this node; nil if there is none.
     public let release: PublishedRelease?
-    /// Whether a peer has a later release. This node then serves nothing for the host until that release arrives.
+    /// Whether a peer has a later release. This node then relays the host's requests until that release arrives.
     public let isStale: Bool
 }
