@@ -57,11 +57,17 @@ public struct Health: Hashable, Sendable {
     /// its web server doesn't listen at a floating address.
     public var isLastResort: Bool
 
+    /// Whether the data folder is read-only or full, so that uploads to this node would fail.
+    public var cannotWrite: Bool
+
     /// Creates a health value with the given reasons not to serve.
-    public init(_ reasons: [Reason], needsAttention: Bool = false, isLastResort: Bool = false) {
+    public init(
+        _ reasons: [Reason], needsAttention: Bool = false, isLastResort: Bool = false, cannotWrite: Bool = false
+    ) {
         self.reasons = reasons
         self.needsAttention = needsAttention
         self.isLastResort = isLastResort
+        self.cannotWrite = cannotWrite
     }
 
     /// Nothing is wrong.

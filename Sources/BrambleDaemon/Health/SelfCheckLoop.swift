@@ -12,6 +12,8 @@ struct SelfCheckResult: Hashable, Sendable {
     var needsAttention = false
     /// Whether the node has started without its data directory's earlier contents, for example after a card failure.
     var hasLostData = false
+    /// Whether the data directory is read-only or full.
+    var cannotWrite = false
     /// The short ID of the served release; 0 for none.
     var release: UInt64
     /// Whether the round shows that the daemon isn't hung, so that the watchdog may be fed. A failed disk read or a
@@ -131,6 +133,7 @@ final class SelfCheckLoop: ThreadService {
             reasons: reasons,
             needsAttention: state.needsAttention,
             hasLostData: hasLostData,
-            release: state.site?.shortRelease ?? 0, provesLiveness: provesLiveness)
+            cannotWrite: probe?.isWritable == false, release: state.site?.shortRelease ?? 0,
+            provesLiveness: provesLiveness)
     }
 }

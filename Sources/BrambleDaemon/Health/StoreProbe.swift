@@ -1,3 +1,4 @@
+internal import Glibc
 internal import LinuxPlatform
 internal import NodeCore
 internal import Releases
@@ -12,21 +13,25 @@ final class StoreProbe: Sendable {
         var readStartedAt: Instant?
         /// The error of the last finished read.
         var problem: StoreError?
+        var isWritable = true
         var isStopping = false
     }
 
     /// How long a read may take. SD cards stall for a second or two during their internal housekeeping.
     static let timeout = Duration.seconds(3)
+    /// With less free space, the disk counts as full.
+    private static let minFreeBytes: UInt64 = 1 << 20
 
+    private let directory: String?
     private let read: @Sendable () -> StoreError?
     private let state = Mutex(State())
     private let readRequested: EventFD
     /// Signalled whenever a read finishes.
     let readFinished: EventFD
 
-    /// Starts the thread. `read` returns its error, or nil on success.
-    init(read: @escaping @Sendable () -> StoreError?) throws(SystemError) {
-        self.read = read
+    /// Starts the thread. `read` returns its error, or nil on success. `directory` is checked for ``isWritable``.
+    init(directory: String? = nil, read: @escaping @Sendable () -> StoreError?) throws(SystemError) {
+        (self.directory, self.read) = (directory, read)
         readRequested = try EventFD()
         readFinished = try EventFD()
         _ = try NamedThread(name: "bramble-card") { [self] in threadMain() }
@@ -34,7 +39,7 @@ final class StoreProbe: Sendable {
 
     /// Creates a probe that reads from this store. Each read also calls `inspect`, which may wait for the same disk.
     convenience init(_ store: ObjectStore, inspect: @escaping @Sendable () -> Void = {}) throws(SystemError) {
-        try self.init {
+        try self.init(directory: store.path) {
             inspect()
             do throws(StoreError) {
                 try store.probe()
@@ -44,6 +49,9 @@ final class StoreProbe: Sendable {
             }
         }
     }
+
+    /// Whether the disk was neither read-only nor full at the last read.
+    var isWritable: Bool { state.withLock { $0.isWritable } }
 
     /// Starts a read. Returns false if one is already in progress.
     func startRead() -> Bool {
@@ -89,9 +97,12 @@ final class StoreProbe: Sendable {
             let isStopping = state.withLock { $0.isStopping }
             if isStopping { return }
             let problem = read()
+            let isWritable = directory.map {
+                access($0, W_OK) == 0 && Directory.freeBytes(in: $0) ?? .max >= Self.minFreeBytes
+            }
             state.withLock {
                 $0.readStartedAt = nil
-                $0.problem = problem
+                ($0.problem, $0.isWritable) = (problem, isWritable ?? true)
             }
             readFinished.signal()
         }

@@ -52,9 +52,15 @@ extension Node {
     /// The priority of a node that should lead only if no other node can.
     static let lastResortPriority: UInt8 = 1
 
+    /// Whether this node serves, but lacks a hosted site or can't take uploads.
+    var isImpaired: Bool { siteGossip.lacksHostedSite || health.cannotWrite }
+
+    /// Whether this node should lead only if no other node can.
+    var isLastResort: Bool { health.isLastResort || isImpaired }
+
     /// The effective VRRP priority, without the isolation penalty.
     var priority: UInt8 {
-        guard !health.isLastResort, configuration.live.priority > priorityPenalty else {
+        guard !isLastResort, configuration.live.priority > priorityPenalty else {
             return Self.lastResortPriority
         }
         return configuration.live.priority - priorityPenalty

@@ -40,7 +40,7 @@ extension Node {
     /// Moves at most one address, if a move is due. Called after every event.
     mutating func rebalanceAddresses(at now: Instant, into actions: inout [Action]) {
         guard configuration.live.mode == .sealed, !configuration.live.preempt, !isDraining, !isStopping,
-            let move = health.isLastResort ? nextEvacuation(at: now) : nextMove(at: now)
+            let move = isLastResort ? nextEvacuation(at: now) : nextMove(at: now)
         else { return rebalancer.resetTimer() }
         guard rebalancer.pollTimer(at: now) else { return }
         startHandover(move.router, .rebalancing, onlyTo: move.successor, at: now, into: &actions)

@@ -71,8 +71,11 @@ extension Node {
         return max(LoadSharingState.heartbeatInterval, routers.first?.interval ?? .zero) * 4
     }
 
-    /// Whether this node may get new connections.
-    private var acceptsNewConnections: Bool { health.isServing && siteAccess == .open && !isDraining && !isStopping }
+    /// Whether this node may get new connections. An impaired node gets them only while no peer is better.
+    private var acceptsNewConnections: Bool {
+        health.isServing && siteAccess == .open && !isDraining && !isStopping
+            && !(isImpaired && membershipView.candidates.contains { $0.priority > Self.lastResortPriority })
+    }
 
     /// Recomputes the share plan, passes a change to the daemon, and sends the announcements and probes that are due.
     mutating func reconcileSharing(at now: Instant, into actions: inout [Action]) {

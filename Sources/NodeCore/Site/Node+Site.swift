@@ -76,6 +76,11 @@ extension Node {
             let leader = routers.first.flatMap { $0.vrrp.state == .active ? session.node : $0.holder }
             perform(site.update(members: members, leader: leader, at: now), into: &actions)
         }
+        if siteGossip.lacksHostedSite != site.lacksHostedSite {
+            siteGossip.lacksHostedSite.toggle()
+            applyPriority(at: now, into: &actions)
+            updateMemberInfo(at: now, into: &actions)
+        }
         updateSyncState(at: now)
         // A new or restarted node does not know yet which release its peers serve.
         let access: SiteAccess =

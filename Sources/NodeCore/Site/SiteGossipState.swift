@@ -4,6 +4,8 @@ struct SiteGossipState: Sendable {
     var isStale = true
     /// Whether the last gossip said that this node serves the site.
     var lastGossipedIsServing = false
+    /// Whether this node lacked a hosted site when its priority was last gossiped.
+    var lacksHostedSite = false
     /// Whether this node cannot connect to any peer to fetch the next release.
     var areReleaseSourcesUnreachable = false
 }

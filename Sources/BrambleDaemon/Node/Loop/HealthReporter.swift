@@ -29,7 +29,7 @@ final class HealthReporter {
             health: Health(
                 lastSelfCheck.reasons + portReasons + network.selector.nodeFaults(network.interfaces),
                 needsAttention: lastSelfCheck.needsAttention,
-                isLastResort: lastSelfCheck.hasLostData || omitsFloatingAddress),
+                isLastResort: lastSelfCheck.hasLostData || omitsFloatingAddress, cannotWrite: lastSelfCheck.cannotWrite),
             faults: addressProblems(),
             release: lastSelfCheck.release, at: now)
         driver.perform(actions)
