@@ -40,6 +40,7 @@ public final class Exchange: Sendable {
     private let tunnels = TunnelCounter()
     private let pool: ExchangeConnectionPool
     private let homeConnector = Mutex<HomeTunnelTarget.Connector?>(nil)
+    private let siteAcceptor = Mutex<SiteTunnel.Acceptor?>(nil)
     private let controlHandler = Mutex<ControlHandler?>(nil)
     private let boundPort = Mutex<UInt16?>(nil)
     private let mirrors = Mutex([ReleaseID: Task<Void, Never>]())
@@ -91,6 +92,9 @@ public final class Exchange: Sendable {
         homeConnector.withLock { $0 = connector }
     }
 
+    /// Lets peers open tunnels to the web server. Call it before ``run()``.
+    package func setSiteAcceptor(_ acceptor: @escaping SiteTunnel.Acceptor) { siteAcceptor.withLock { $0 = acceptor } }
+
     /// Lets peers send control requests. Call it before ``run()``.
     package func setControlHandler(_ handler: @escaping ControlHandler) { controlHandler.withLock { $0 = handler } }
 
@@ -99,7 +103,7 @@ public final class Exchange: Sendable {
         let (accepted, continuation) = AsyncStream.makeStream(of: PeerConnection.self)
         let authenticator = PeerAuthenticator(
             settings.connectionLimits, keys: keys, accepted: continuation, appPort: appPort, tunnels: tunnels,
-            homeConnector: homeConnector.withLock { $0 })
+            homeConnector: homeConnector.withLock { $0 }, siteAcceptor: siteAcceptor.withLock { $0 })
         let socket = try await ExchangeListener.open(settings.address, port: port, to: authenticator)
         boundPort.withLock { $0 = socket.localAddress?.port.flatMap(UInt16.init(exactly:)) }
         let server = ExchangeServer(

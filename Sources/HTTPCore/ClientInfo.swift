@@ -15,6 +15,8 @@ public struct ClientInfo: Hashable, Sendable {
     public var isSecure = false
     /// Whether the connection comes over the link from another home, which uses an app here as its backup.
     package var isLinkedHome = false
+    /// Whether the connection comes from a node of this cluster that relays requests for a site that it lacks.
+    package var isRelayingPeer = false
     /// The client's real address, if a trusted proxy has forwarded it.
     public var forwardedAddress: IPAddress?
     /// The scheme that the client used, if a trusted proxy has forwarded it.
@@ -32,6 +34,9 @@ public struct ClientInfo: Hashable, Sendable {
     /// The `Host` of a plain HTTP request for a status page, without its port. It must be checked against the node's
     /// names, to prevent DNS rebinding. Nil if no check is needed.
     public var unverifiedHost: String?
+
+    /// Whether the remote end is an authenticated Bramble node, which has resolved the real client already.
+    package var isBrambleNode: Bool { isLinkedHome || isRelayingPeer }
 
     /// Creates a client from its addresses and flags.
     public init(

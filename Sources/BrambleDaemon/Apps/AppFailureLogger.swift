@@ -30,6 +30,7 @@ final class AppFailureLogger: Sendable {
         let reason =
             switch failure {
             case .noHealthyUpstream where app.isExternal: "it can't be reached"
+            case .noHealthyUpstream where app.isSiteRelay: "no node that has it can be reached"
             case .noHealthyUpstream: "it runs on no node"
             case .connectionBroken: "it ended the connection before its answer was complete"
             case .timedOut: "it took longer than \(DurationFormat.format(app.responseTimeout))"
@@ -37,7 +38,7 @@ final class AppFailureLogger: Sendable {
             case .upstreamsOverloaded: "its copies have too much to do"
             case .loopDetected: "it came back to where it began"
             }
-        let name = app.isExternal ? TerminalText.escape(app.name) : "the app \(app.name)"
+        let name = app.isExternal || app.isSiteRelay ? TerminalText.escape(app.name) : "the app \(app.name)"
         logger.warning("a request to \(name) wasn't answered: \(reason)")
     }
 }

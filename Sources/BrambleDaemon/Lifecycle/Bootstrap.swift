@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import Exchange
 internal import Homes
 internal import LinuxPlatform
 internal import Logging
@@ -36,6 +37,7 @@ struct Bootstrap {
         let savedSiteState = files.loadSharedState()
         // Until the node has heard from its peers, it doesn't know whether its release is current.
         site.setSuspensionReason(SiteAccess.awaitingPeers.unavailableMessage)
+        site.setHoldsRequests(true)
         let active = try? store.active
         let releaseManager = ReleaseManager(
             store, site: site, published: SiteReplication.servedRelease(from: savedSiteState, active: active),
@@ -186,6 +188,7 @@ struct Bootstrap {
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
             apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
+        fetcher.exchange.setSiteAcceptor { [weak web] in web?.serveRelayingPeer(on: $0) ?? false }
         let homeBackups = HomeBackups(apps: apps.registry, exchange: fetcher.exchange, daemonState: daemonState) {
             [weak web] in web?.serveLinkedHome(on: $0) ?? false
         }

@@ -85,6 +85,9 @@ final class WebService: Service {
     /// Serves a connected socket with the requests of a linked home. Returns false if the server isn't running.
     func serveLinkedHome(on socket: Int32) -> Bool { server.serveLinkedHome(on: socket) }
 
+    /// Serves a connected socket with the requests that a peer relays. Returns false if the server isn't running.
+    func serveRelayingPeer(on socket: Int32) -> Bool { server.serveRelayingPeer(on: socket) }
+
     private var traffic: HTTPServer.TrafficStatistics {
         var statistics = server.traffic
         // App requests proxied from other nodes get the same drain timeout as this node's own clients.

@@ -39,6 +39,7 @@ final class PeerAuthenticator: Sendable {
     private let accepted: AsyncStream<PeerConnection>.Continuation
     private let appPort: TunnelServerHandler.PortLookup
     private let homeConnector: HomeTunnelTarget.Connector?
+    private let siteAcceptor: SiteTunnel.Acceptor?
     private let tunnels: TunnelCounter
     private let state = Mutex(State())
 
@@ -46,7 +47,7 @@ final class PeerAuthenticator: Sendable {
         _ limits: Limits, keys: @escaping @Sendable () -> SealingKeys,
         accepted: AsyncStream<PeerConnection>.Continuation,
         appPort: @escaping TunnelServerHandler.PortLookup = { _ in nil }, tunnels: TunnelCounter = TunnelCounter(),
-        homeConnector: HomeTunnelTarget.Connector? = nil
+        homeConnector: HomeTunnelTarget.Connector? = nil, siteAcceptor: SiteTunnel.Acceptor? = nil
     ) {
         self.limits = limits
         self.keys = keys
@@ -54,6 +55,7 @@ final class PeerAuthenticator: Sendable {
         self.appPort = appPort
         self.tunnels = tunnels
         self.homeConnector = homeConnector
+        self.siteAcceptor = siteAcceptor
     }
 
     /// Closes all connections and tunnels.
@@ -86,6 +88,7 @@ final class PeerAuthenticator: Sendable {
             guard self.registerTunnel(channel) else { return nil }
             let handler = TunnelServerHandler(self.appPort, countedIn: self.tunnels)
             handler.homeConnector = self.homeConnector
+            handler.siteAcceptor = self.siteAcceptor
             return handler
         }
         try channel.pipeline.syncOperations.addHandlers(

@@ -18,6 +18,8 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
     private let appPort: PortLookup
     /// Connects to apps in linked homes; nil if this node can't.
     var homeConnector: HomeTunnelTarget.Connector?
+    /// Connects to the web server; nil if this node has none.
+    var siteAcceptor: SiteTunnel.Acceptor?
     private let tunnels: TunnelCounter
     private var input = ByteBuffer()
     private var isConnecting = false
@@ -60,6 +62,7 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
 
     /// Connects to the app that a peer has named; nil if there is no such app.
     private func connect(to name: String, on eventLoop: any EventLoop) -> EventLoopFuture<any Channel>? {
+        if name == SiteTunnel.name { return siteAcceptor.map { SiteTunnel.connect(to: $0, on: eventLoop) } }
         if let port = appPort(name) { return LocalConnection.open(to: port, within: connectTimeout, on: eventLoop) }
         return HomeTunnelTarget(name: name).flatMap { homeConnector?($0, eventLoop) }
     }

@@ -18,7 +18,7 @@ package struct ForwardedHeaderCache {
         let isTrusted = client.cameThroughProxy && client.proxyTrust >= .trusted || client.connector != nil
         let range = head.host ?? 0..<0
         if !isTrusted, cachedLines.readableBytes > 0, Self.matches(range, of: bytes, cachedHost) { return cachedLines }
-        if client.isLinkedHome { return Self.copyLines(head, in: bytes) }
+        if client.isBrambleNode { return Self.copyLines(head, in: bytes) }
         let text = Self.makeLines(
             head, in: bytes, of: client, host: bytes.text(range), port: port(), isTrusted: isTrusted)
         guard !isTrusted else { return text }
@@ -27,13 +27,19 @@ package struct ForwardedHeaderCache {
         return text
     }
 
+    /// Returns the header lines with `https` in `X-Forwarded-Proto`.
+    static func assumingHTTPS(_ lines: ByteBuffer) -> ByteBuffer {
+        let prefix = "\r\nX-Forwarded-Proto: "
+        return ByteBuffer(string: String(buffer: lines).replacing(prefix + "http\r\n", with: prefix + "https\r\n"))
+    }
+
     private static func matches(_ range: Range<Int>, of bytes: Span<UInt8>, _ host: [UInt8]) -> Bool {
         guard range.count == host.count else { return false }
         for offset in host.indices where bytes[range.lowerBound + offset] != host[offset] { return false }
         return true
     }
 
-    /// Copies the lines that a linked home has built. The link itself has no address to append.
+    /// Copies the lines that a linked home or a peer has built. The tunnel itself has no address to append.
     private static func copyLines(_ head: RequestHead, in bytes: Span<UInt8>) -> ByteBuffer {
         let names: [StaticString] = [
             "x-forwarded-for", "x-real-ip", "x-forwarded-proto", "x-forwarded-host", "x-forwarded-port", "forwarded",

@@ -89,8 +89,9 @@ package struct UpstreamRequest {
         hopCount = Self.writeFields(
             head, in: bytes, filter, from: trust, client: client,
             excluding: basicCredentials == nil ? nil : "authorization",
-            to: &buffer)
-        buffer.writeImmutableBuffer(forwardedHeaders)
+            keepsDraftCookie: app.isSiteRelay, to: &buffer)
+        buffer.writeImmutableBuffer(
+            proxyTarget.assumesHTTPS ? ForwardedHeaderCache.assumingHTTPS(forwardedHeaders) : forwardedHeaders)
         let outerPrefix = head.cameThroughProxy ? client.forwardedPrefix(head, in: bytes) : nil
         var prefixRange = buffer.writerIndex..<buffer.writerIndex
         if outerPrefix != nil || proxyTarget.strippedPrefix != nil {
@@ -153,7 +154,7 @@ package struct UpstreamRequest {
     private static func writeFields(
         _ head: RequestHead, in bytes: Span<UInt8>, _ filter: RequestHeaderFilter, from trust: ProxyTrust,
         client: ClientInfo,
-        excluding excludedName: StaticString?, to buffer: inout ByteBuffer
+        excluding excludedName: StaticString?, keepsDraftCookie: Bool, to buffer: inout ByteBuffer
     ) -> Int {
         var (hops, lines, pendingLines) = (0, HeaderLineIterator(head, in: bytes), 0..<0)
         while let field = lines.next(in: bytes) {
@@ -165,7 +166,7 @@ package struct UpstreamRequest {
             }
             let isExcluded = excludedName.map { bytes.matchesIgnoringCase(field.name, $0) } ?? false
             guard !isExcluded, filter.shouldForward(field, in: bytes, from: trust, client: client) else { continue }
-            if field.name.count == 6, bytes.matchesIgnoringCase(field.name, "cookie"),
+            if field.name.count == 6, !keepsDraftCookie, bytes.matchesIgnoringCase(field.name, "cookie"),
                 let otherCookies = DraftCookie.otherCookies(in: field.value, of: bytes)
             {
                 if !otherCookies.isEmpty { buffer.writeBytes("Cookie: ".utf8 + otherCookies + "\r\n".utf8) }

@@ -21,6 +21,8 @@ public final class AppRegistry: Sendable {
         var homeName: String?
     }
 
+    /// The peers that answer for sites that this node can't serve.
+    public let siteRelay = SiteRelay()
     private let localNode: NodeID
     private let contents = Mutex(Contents())
     /// The routing table that event loops read. Every change rebuilds it, and its lock is only held briefly.
@@ -179,7 +181,9 @@ public final class AppRegistry: Sendable {
 
     /// Whether a selected upstream has become unresponsive and a healthy alternative exists.
     func shouldFailOver(_ upstream: Upstream, of name: String, excluding tried: [ObjectIdentifier]) -> Bool {
-        guard let node = upstream.node, let app = table.app(named: name) else { return false }
+        guard let node = upstream.node, let app = table.app(named: name) ?? siteRelay.app(named: name) else {
+            return false
+        }
         // A failed health check is not enough. An app that is shutting down may still finish its requests, and a
         // single-threaded app delays its health check while it works.
         if let health = app.balancer[node] {

@@ -23,6 +23,8 @@ public struct AppRoute: Hashable, Sendable {
     public var backups: [AppBackup] = []
     /// Whether the app's backups name this home, so that it answers requests from linked homes. The registry sets it.
     package var servesOtherHomes = false
+    /// Whether the route represents the peers that have a site: see ``SiteRelay``.
+    package var isSiteRelay = false
     /// How long connecting to an upstream may take.
     public var connectTimeout = Duration.seconds(1)
     /// How long a request may be queued until an upstream has capacity.

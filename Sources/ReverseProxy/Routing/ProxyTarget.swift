@@ -13,6 +13,8 @@ package struct ProxyTarget {
     package var isPasswordProtected = false
     /// Whether the request may carry a password for this node, which must not reach external servers.
     package var mayContainNodePassword: Bool
+    /// Whether the upstream is told that the client uses HTTPS, even if no trusted proxy has said so.
+    package var assumesHTTPS = false
     /// The fields from `_headers` for this node's own error page, in case the exchange fails. Empty for apps.
     package var errorHeaders: [HeaderChanges.Field] = []
 

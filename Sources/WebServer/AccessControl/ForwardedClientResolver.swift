@@ -17,8 +17,8 @@ struct ForwardedClientResolver {
         var client = connection
         client.hasSignInProxies = !signIn.isEmpty
         if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
-        if connection.isLinkedHome {
-            applyHomeHeaders(of: head, in: bytes, to: &client)
+        if connection.isBrambleNode {
+            applyNodeHeaders(of: head, in: bytes, to: &client)
         } else if let connector = connection.connector {
             // `trusted_proxies` may have the loopback address, but that is meant for another program.
             applyHeaders(of: head, in: bytes, from: connector, to: &client)
@@ -46,8 +46,8 @@ struct ForwardedClientResolver {
         client.forwardedScheme = Self.clientEntry(of: schemes, hops: 0).map(Self.normalizedScheme)
     }
 
-    /// Takes the client that a linked home has resolved. That home may not say which user has signed in.
-    private func applyHomeHeaders(of head: RequestHead, in bytes: Span<UInt8>, to client: inout ClientInfo) {
+    /// Takes the client that a linked home or a peer has resolved. Neither may say which user has signed in.
+    private func applyNodeHeaders(of head: RequestHead, in bytes: Span<UInt8>, to client: inout ClientInfo) {
         let headers = HeaderLookup(head)
         (client.cameThroughProxy, client.isThisNode, client.proxyTrust) = (true, false, .trusted)
         client.forwardedAddress = Self.parseAddress(headers.joined("x-real-ip", in: bytes))

@@ -149,6 +149,7 @@ struct Response {
     private indirect enum Placeholder {
         case passwordCheck(PasswordCheck)
         case proxy(ProxyTarget)
+        case awaitingSite
     }
 
     var head: ResponseHead
@@ -162,6 +163,11 @@ struct Response {
     var proxyTarget: ProxyTarget? {
         get { if case .proxy(let target) = placeholder { target } else { nil } }
         set { placeholder = newValue.map(Placeholder.proxy) }
+    }
+    /// If true, this response is a placeholder: the request must wait for its site.
+    var isAwaitingSite: Bool {
+        get { if case .awaitingSite = placeholder { true } else { false } }
+        set { placeholder = newValue ? .awaitingSite : nil }
     }
     private var placeholder: Placeholder?
     /// The file that owns the body's memory. Retaining it keeps the memory reserved until the body is sent.

@@ -16,7 +16,7 @@ extension HTTP1Connection {
         }
         switch phase {
         // Time spent waiting for the server doesn't count against the client.
-        case .open where context.channel.isWritable && !isVerifyingPassword:
+        case .open where context.channel.isWritable && !isSuspended:
             checkRequestDeadline(now, buffered: buffered, context)
         case .lingering(let since, untilAcknowledged: true):
             if !SocketQueues.hasUnacknowledgedOutput(context.channel) || now - since > timeouts.write { close(context) }

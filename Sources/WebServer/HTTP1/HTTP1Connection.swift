@@ -47,8 +47,8 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     /// The request that is being proxied to an app.
     var proxiedRequest: HTTP1ProxiedRequest?
     var forwardedHeaderCache = ForwardedHeaderCache()
-    /// Whether a request is suspended while its password is verified.
-    var isVerifyingPassword = false
+    /// Whether a request waits for its password check or for its site.
+    var isSuspended = false
     /// The verification result for the suspended request.
     var completedPasswordCheck: CompletedPasswordCheck?
     /// The remote end of the connection.
@@ -73,7 +73,7 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        if !client.isLinkedHome { client = ClientInfo(context.channel, connector: client.connector) }
+        if !client.isBrambleNode { client = ClientInfo(context.channel, connector: client.connector) }
         guard loop.register(self, of: client) else {
             phase = .closed
             context.close(promise: nil)
@@ -156,7 +156,7 @@ extension HTTP1Connection {
 
     /// Whether the next response can start: the channel is writable and no earlier request is still in progress.
     private func canRespond(_ context: ChannelHandlerContext) -> Bool {
-        isOpen && proxiedRequest == nil && !output.isSendingFile && upload == nil && !isVerifyingPassword
+        isOpen && proxiedRequest == nil && !output.isSendingFile && upload == nil && !isSuspended
             && context.channel.isWritable
     }
 
@@ -182,8 +182,8 @@ extension HTTP1Connection {
                 let decision = loop.responder.respond(
                     to: head, in: bytes.readableBytesUInt8Span, for: effectiveClient,
                     maxUploadSize: loop.settings.maxUploadSize, after: completedPasswordCheck.take())
-                if case .verifyPassword(let check) = decision {
-                    verifyPassword(check, context)
+                if case .suspend(let suspension) = decision {
+                    suspend(for: suspension)
                     return false
                 }
                 let entry = loop.makeAccessLogEntry(for: head, in: bytes.readableBytesUInt8Span, of: effectiveClient)
@@ -201,7 +201,7 @@ extension HTTP1Connection {
                     startProxying(
                         target, head, in: bytes, of: effectiveClient, ProxyLogRecord(entry: entry, arrival: arrival),
                         context)
-                case .verifyPassword: break
+                case .suspend: break
                 }
             }
         }

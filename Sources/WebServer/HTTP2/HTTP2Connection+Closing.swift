@@ -14,7 +14,7 @@ extension HTTP2Connection {
     var bufferedRequestBytes: Int {
         proxiedStreams.values.reduce(0) { $0 + $1.requestBody.readableBytes + $1.exchange.unsentBytes }
             + uploads.values.reduce(0) { $0 + $1.input.readableBytes }
-            + streamsAwaitingPassword.values.reduce(0) { $0 + $1.content.readableBytes }
+            + suspendedStreams.values.reduce(0) { $0 + $1.content.readableBytes }
     }
 
     /// The bytes in the channel's write buffer.
@@ -53,7 +53,7 @@ extension HTTP2Connection {
         }
         // Streams that are waiting for this server are not the client's fault.
         let streamsAwaitingServer =
-            uploads.values.count { !$0.receiver.isAwaitingInput } + streamsAwaitingPassword.count
+            uploads.values.count { !$0.receiver.isAwaitingInput } + suspendedStreams.count
             + deferredRequests.count
             + proxiedStreams.count
         let hasUnsentBody =

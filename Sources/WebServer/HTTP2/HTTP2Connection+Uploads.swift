@@ -30,9 +30,9 @@ extension HTTP2Connection {
 
     /// Passes request body data to the stream's consumer, or discards it if there is none.
     func receiveBody(_ content: ByteBuffer, _ isLast: Bool, _ stream: HTTP2StreamID) {
-        if streamsAwaitingPassword[stream] != nil {
-            streamsAwaitingPassword[stream]?.content.writeImmutableBuffer(content)
-            if isLast { streamsAwaitingPassword[stream]?.isLast = true }
+        if suspendedStreams[stream] != nil {
+            suspendedStreams[stream]?.content.writeImmutableBuffer(content)
+            if isLast { suspendedStreams[stream]?.isLast = true }
             return
         }
         if proxiedStreams[stream] != nil { return receiveProxiedRequestBody(content, isLast: isLast, on: stream) }

@@ -46,8 +46,8 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     var uploads: [HTTP2StreamID: PendingUpload] = [:]
     var proxiedStreams: [HTTP2StreamID: HTTP2ProxiedStream] = [:]
     var forwardedHeaderCache = ForwardedHeaderCache()
-    /// The streams that wait for password verification, with the body data received meanwhile.
-    var streamsAwaitingPassword: [HTTP2StreamID: (content: ByteBuffer, isLast: Bool)] = [:]
+    /// The streams that wait for password verification or for their site, with the body data received meanwhile.
+    var suspendedStreams: [HTTP2StreamID: (content: ByteBuffer, isLast: Bool)] = [:]
     /// The response bodies being sent, in round-robin order.
     var responseBodies: [HTTP2ResponseBody] = []
     /// File requests that are deferred until another file is done, to limit open file descriptors.
@@ -165,7 +165,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
                 return .init(unconsumed: proxied.requestBody.readableBytes, unsent: proxied.exchange.unsentBytes)
             }
             return .init(
-                unconsumed: (uploads[stream]?.input ?? streamsAwaitingPassword[stream]?.content)?.readableBytes ?? 0)
+                unconsumed: (uploads[stream]?.input ?? suspendedStreams[stream]?.content)?.readableBytes ?? 0)
         }
     }
 
@@ -274,7 +274,7 @@ extension HTTP2Connection {
             case .proxy(let proxyTarget):
                 let log = ProxyLogRecord(entry: entry, arrival: request.arrival)
                 startProxying(proxyTarget, head, in: http1Head, of: effectiveClient, request, log)
-            case .verifyPassword(let check): verifyPassword(check, request)
+            case .suspend(let suspension): suspend(request, for: suspension)
             }
         }
     }
@@ -304,7 +304,7 @@ extension HTTP2Connection {
     private func discardStream(_ stream: HTTP2StreamID) {
         uploads.removeValue(forKey: stream)?.receiver.cancel()
         cancelProxiedStream(stream)
-        streamsAwaitingPassword[stream] = nil
+        suspendedStreams[stream] = nil
         deferredRequests.removeAll { $0.stream == stream }
         responseBodies.removeAll { $0.stream == stream }
     }

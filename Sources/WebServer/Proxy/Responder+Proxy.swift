@@ -65,7 +65,7 @@ extension Responder {
             guard let area = privatePages.area(of: path) else { continue }
             if let rejection = accessDeniedResponse(area, head, in: bytes, for: client) {
                 if rejection.pendingPasswordCheck == nil { app.recordUnauthorized() }
-                return rejection.pendingPasswordCheck.map { .verifyPassword($0) } ?? .response(rejection)
+                return rejection.pendingPasswordCheck.map { .suspend(.password($0)) } ?? .response(rejection)
             }
             (proxyTarget.isPasswordProtected, proxyTarget.mayContainNodePassword) = (true, true)
         }
@@ -152,10 +152,11 @@ extension Responder {
     func respond(to failure: ProxyFailure, of exchange: ProxyExchange) -> Response {
         let app = exchange.route
         // Don't reveal to clients which server a rule proxies to.
-        let name = app.isExternal ? "The server that answers here" : "The app \(app.name)"
+        let name = app.isExternal || app.isSiteRelay ? "The server that answers here" : "The app \(app.name)"
         let (status, text): (ResponseStatus, String) =
             switch failure {
             case .noHealthyUpstream where app.isExternal: (.badGateway, "\(name) can't be reached right now.")
+            case .noHealthyUpstream where app.isSiteRelay: (.serviceUnavailable, "This site isn't available right now.")
             case .noHealthyUpstream: (.serviceUnavailable, "\(name) isn't running right now. Try again in a moment.")
             case .nodeOverloaded:
                 (.serviceUnavailable, "This node has too much to do right now. Try again in a moment.")

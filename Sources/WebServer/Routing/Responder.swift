@@ -10,6 +10,8 @@ internal import Synchronization
 struct Responder: Sendable {
     private(set) var site: ServedSite
     let endpoints: StatusEndpoints
+    /// While serving a virtual host's site, the main site.
+    private(set) var mainSite: ServedSite?
     /// While serving a draft for a virtual host, the options of that host's site.
     private(set) var draftOptions: SiteOptions?
     /// While responding to a suspended request, the result of verifying its password.
@@ -30,8 +32,8 @@ struct Responder: Sendable {
         case response(Response)
         /// Stream the request body to this consumer.
         case upload(@Sendable (UploadBody) -> Void)
-        /// Verify the password, then call the responder again with the result.
-        case verifyPassword(PasswordCheck)
+        /// Wait, then call the responder again, with the result of a password check if there was one.
+        case suspend(RequestSuspension)
         /// Proxy the request to an app.
         case proxy(ProxyTarget)
     }
@@ -66,7 +68,8 @@ struct Responder: Sendable {
             }
         }
         let response = route(head, in: bytes, for: client)
-        if let check = response.pendingPasswordCheck { return .verifyPassword(check) }
+        if let check = response.pendingPasswordCheck { return .suspend(.password(check)) }
+        if response.isAwaitingSite { return .suspend(.site) }
         if let target = response.proxyTarget { return .proxy(target) }
         return .response(head.method == .head ? response.withoutBody : response)
     }
@@ -155,22 +158,23 @@ struct Responder: Sendable {
         _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for client: ClientInfo
     ) -> Response {
         let isRead = head.method == .get || head.method == .head
-        guard isRead || site.hasProxyRules else { return optionsOrMethodNotAllowed(head) }
+        // The rules of an unavailable site are unknown.
+        guard isRead || site.hasProxyRules || isSiteUnavailable(for: head, in: bytes) else {
+            return optionsOrMethodNotAllowed(head)
+        }
         if !client.usesHTTPS, let location = httpsRedirector.location(for: head, in: bytes, of: client) {
             return redirect(to: location, isRead ? .movedPermanently : .permanentRedirect, "no-cache")
         }
         if let hostSite = virtualHostSite(for: head, in: bytes) {
-            if let reason = site.suspensionReason {
-                return unavailableResponse(reason, for: client.withUnverifiedHost(head, in: bytes))
+            if let reason = site.hostSuspensionReason(forPeer: client.isRelayingPeer) {
+                return fallBack(because: reason, head, in: bytes, for: client)
             }
             var responder = self
-            responder.site = hostSite
+            (responder.site, responder.mainSite) = (hostSite, site)
             return responder.serveSite(head, in: bytes, at: path, for: client)
         }
         switch site.effectiveState {
-        // Only trusted clients see the reason, which may mention the node's folders, keys or addresses.
-        case .unavailable(let reason):
-            return unavailableResponse(reason, for: client.withUnverifiedHost(head, in: bytes))
+        case .unavailable(let reason): return fallBack(because: reason, head, in: bytes, for: client)
         case .active(let content):
             // The closure below copies everything that it captures, so skip it if there are no private areas.
             guard privatePages.hasAreas else {
@@ -183,6 +187,25 @@ struct Responder: Sendable {
         }
     }
 
+    private func isSiteUnavailable(for head: RequestHead, in bytes: Span<UInt8>) -> Bool {
+        site.suspensionReason != nil || (virtualHostSite(for: head, in: bytes) ?? site).notServingReason != nil
+    }
+
+    /// Holds or relays a request while `site` is unavailable, or else refuses it.
+    private func fallBack(
+        because reason: String, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo
+    ) -> Response {
+        let host = (mainSite ?? site).canonicalHost(of: RuleRequest.host(of: bytes.text(head.host ?? 0..<0)))
+        let response = SiteFallback(relay: apps.siteRelay, client: client).response(
+            for: host.map { .host($0) } ?? .main, unavailable: site, isNodeOutOfService: mainSite == nil)
+        if let response { return response }
+        guard head.method == .get || head.method == .head || site.hasProxyRules else {
+            return optionsOrMethodNotAllowed(head)
+        }
+        // Only trusted clients see the reason, which may mention the node's folders, keys or addresses.
+        return unavailableResponse(reason, for: client.withUnverifiedHost(head, in: bytes))
+    }
+
     /// Responds from the draft that the client has opened, or else from `published`.
     private func serveReleaseOrDraft(
         _ head: RequestHead, in bytes: Span<UInt8>, from published: SiteContent, at path: String?,
@@ -192,7 +215,9 @@ struct Responder: Sendable {
             return serveRelease(head, in: bytes, from: published, at: path, for: client)
         }
         guard let content = draft.content else {
-            return unavailableResponse("This node doesn't have all of the draft yet. Try again in a moment.")
+            return SiteFallback(relay: apps.siteRelay, client: client)
+                .response(for: .draft(key: draft.key), unavailable: nil, isNodeOutOfService: false)
+                ?? unavailableResponse("This node doesn't have all of the draft yet. Try again in a moment.")
         }
         var responder = self
         responder.draftOptions = draft.host.map(site.options)

@@ -167,7 +167,12 @@ public struct HTTPServer: Service {
     /// Takes over a connected socket on which a linked home sends HTTP/1.1 requests for apps that have this home as a
     /// backup. Returns false, and leaves the socket to the caller, if the server isn't running.
     public func serveLinkedHome(on socket: Int32) -> Bool {
-        shared.server.withLock { $0 }?.serveLinkedHome(on: socket) != nil
+        shared.server.withLock { $0 }?.serve(socket, isLinkedHome: true) != nil
+    }
+
+    /// Like ``serveLinkedHome(on:)``, for a node of this cluster that relays requests for a site that it lacks.
+    public func serveRelayingPeer(on socket: Int32) -> Bool {
+        shared.server.withLock { $0 }?.serve(socket, isLinkedHome: false) != nil
     }
 
     /// Changes the configuration without closing a connection. Open connections use it from their next request.

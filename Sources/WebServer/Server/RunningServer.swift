@@ -96,14 +96,15 @@ struct RunningServer: Sendable {
         for future in applied { try? await future.get() }
     }
 
-    /// Serves a connected socket whose requests come from a linked home.
-    func serveLinkedHome(on socket: Int32) {
+    /// Serves a connected socket whose requests come from a linked home, or else from a relaying peer.
+    func serve(_ socket: Int32, isLinkedHome: Bool) {
         let state = loops[Int(socket) % loops.count]
         _ = ClientBootstrap(group: state.eventLoop).channelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
                 try Listener.setChildOptions(channel)
                 let connection = HTTP1Connection(state.value)
-                (connection.client.isLinkedHome, connection.client.cameThroughProxy) = (true, true)
+                (connection.client.isLinkedHome, connection.client.isRelayingPeer) = (isLinkedHome, !isLinkedHome)
+                connection.client.cameThroughProxy = true
                 try channel.pipeline.syncOperations.addHandler(connection)
             }
         }.withConnectedSocket(socket)

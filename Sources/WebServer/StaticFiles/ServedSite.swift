@@ -29,6 +29,10 @@ public final class ServedSite: Sendable {
         var state = SiteState.unavailable("This node is starting and hasn't read its site yet.")
         /// Why the site isn't served even though a release may be active.
         var suspensionReason: String?
+        /// Whether the suspension is only about the main site's release, so that peers may still use the virtual hosts.
+        var servesHostsToPeers = false
+        /// Until when requests wait for the site while it is unavailable.
+        var holdDeadline = NIODeadline.distantPast
         /// The previous release, and until when its hashed files are still served.
         var previous: (content: SiteContent, until: NIODeadline)?
         /// The staged release, whose pages another node may start serving a moment earlier.
@@ -37,6 +41,9 @@ public final class ServedSite: Sendable {
 
     /// How long the previous release's hashed files stay available to pages that are still open.
     private static let previousReleaseRetention = TimeAmount.hours(1)
+
+    /// Longer than a starting node waits for its peers' settings and site status.
+    private static let maxHoldTime = TimeAmount.seconds(5)
 
     private let budget: MemoryBudget
     private let lockedOptions = Mutex(SiteOptions())
@@ -135,13 +142,34 @@ public final class ServedSite: Sendable {
     }
 
     /// Deactivates the site, so that every path responds with 503 and this user-facing reason.
-    public func markUnavailable(reason: String) { replaceState(with: .unavailable(reason)) }
+    public func markUnavailable(reason: String) {
+        replaceState(with: .unavailable(reason))
+        setHoldsRequests(false)
+    }
 
     /// Why serving is suspended; nil if it isn't.
     public var suspensionReason: String? { storage.withLock { $0.suspensionReason } }
 
     /// Suspends the site, so that every path responds with 503. A nil reason resumes it.
-    public func setSuspensionReason(_ reason: String?) { storage.withLock { $0.suspensionReason = reason } }
+    ///
+    /// This includes the virtual hosts, except for relayed requests if `servesHostsToPeers`.
+    public func setSuspensionReason(_ reason: String?, servesHostsToPeers: Bool = false) {
+        storage.withLock { ($0.suspensionReason, $0.servesHostsToPeers) = (reason, servesHostsToPeers) }
+    }
+
+    /// Why the virtual hosts are suspended for a relaying peer or another client; nil if they aren't.
+    func hostSuspensionReason(forPeer isPeer: Bool) -> String? {
+        storage.withLock { isPeer && $0.servesHostsToPeers ? nil : $0.suspensionReason }
+    }
+
+    /// Sets whether requests wait for the site while it is unavailable. A hold ends by itself after a few seconds.
+    public func setHoldsRequests(_ holds: Bool) {
+        let deadline = holds ? NIODeadline.now() + Self.maxHoldTime : .distantPast
+        storage.withLock { $0.holdDeadline = deadline }
+    }
+
+    /// Whether requests wait for the site while it is unavailable.
+    var holdsRequests: Bool { storage.withLock { $0.holdDeadline } > .now() }
 
     /// Swaps the state. Event loops wait for the lock, so nothing else happens while it is held.
     private func replaceState(with newState: SiteState) {

@@ -47,19 +47,6 @@ def hand_over(holder: Node, successor: Node) -> None:
     holder.lab.wait_until(has_moved, f"{successor.name} has the address")
 
 
-def start_download(lab: Lab) -> Download:
-    """Retries after a 503, which a node that started alone sends until its new peers have said what they serve."""
-
-    def attempt() -> Download | None:
-        download = Download(lab)
-        if not download.received.startswith(b"HTTP/1.1 503"):
-            return download
-        download.wire.close()
-        return None
-
-    return lab.wait_until(attempt, "the site is served")
-
-
 @pytest.mark.short
 def test_a_holder_keeps_its_connections_before_the_others_have_it_in_their_rules():
     """In a rolling restart, a node can get the address right after its start."""
@@ -75,7 +62,7 @@ def test_a_holder_keeps_its_connections_before_the_others_have_it_in_their_rules
             with rules_frozen(third):
                 lab.unblackhole(third)
                 lab.wait_until(lambda: active(lab) is third, "it takes the address over")
-                downloads = [start_download(lab) for _ in range(24)]
+                downloads = [Download(lab) for _ in range(24)]
             lab.wait_until(lambda: takers(third) == ["n1", "n2", "n3"], "it passes connections on")
             assert all(download.finish() == content for download in downloads), lab.describe()
 

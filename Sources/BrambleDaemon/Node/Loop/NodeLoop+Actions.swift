@@ -5,6 +5,7 @@ internal import Membership
 internal import NodeCore
 internal import Publishing
 internal import Releases
+internal import ReverseProxy
 internal import Settings
 internal import WebServer
 internal import Wire
@@ -50,7 +51,7 @@ extension NodeLoop: ActionExecutor {
         case .serveDrafts(let drafts): setup.activator.serveDrafts(drafts)
         case .serveHosts(let sites): serveHosts(sites)
         case .removeReleases(let releases): setup.activator.scheduleGarbageCollection(releases)
-        case .setSiteAccess(let access): setup.site.setSuspensionReason(access.unavailableMessage)
+        case .setSiteAccess(let access): setSiteAccess(access)
         case .storeSite(let bytes, let writeID): storeSite(bytes, writeID)
         case .settings(let task): setup.settings.enqueue(task)
         case .setUpstreams(let reports, let node, let address):
@@ -73,14 +74,25 @@ extension NodeLoop: ActionExecutor {
         }
     }
 
+    /// Opens or suspends all sites. The hold and the relay come first, so that no request gets 503 in between.
+    private func setSiteAccess(_ access: SiteAccess) {
+        SiteRelayRoutes.update(setup.apps.registry.siteRelay, from: driver.node.snapshot)
+        // An open node keeps its hold, because it may still be loading its release.
+        if access != .open { setup.site.setHoldsRequests(access == .awaitingPeers) }
+        setup.site.setSuspensionReason(access.unavailableMessage, servesHostsToPeers: access == .behind)
+    }
+
     /// Activates the hosts' own sites and app programs. These hosts stop showing the main site immediately, although
     /// loading their own may take a moment.
     private func serveHosts(_ hosts: [HostedSite]) {
         let sites = hosts.filter { AppSite.app(of: $0.host) == nil }
+        SiteRelayRoutes.update(setup.apps.registry.siteRelay, from: driver.node.snapshot)
         setup.site.setVirtualHosts(sites.map(\.host))
         // Not left to the activator's thread, because the next action may open the node to visitors.
-        for site in sites where site.isStale {
-            setup.site.virtualHostSite(of: site.host)?.setSuspensionReason(SiteAccess.behind.unavailableMessage)
+        for site in sites {
+            let hostSite = setup.site.virtualHostSite(of: site.host)
+            hostSite?.setHoldsRequests(!site.isStale)
+            if site.isStale { hostSite?.setSuspensionReason(SiteAccess.behind.unavailableMessage) }
         }
         setup.activator.serveHosts(sites)
         setup.programs.setPrograms(hosts.filter { AppSite.app(of: $0.host) != nil })
@@ -99,6 +111,9 @@ extension NodeLoop: ActionExecutor {
     func publishState(at now: Instant) {
         driver.node.hasLights = lights.isAvailable
         publisher.publish(at: now)
+        if let node = setup.daemonState.snapshot.node {
+            SiteRelayRoutes.update(setup.apps.registry.siteRelay, from: node)
+        }
     }
 
     private func log(_ event: Event) {

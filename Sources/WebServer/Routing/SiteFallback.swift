@@ -1,0 +1,33 @@
+internal import HTTPCore
+internal import ReverseProxy
+internal import Wire
+
+/// The alternatives to a 503 when this node can't serve a site: waiting for it, or relaying the request to a peer.
+///
+/// The peer checks passwords, because only it has the release's rules, and its settings may be newer.
+struct SiteFallback {
+    let relay: SiteRelay
+    let client: ClientInfo
+
+    /// Returns a placeholder response; nil if there is no alternative.
+    /// - Parameters:
+    ///   - unavailable: The site whose state prevents a response.
+    ///   - isNodeOutOfService: Whether the node fails its health check. At its own address it then relays nothing.
+    func response(for site: SiteRelay.Site, unavailable: ServedSite?, isNodeOutOfService: Bool) -> Response? {
+        var response = Response(ResponseHead(.ok))
+        if unavailable?.holdsRequests == true {
+            response.isAwaitingSite = true
+            return response
+        }
+        let isForCluster = client.connector != nil || client.localAddress.map(relay.isFloating) == true
+        // One hop at most, so that nodes with different views form no loop.
+        guard !client.isRelayingPeer, isForCluster || !isNodeOutOfService, let app = relay.app(for: site) else {
+            return nil
+        }
+        var target = ProxyTarget(app: app)
+        // Otherwise the peer would redirect the clients of an untrusted TLS proxy forever.
+        target.assumesHTTPS = client.usesHTTPS && !client.isSecure
+        response.proxyTarget = target
+        return response
+    }
+}
