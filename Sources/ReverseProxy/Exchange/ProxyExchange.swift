@@ -35,7 +35,10 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     /// When data was last sent to or received from the upstream.
     private(set) var lastActivity: NIODeadline
     private let arrivalTime: NIODeadline
+    /// False for the cluster's own checks, which the app's statistics leave out.
+    private var isCounted = true
 
+    private var meter: UpstreamMeter? { isCounted ? upstream?.meter : nil }
     package var route: AppRoute { app.route }
     package var isRequestComplete: Bool { progress.isRequestComplete }
     package var hasResponseStarted: Bool { progress.hasResponseStarted }
@@ -55,6 +58,9 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         (self.downstream, self.streamID, arrivalTime, lastActivity) = (downstream, streamID, arrival, arrival)
         progress.isRequestComplete = request.body == .none
     }
+
+    /// Leaves the request out of the app's statistics. Call it before `start`.
+    package func excludeFromStatistics() { isCounted = false }
 
     /// Selects an upstream and sends the request, or queues the request if all upstreams are busy.
     package func start() {
@@ -85,12 +91,13 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         if case .external = upstream.address, request.hopCount >= UpstreamRequest.maxHopCount {
             return fail(.loopDetected)
         }
-        guard upstream.meter.beginRequest(atMost: upstream.node == nil ? .max : app.balancer.maxInFlight) else {
+        let limit = upstream.node == nil ? .max : app.balancer.maxInFlight
+        guard upstream.meter.beginRequest(isCounted ? .requests : nil, atMost: limit) else {
             return enqueue()
         }
         ticket = nil
         leaveQueue()
-        failedUpstream?.meter.add(.retries)
+        if isCounted { failedUpstream?.meter.add(.retries) }
         (failedUpstream, self.upstream) = (nil, upstream)
         let isReplayable = request.isIdempotent && request.body == .none
         if failedAttempts == 0, let connection = pool.checkOut(to: upstream, isRetryable: isReplayable) {
@@ -156,14 +163,14 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         guard let upstream else { return }
         self.upstream = nil
         upstream.meter.endRequest()
-        if isFailure { upstream.meter.add(.failures) }
+        if isFailure, isCounted { upstream.meter.add(.failures) }
         app.wakeQueuedRequests()
     }
 
     /// Ends the exchange with an error page, or aborts the response if it has started.
     func fail(_ failure: ProxyFailure) {
         // A failure at an upstream is counted on that upstream's meter instead.
-        if upstream == nil, failedUpstream == nil { app.state.meter.add(.rejected) }
+        if upstream == nil, failedUpstream == nil, isCounted { app.state.meter.add(.rejected) }
         releaseUpstream(isFailure: true)
         leaveQueue()
         registry.reportFailure(failure, of: app.route)
@@ -175,7 +182,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     /// Cancels the exchange because the downstream is gone.
     package func cancel() {
         downstream = nil
-        if !isUpgraded { upstream?.meter.add(.abandoned) }
+        if !isUpgraded { meter?.add(.abandoned) }
         releaseUpstream(isFailure: false)
         leaveQueue()
         connection?.close()
@@ -237,7 +244,7 @@ extension ProxyExchange {
     package func sendBody(_ content: ByteBuffer) {
         hasSentBody = true
         lastActivity = .now()
-        upstream?.meter.add(.bytesReceived, content.readableBytes)
+        meter?.add(.bytesReceived, content.readableBytes)
         if isUpgraded { connection?.sendRaw(content) } else { connection?.sendBody(content) }
     }
 
@@ -259,14 +266,14 @@ extension ProxyExchange {
 
     func didReceiveHead(_ head: UpstreamResponseHead) {
         (progress.hasResponseStarted, lastActivity, progress.isUpgraded) = (true, .now(), head.status == 101)
-        upstream?.meter.recordResponse(head.status, after: lastActivity - arrivalTime)
+        meter?.recordResponse(head.status, after: lastActivity - arrivalTime)
         let head = head.hasServedFrom && registry.hasHomeName ? head.withoutServedFrom : head
         downstream?.writeResponseHead(request.isPasswordProtected ? head.withPrivateCaching : head, of: self)
     }
 
     func didReceiveBody(_ content: ByteBuffer) {
         lastActivity = .now()
-        upstream?.meter.add(.bytesSent, content.readableBytes)
+        meter?.add(.bytesSent, content.readableBytes)
         downstream?.writeResponseBody(content, of: self)
     }
 
@@ -275,8 +282,8 @@ extension ProxyExchange {
     func didFinishResponse() {
         if let connection, connection.isIdle { pool.checkIn(connection) }
         if !isUpgraded {
-            upstream?.meter.add(.completed)
-            upstream?.meter.add(.totalTime, lastActivity - arrivalTime)
+            meter?.add(.completed)
+            meter?.add(.totalTime, lastActivity - arrivalTime)
         }
         releaseUpstream(isFailure: false)
         let downstream = downstream

@@ -26,14 +26,14 @@ final class UpstreamMeter: Sendable {
 
     /// Counts a new in-flight request. Returns false, and counts nothing, if that would exceed `limit`.
     @discardableResult
-    func beginRequest(_ counter: UpstreamMetrics.Counter = .requests, atMost limit: Int = .max) -> Bool {
+    func beginRequest(_ counter: UpstreamMetrics.Counter? = .requests, atMost limit: Int = .max) -> Bool {
         let count = activeRequests.add(1, ordering: .relaxed).newValue
         guard count <= limit else {
             activeRequests.subtract(1, ordering: .relaxed)
             return false
         }
         if count > peak.load(ordering: .relaxed) { peak.max(count, ordering: .relaxed) }
-        add(counter)
+        if let counter { add(counter) }
         return true
     }
 

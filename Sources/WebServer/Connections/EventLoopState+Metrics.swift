@@ -4,6 +4,16 @@ internal import SiteRules
 internal import Synchronization
 
 extension EventLoopState {
+    /// Whether a node of this cluster has sent the request to check what visitors get. It has a `Range`, unless a CDN has
+    /// removed that from the health request.
+    func isClusterCheck(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
+        guard head.range != nil || bytes.matches(head.path, "/.bramble/health"),
+            head.method == .get, head.query.isEmpty,
+            let token = HeaderLookup(head).value(of: "x-bramble-check", in: bytes)
+        else { return false }
+        return responder.endpoints.node.isCheckToken(bytes.text(token), bytes.text(head.path))
+    }
+
     /// Records the latency and the visit for an answered request. The node's own requests are skipped.
     func recordRequest(
         _ response: Response, to head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo,

@@ -109,6 +109,9 @@ final class EventLoopState {
         }
         connections[ObjectIdentifier(connection)] = (connection, network)
         counters.incrementOpenConnections()
+        if let address = client.address, address.isIPv4, address.isPublic {
+            responder.endpoints.node.recordPublicClient(connection is ALPNHandler)
+        }
         if sweepTask == nil { scheduleSweep() }
         return true
     }

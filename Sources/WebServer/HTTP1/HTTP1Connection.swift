@@ -176,8 +176,10 @@ extension HTTP1Connection {
                 let arrival = NIODeadline.now()
                 hasPartialRequest = false
                 // If one request came through a proxy, the whole connection belongs to that proxy.
-                if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
-                let effectiveClient = loop.settings.clientResolver.resolve(
+                if head.cameThroughProxy || client.cameThroughProxy {
+                    (client.cameThroughProxy, client.isThisNode) = (true, false)
+                }
+                var effectiveClient = loop.settings.clientResolver.resolve(
                     head, in: bytes.readableBytesUInt8Span, over: client)
                 let decision = loop.responder.respond(
                     to: head, in: bytes.readableBytesUInt8Span, for: effectiveClient,
@@ -186,6 +188,11 @@ extension HTTP1Connection {
                     suspend(for: suspension)
                     return false
                 }
+                // Access is decided, and the connection ends or the flag is reset, so this only affects the counters.
+                let isCheck =
+                    (!head.keepAlive || client.cameThroughProxy)
+                    && loop.isClusterCheck(head, in: bytes.readableBytesUInt8Span)
+                if isCheck { (client.isThisNode, effectiveClient.isThisNode) = (true, true) }
                 let entry = loop.makeAccessLogEntry(for: head, in: bytes.readableBytesUInt8Span, of: effectiveClient)
                 input.moveReaderIndex(forwardBy: head.length)
                 switch decision {
@@ -198,9 +205,8 @@ extension HTTP1Connection {
                     uploadLogEntry = entry
                     startUpload(consumer, head, context)
                 case .proxy(let target):
-                    startProxying(
-                        target, head, in: bytes, of: effectiveClient, ProxyLogRecord(entry: entry, arrival: arrival),
-                        context)
+                    let log = ProxyLogRecord(entry: entry, arrival: arrival, isClusterCheck: isCheck)
+                    startProxying(target, head, in: bytes, of: effectiveClient, log, context)
                 case .suspend: break
                 }
             }

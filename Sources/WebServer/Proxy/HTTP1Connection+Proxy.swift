@@ -31,6 +31,7 @@ final class HTTP1ProxiedRequest {
 struct ProxyLogRecord {
     let entry: AccessLogEntry?
     let arrival: NIODeadline
+    var isClusterCheck = false
     var status: UInt16 = 0
     /// The size of the response body so far.
     var bodyBytes = 0
@@ -51,6 +52,7 @@ extension HTTP1Connection: Downstream {
             over: loop.upstreamPool, to: self, arrival: log.arrival)
         proxiedRequest = HTTP1ProxiedRequest(exchange, head, log)
         waitingSince = .now()
+        if log.isClusterCheck { exchange.excludeFromStatistics() }
         exchange.start()
     }
 

@@ -37,6 +37,10 @@ public struct NodeEndpoints: Sendable {
     public var caCertificate: @Sendable () -> [UInt8]? = { nil }
     /// The key authorization for an ACME HTTP-01 challenge token and a lowercase host; nil if the token is unknown.
     public var acmeKeyAuthorization: @Sendable (_ token: String, _ host: String) -> String? = { _, _ in nil }
+    /// Whether a value of `X-Bramble-Check` is this cluster's for a path. Such a request isn't counted or logged.
+    public var isCheckToken: @Sendable (_ token: String, _ path: String) -> Bool = { _, _ in false }
+    /// Called for each connection from a public IPv4 address, which shows that the router forwards the port.
+    public var recordPublicClient: @Sendable (_ isSecure: Bool) -> Void = { _ in }
     /// Decides whether the node accepts an upload.
     public var decideUpload: @Sendable (UploadRequest) -> UploadDecision
     /// Decides whether the node reads a webhook's request.
