@@ -35,9 +35,12 @@ public struct DNSClient: Sendable {
 
     /// Asks the resolvers, which may answer from their caches. A name that doesn't exist is an answer too.
     public func resolve(_ name: String, kind: DNSRecord.Kind) async throws(DNSQueryError) -> DNSMessage {
-        let servers =
-            resolvers ?? Self.resolvers(in: (try? String(contentsOfFile: "/etc/resolv.conf", encoding: .utf8)) ?? "")
-        return try await query(name, kind: kind, servers: servers, isRecursive: true)
+        try await query(name, kind: kind, servers: resolvers ?? Self.systemResolvers, isRecursive: true)
+    }
+
+    /// The resolvers that `/etc/resolv.conf` names now.
+    public static var systemResolvers: [SocketAddress] {
+        resolvers(in: (try? String(contentsOfFile: "/etc/resolv.conf", encoding: .utf8)) ?? "")
     }
 
     /// The addresses in the A and AAAA records of `name`, according to the resolvers.
