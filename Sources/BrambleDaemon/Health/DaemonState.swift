@@ -35,6 +35,8 @@ final class DaemonState: Sendable {
     let events = EventRecorder()
     /// The input of the services for vitals, traffic and events.
     let telemetry = TelemetryInbox()
+    /// When visitors from the Internet last arrived.
+    let arrivals = PublicArrivals()
 
     /// All shared values at one moment.
     struct Snapshot: Sendable {

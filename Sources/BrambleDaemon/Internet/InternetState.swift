@@ -10,10 +10,7 @@ struct InternetState: Hashable, Sendable {
     /// The router's mappings; nil unless this node maintains them.
     var forwarding: PortForwardingState?
 
-    var conditions: [Condition] {
-        (forwarding?.problems ?? []).map { Condition(.portForwarding, message: $0) }
-            + (addressWarning.map { [Condition(.publicAddress, message: $0)] } ?? [])
-    }
+    var conditions: [Condition] { addressWarning.map { [Condition(.publicAddress, message: $0)] } ?? [] }
 }
 
 /// The result of the last refresh of the router's mappings.

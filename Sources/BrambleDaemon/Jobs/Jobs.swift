@@ -19,6 +19,9 @@ final class Jobs: Service, SettingsSubscriber {
             UpdateFeedJob(context),
             UpdateJob(context),
             ConditionJob(context),
+            VisitorJob(context),
+            OfflineJob(context),
+            ForwardingAdviceJob(context),
         ]
     }
 

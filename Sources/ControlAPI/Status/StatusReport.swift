@@ -16,6 +16,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     @Boxed public var cluster: ClusterStatus
     /// The floating addresses, in the order of the configuration.
     public var floating: [FloatingStatus]
+    /// The addresses that people use, and whether they work; nil from an older version.
+    public var addresses: [VisitorAddress]?
     /// The load sharing state; nil if there is no node to share with, or from an older version.
     @Boxed public var sharing: SharingStatus?
     /// The cluster's DHCP lease; nil if it has only static addresses.
@@ -99,7 +101,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
         case forwarding, backup, mirrors, update
-        case tunnels, sources
+        case tunnels, sources, addresses
         case problems = "troubles"
         case dns, dashboard, alerts, restore, conditions
         case realTime = "real_time"

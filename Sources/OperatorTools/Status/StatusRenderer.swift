@@ -193,6 +193,9 @@ public struct StatusRenderer: Sendable {
         if let skippedFiles = report.site.skippedFiles?.text, let siteRow = rows.firstIndex(where: { $0.0 == "site" }) {
             rows.insert(("left out", skippedFiles), at: siteRow + 1)
         }
+        if let addresses = report.addresses, !addresses.isEmpty {
+            rows.append(("visitors", addresses.map(\.text).joined(separator: ", ")))
+        }
         if let dns = report.dns.flatMap({ DNSRenderer($0, terminal: terminal).summary }) { rows.append(("dns", dns)) }
         if let backup = report.backup { rows.append(("backup", NightlyText.summary(backup))) }
         if let update = report.update { rows.append(("system", UpdateText.summary(update))) }

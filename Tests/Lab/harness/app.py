@@ -89,7 +89,7 @@ class App(BaseHTTPRequestHandler):
         ).encode()
         if "bytes" in wanted:
             text = bytes(int(wanted["bytes"]))
-        self.send_response(int(wanted.get("status", 200)))
+        self.send_response(int(wanted.get("status", 500 if url.path == "/broken/" else 200)))
         self.send_header("Content-Length", str(len(text)))
         self.send_header("X-App", NAME)
         if "from" in wanted:

@@ -1,6 +1,7 @@
 internal import ControlAPI
 internal import LinuxPlatform
 internal import NodeCore
+internal import Outside
 internal import Publishing
 internal import Settings
 internal import VRRP
@@ -41,6 +42,11 @@ struct NodeEndpointProvider {
             let ports = daemonState.snapshot.dashboard
             return (ports.http, ports.https)
         }
+        endpoints.isCheckToken = { token, path in
+            let keys = daemonState.snapshot.node?.keyRing.entries ?? []
+            return keys.contains { VisitRequest.token(for: path, key: $0.key) == token }
+        }
+        endpoints.recordPublicClient = { daemonState.arrivals.record(isSecure: $0) }
         return endpoints
     }
 

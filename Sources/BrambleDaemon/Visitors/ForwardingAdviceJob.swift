@@ -1,0 +1,66 @@
+internal import Alerting
+internal import ClusterState
+internal import Deploying
+internal import LinuxPlatform
+internal import NodeCore
+internal import Settings
+internal import Synchronization
+internal import Wire
+
+/// When a request from the Internet was last seen to arrive, over HTTP and over HTTPS.
+final class PublicArrivals: Sendable {
+    private let times = Mutex<(plain: Instant?, secure: Instant?)>((nil, nil))
+
+    func record(isSecure: Bool) {
+        let now = MonotonicClock.now()
+        times.withLock { if isSecure { $0.secure = now } else { $0.plain = now } }
+    }
+
+    func hasArrived(isSecure: Bool, after start: Instant) -> Bool {
+        times.withLock { isSecure ? $0.secure : $0.plain }.map { $0 > start } ?? false
+    }
+}
+
+/// Reports that the router refuses to forward ports, until a visitor arrives at such a port anyway.
+///
+/// Any node may get that visitor, so the job's states tell the holder, which talks to the router.
+final class ForwardingAdviceJob: Job {
+    private let context: JobContext
+
+    private static let ports: [UInt16] = [80, 443]
+
+    init(_ context: JobContext) { self.context = context }
+
+    private static func key(_ port: UInt16) -> String { "open-port-\(port)" }
+
+    func stateKeys(in configuration: Configuration) -> [String] {
+        configuration.internet.forwardsPorts ? Self.ports.map(Self.key) : []
+    }
+
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        guard let forwarding = snapshot.internet.forwarding else { return [] }
+        let isForwardedByHand = Self.ports.contains {
+            !forwarding.ports.contains($0) && snapshot.node?.records.jobState(Self.key($0)) == [1]
+        }
+        return isForwardedByHand ? [] : forwarding.problems.map { Condition(.portForwarding, message: $0) }
+    }
+
+    func run() async {
+        // The last times without the advice. Peers learn of it some seconds after the holder.
+        var quietTimes = [MonotonicClock.now()]
+        while await sleepUnlessCancelled(.seconds(2)) {
+            let (snapshot, now) = (context.daemonState.snapshot, MonotonicClock.now())
+            let isOwn = !conditions(snapshot, at: now).isEmpty
+            let isAdvised = isOwn || snapshot.peerConditions.contains { $0.code == .portForwarding }
+            if !isAdvised { quietTimes = quietTimes.suffix(2) + [now] }
+            let start = (isOwn ? quietTimes.last : quietTimes.first) ?? now
+            for port in Self.ports where snapshot.configuration.internet.forwardsPorts {
+                if isAdvised, context.daemonState.arrivals.hasArrived(isSecure: port == 443, after: start) {
+                    await context.setState([1], for: Self.key(port))
+                } else if snapshot.internet.forwarding?.problems == [], context.state(Self.key(port)) == [1] {
+                    await context.setState([0], for: Self.key(port))
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,135 @@
+internal import Alerting
+internal import Balancing
+internal import ControlAPI
+internal import Membership
+internal import NodeCore
+internal import Outside
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// The requests that this node sends in its own network. It leaves out what is known to be out of service.
+///
+/// The holder of an IPv4 address answers its peers itself (`IPFamilyRules.peerClientRules`). So one node asks for all
+/// pages there, and each node also asks the next one that gets visitors, at that node's own address.
+struct LANVisitPlan {
+    private typealias Page = (subject: LANVisit.Subject, host: HostName?, path: String, isSecure: Bool)
+
+    private let snapshot: DaemonState.Snapshot
+    private let node: NodeSnapshot
+    private let names: VisitorNames
+    private let now: Instant
+
+    init(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, at now: Instant) {
+        (self.snapshot, self.node, self.now, names) = (snapshot, node, now, VisitorNames(snapshot, node))
+    }
+
+    private var configuration: Configuration { snapshot.configuration }
+    private var ownID: NodeID { node.session.node }
+    private var serving: [Member] {
+        node.members.filter { $0.state == .alive && $0.info.isServing && !$0.info.isDraining }
+    }
+
+    var visits: [LANVisit] {
+        let (pages, serving) = (pages, serving)
+        var found: [LANVisit] = []
+        var covered = Set<NodeID>()
+        for floating in Self.webAddresses(snapshot, node) {
+            let ip = floating.address.ip
+            guard let holder = serving.first(where: { $0.id == holderID(of: floating) }) else { continue }
+            // Otherwise the request would go to the router.
+            let isOnLink = snapshot.trustedClients.networks.contains { $0.contains(ip) }
+            guard isOnLink || holder.id == ownID else { continue }
+            let others = isOnLink ? serving.filter { $0.id != holder.id } : []
+            if !others.isEmpty, ip.isIPv4 { covered.insert(holder.id) }
+            // The other nodes only need the state of the address.
+            found += visits((others.first ?? holder).id == ownID ? pages : Array(pages.prefix(1)), at: ip, of: holder)
+        }
+        let ring = configuration.floating.hasAddresses ? serving.filter(getsVisitors) : serving
+        guard let index = ring.firstIndex(where: { $0.id == ownID }) else { return found }
+        let next = ring[(index + 1) % ring.count]
+        if next.id == ownID, !configuration.floating.hasAddresses {
+            return visits(pages, at: .v4(0x7F00_0001), of: next)
+        }
+        let ip = node.sharing?.plan?.members.first { $0.node == next.id }?.address.ipv4 ?? next.address?.ip
+        guard let ip, !ip.isLinkLocal, next.id != ownID, !covered.contains(next.id) else { return found }
+        return found + visits(pages, at: ip, of: next)
+    }
+
+    /// The floating addresses that are meant for the web server. `[http] addresses` can leave some to other programs.
+    static func webAddresses(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) -> [NodeSnapshot.AddressStatus] {
+        let all = node.floatingAddresses.filter { !$0.address.ip.isLinkLocal }
+        let served = all.filter { listens(on: $0.address.ip, given: snapshot.configuration.http.addresses) }
+        return served.isEmpty ? all : served
+    }
+
+    static func listens(on ip: IPAddress, given addresses: [IPAddress]) -> Bool {
+        addresses.isEmpty || addresses.contains(ip) || addresses.contains(ip.isIPv4 ? .v4(0) : .v6(0, 0))
+    }
+
+    /// In standard mode, the holder of an IPv6 address is known only by its link-local address.
+    private func holderID(of floating: NodeSnapshot.AddressStatus) -> NodeID? {
+        guard floating.holder == nil, let source = floating.externalHolder else { return floating.holder }
+        return node.sharing?.plan?.members.first { $0.address.ipv6 == source }?.node
+    }
+
+    private func getsVisitors(_ member: Member) -> Bool {
+        let sharing = node.sharing?.isDisabledByHolders == false ? node.sharing?.plan?.members ?? [] : []
+        return sharing.contains { $0.node == member.id && $0.weight > 0 }
+            || node.floatingAddresses.contains { holderID(of: $0) == member.id }
+    }
+
+    private func visits(_ pages: [Page], at ip: IPAddress, of member: Member) -> [LANVisit] {
+        let isSpread = !ip.isIPv4 && node.floatingAddresses.contains { $0.address.ip == ip }
+        let name = isSpread ? "one of the Pis" : TerminalText.escape(member.info.name)
+        return pages.map { page in
+            let address = SocketAddress(ip: ip, port: page.isSecure ? configuration.https.port : member.info.httpPort)
+            return LANVisit(
+                subject: page.subject,
+                request: VisitRequest(address: address, host: page.host, path: page.path, isSecure: page.isSecure),
+                node: member.id, nodeName: name, releases: releases(of: page.subject),
+                checksCertificate: page.isSecure && page.host.map(names.needsCertificate) == true)
+        }
+    }
+
+    private var pages: [Page] {
+        // A certificate or a port that is missing here has its own condition.
+        let hasHTTPS = configuration.https.isEnabled && snapshot.certificate != nil && snapshot.httpsProblem == nil
+        func page(_ host: HostName?, isSecure: Bool) -> Page {
+            if configuration.pathsWithoutFiles(on: host).appPaths.contains("/") {
+                return (.server, host, "/.bramble/health", isSecure)
+            }
+            let canonical = configuration.hosts.first { $0.aliases.contains { $0 == host } }?.host
+            let site = [host, canonical].compactMap { $0 }.first(where: names.sites.contains)
+            return (.site(site), host, "/", isSecure)
+        }
+        var pages = [page(nil, isSecure: false)] + (hasHTTPS ? [page(nil, isSecure: true)] : [])
+        pages += names.all.map { page($0, isSecure: hasHTTPS && names.usesHTTPS($0)) }
+        let down = (AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? [])
+            .flatMap { AppConditions(app: $0).all }.filter { $0.code == .appDown || $0.code == .appMissing }
+        for app in configuration.apps where !down.contains(where: { $0.subject == app.name }) {
+            let host = app.allRoutes.first?.host ?? hostForPath(of: app)
+            let path = URLEncoding.encode(app.allRoutes.first?.path ?? app.path, keepingSlashes: true)
+            let isSecure = hasHTTPS && configuration.https.redirectsHTTP
+            pages.append((.app(app.name), host, path.hasSuffix("/") ? path : path + "/", isSecure))
+        }
+        return pages
+    }
+
+    /// A name that the app probably accepts, and that no other app has.
+    private func hostForPath(of app: Configuration.App) -> HostName? {
+        let taken = configuration.apps.flatMap(\.allRoutes).map(\.host)
+        return configuration.healthCheckHosts(of: app, leasedAddress: nil).filter { IPAddress($0) == nil }
+            .compactMap { HostName($0) }.first { !taken.contains($0) }
+    }
+
+    /// A node that admits to an older release is in a deployment, or has `release_behind`.
+    private func releases(of subject: LANVisit.Subject) -> Set<String> {
+        guard case .site(let host) = subject else { return [] }
+        if let host { return Set(node.site.releases(of: host).map(\.edition.release.short)) }
+        let editions = node.site.nodes.map(\.served) + [node.site.served, node.site.target?.edition]
+        let gossiped = serving.map { String(String($0.info.release >> 32 | 1 << 32, radix: 16).dropFirst()) }
+        return Set(editions.compactMap { $0?.release.short } + gossiped)
+    }
+}

@@ -1,0 +1,104 @@
+internal import Alerting
+internal import ClusterState
+internal import Homes
+internal import LinuxPlatform
+internal import NodeCore
+internal import Outside
+internal import Settings
+internal import Synchronization
+internal import Wire
+
+/// Finds out on the worker whether the home's Internet connection is down.
+///
+/// While all is well, it only resolves the name of one ``OutsideServer`` per interval. After a failure, the home is
+/// offline if the resolver and all those servers are silent, so one dead server isn't enough.
+final class OfflineJob: Job {
+    private let daemonState: DaemonState
+    private let isOffline = Atomic(false)
+    private let dns = DNSClient(timeout: .seconds(2))
+    /// The last known address of each server, so that it can be asked while the resolver is down.
+    private let addresses = Mutex<[String: IPAddress]>([:])
+
+    /// The conditions that a dead connection causes.
+    private static let symptoms: Set<Condition.Code> = [
+        .tunnelDown, .homeGone, .publicAddress, .dnsProvider, .publicDown, .source, .mirror, .backup, .updateFeed,
+        .alertDelivery, .heartbeat, .certificate,
+    ]
+
+    init(_ context: JobContext) { daemonState = context.daemonState }
+
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        guard isOffline.load(ordering: .relaxed), let node = snapshot.node else { return [] }
+        let message =
+            "Nothing on the Internet answers. Your own network still gets the site. Check your router and its line."
+        let names = VisitorNames(snapshot, node)
+        let isPublic = names.publicNames.contains(where: names.mustBePublic) || !snapshot.configuration.tunnels.isEmpty
+        return [Condition(.offline, message: message).with(\.severity, isPublic ? .outage : .risk)]
+    }
+
+    func run() async {
+        var (hasHadRouter, round) = (false, 0)
+        var last: (servers: [OutsideServer], symptoms: [Condition.Code], at: Instant)?
+        while await sleepUnlessCancelled(.seconds(2)) {
+            let (snapshot, now) = (daemonState.snapshot, MonotonicClock.now())
+            let homes = daemonState.homeLinks.homes?.others ?? []
+            let servers = OutsideServer.all(snapshot.configuration, homes: homes)
+            let hasWork = !servers.isEmpty || !homes.isEmpty || !snapshot.configuration.tunnels.isEmpty
+            // The route ends with the DHCP lease.
+            hasHadRouter = hasWork && (hasHadRouter || !DefaultGateway.all().isEmpty)
+            guard hasHadRouter, daemonState.worker.value.runsJobs, let node = snapshot.node else {
+                isOffline.store(false, ordering: .relaxed)
+                continue
+            }
+            let codes = ConditionCollector(snapshot, node, at: now).list.own.map(\.code)
+            let (symptoms, wasOffline) = (codes.filter(Self.symptoms.contains), isOffline.load(ordering: .relaxed))
+            if !wasOffline, let last, last.servers == servers, last.symptoms == symptoms,
+                last.at.duration(to: now) < VisitorJob.interval
+            {
+                continue
+            }
+            let named = servers.map(\.host).filter { IPAddress($0) == nil }
+            let due = last?.servers != servers || named.isEmpty ? named : [named[round % named.count]]
+            (last, round) = ((servers, symptoms, now), round + 1)
+            let isResolving = wasOffline ? false : await resolve(due)
+            var isSilent = !codes.contains(.isolated) && (!isResolving || !symptoms.isEmpty)
+            // The far end of a tunnel, or a home that dials this one, can't be asked.
+            let hasLostPeer = symptoms.contains(.tunnelDown) || symptoms.contains(.homeGone)
+            if isSilent { isSilent = await areSilent(servers, hasLostPeer: hasLostPeer) }
+            isOffline.store(isSilent && !Task.isCancelled, ordering: .relaxed)
+        }
+    }
+
+    /// Whether the answers show a dead connection. `servers` tells for each server whether it has answered.
+    static func isOffline(resolverAnswers: Bool, servers: [Bool], hasLostPeer: Bool) -> Bool {
+        !resolverAnswers && !servers.contains(true) && (hasLostPeer || !servers.isEmpty)
+    }
+
+    /// Refreshes `addresses`, and returns whether the resolver has answered.
+    private func resolve(_ hosts: [String]) async -> Bool {
+        await hosts.concurrentMap { host in
+            guard let found = try? await self.dns.addresses(of: host) else { return false }
+            self.addresses.withLock { $0[host] = found.first }
+            return true
+        }.allSatisfy { $0 }
+    }
+
+    private func areSilent(_ servers: [OutsideServer], hasLostPeer: Bool) async -> Bool {
+        if await dns.reachesInternet(
+            above: servers.compactMap { IPAddress($0.host) == nil ? HostName($0.host) : nil }.first)
+        {
+            return false
+        }
+        // A public resolver that reports a failure, or refuses, is still reachable.
+        async let resolvers = DNSClient.systemResolvers.filter(\.ip.isPublic).concurrentMap {
+            await VisitRequest.isReachable($0)
+        }
+        let answers = await servers.concurrentMap { server -> Bool? in
+            guard let ip = IPAddress(server.host) ?? self.addresses.withLock({ $0[server.host] }) else { return false }
+            return ip.isPublic ? await VisitRequest.isReachable(SocketAddress(ip: ip, port: server.port)) : nil
+        }
+        return Self.isOffline(
+            resolverAnswers: await resolvers.contains(true), servers: answers.compactMap { $0 },
+            hasLostPeer: hasLostPeer)
+    }
+}

@@ -1,0 +1,55 @@
+internal import Alerting
+internal import Deploying
+internal import Homes
+internal import Settings
+internal import Wire
+
+/// A server on the Internet that the settings make the cluster contact.
+struct OutsideServer: Hashable, Sendable {
+    /// A name or an address.
+    let host: String
+    let port: UInt16
+
+    /// Parses a URL or `host[:port]`; nil if the server is in the LAN.
+    init?(_ text: String, defaultPort: UInt16? = nil) {
+        let parts = text.prefix { $0 != "?" }.split(separator: "/")
+        let hasScheme = text.contains("://")
+        guard let authority = parts.dropFirst(hasScheme ? 1 : 0).first?.split(separator: "@").last,
+            let origin = WebOrigin((text.hasPrefix("http:") ? "http://" : "https://") + authority),
+            IPAddress(origin.host)?.isPublic ?? HostName(origin.host)?.isPublic ?? false
+        else { return nil }
+        (host, port) = (origin.host, authority.hasSuffix(":\(origin.port)") ? origin.port : defaultPort ?? origin.port)
+    }
+
+    /// Returns the servers in the settings, each host once.
+    static func all(_ configuration: Configuration, homes: [Home]) -> [Self] {
+        let (dns, backup) = (configuration.dns, configuration.backup)
+        var urls = configuration.alerts.targets.map(\.serverURL)
+        urls += [configuration.alerts.heartbeat, configuration.update.feedURL]
+        urls += homes.flatMap(\.addresses).map(\.description)
+        if !configuration.https.names.isEmpty { urls.append(configuration.https.acmeDirectoryURL) }
+        var buckets = configuration.mirrors.map(\.bucket) + configuration.sources.filter(\.isBucket).map(\.bucket)
+        if backup.destination == .bucket { buckets.append(backup.bucket) }
+        urls += buckets.map { $0.endpoint.isEmpty ? "s3.amazonaws.com" : $0.endpoint }
+        var servers = urls.map { Self($0) }
+        servers += configuration.sources.compactMap { GitAddress($0.repository) }.map {
+            Self($0.description.contains("://") ? $0.description : $0.host, defaultPort: $0.isSSH ? 22 : nil)
+        }
+        if dns.hasProvider {
+            let server = dns.server.isEmpty ? defaultServer(of: dns.provider) : dns.server
+            servers.append(Self(server, defaultPort: dns.provider == .rfc2136 ? 53 : nil))
+        }
+        var seen = Set<String>()
+        return servers.compactMap { $0 }.filter { seen.insert($0.host).inserted }
+    }
+
+    private static func defaultServer(of provider: Configuration.DNS.Provider) -> String {
+        switch provider {
+        case .cloudflare: "api.cloudflare.com"
+        case .route53: "route53.amazonaws.com"
+        case .duckdns: "www.duckdns.org"
+        case .dyndns2: "members.dyndns.org"
+        case .rfc2136, .off: ""
+        }
+    }
+}

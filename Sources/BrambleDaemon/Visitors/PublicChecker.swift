@@ -1,0 +1,170 @@
+internal import ControlAPI
+internal import HomeLink
+internal import Homes
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
+internal import Outside
+internal import Settings
+internal import Wire
+
+/// Gathers the ``PublicEvidence`` for the public names, by the means of `bramble check --outside`.
+actor PublicChecker {
+    /// What earlier rounds have shown about a name.
+    private struct History {
+        var hasWorked = false
+        /// Whether a request from this node has arrived.
+        var hasArrived = false
+        var failingSince: Instant?
+        /// The addresses that the DNS provider has, and since when.
+        var written = (addresses: [String](), since: MonotonicClock.now())
+    }
+
+    private let daemonState: DaemonState
+    private let monitor: PublicAddressMonitor
+    private var histories: [HostName: History] = [:]
+    /// The last lookup of this home's addresses, and the names' addresses at that time.
+    private var lookup: (own: [IPAddress], targets: Set<IPAddress>, at: Instant)?
+    /// The last results from a linked home.
+    private var remote: (results: [SocketAddress: ProbeResult], at: Instant)?
+
+    private static let lookupLifetime = Duration.seconds(300)
+    /// It leaves some of `ProbePolicy.maxRequestsPerMinute` to commands.
+    private static let remoteLifetime = Duration.seconds(9)
+
+    init(_ context: JobContext) {
+        daemonState = context.daemonState
+        monitor = PublicAddressMonitor(daemonState: context.daemonState, logger: context.logger)
+    }
+
+    /// Checks all names once.
+    func check(_ names: VisitorNames, on node: NodeSnapshot) async -> [HostName: PublicEvidence.Verdict] {
+        let hosts = names.publicNames
+        histories = histories.filter { hosts.contains($0.key) }
+        // The other home probes meanwhile, because both may have to wait for a timeout.
+        let previous = remote?.results.keys.map(\.ip) ?? []
+        async let asked: Void = askOtherHome(about: previous)
+        let found = await hosts.concurrentMap { await self.visit($0, names, node) }
+        await asked
+        let isLinked = !daemonState.homeLinks.connected.value.isEmpty
+        let targets = found.compactMap { evidence -> IPAddress? in
+            guard case .address(let address, _) = evidence.route else { return nil }
+            return isLinked || !evidence.hasArrived || !address.ip.isIPv4 ? address.ip : nil
+        }
+        let own = targets.isEmpty ? [] : await ownAddresses(for: Set(targets))
+        func isOwn(_ ip: IPAddress) -> Bool? {
+            own.first { $0.isIPv4 == ip.isIPv4 }.map { ip.matches($0, prefix: ip.isIPv4 ? 32 : 64) }
+        }
+        let ownTargets = targets.filter { isOwn($0) == true }
+        if remote?.results.keys.contains(where: { !ownTargets.contains($0.ip) }) != false {
+            remote = nil
+            await askOtherHome(about: ownTargets)
+        }
+        var verdicts: [HostName: PublicEvidence.Verdict] = [:]
+        for (host, var evidence) in zip(hosts, found) {
+            if case .address(let address, _) = evidence.route {
+                evidence.route = .address(address, isOwn: isOwn(address.ip))
+                let secure = remote?.results[SocketAddress(ip: address.ip, port: 443)]
+                evidence.remote = (secure?.hasArrived == true ? secure : remote?.results[address]) ?? .notProbed
+            }
+            verdicts[host] = judge(host, evidence, names, node)
+        }
+        return verdicts
+    }
+
+    private func judge(_ host: HostName, _ found: PublicEvidence, _ names: VisitorNames, _ node: NodeSnapshot)
+        -> PublicEvidence.Verdict
+    {
+        var (evidence, history, now) = (found, histories[host] ?? History(), MonotonicClock.now())
+        defer { histories[host] = history }
+        var target: SocketAddress?
+        if case .address(let address, let isOwn) = evidence.route {
+            target = address
+            // Visitors still arrive, so the router has only lost its hairpin NAT.
+            if isOwn == true, let since = history.failingSince,
+                daemonState.arrivals.hasArrived(isSecure: address.port == 443, after: since)
+            {
+                history.hasArrived = false
+            }
+        }
+        // A home that is linked at another port has its visitors there, too.
+        let ports = daemonState.homeLinks.homes?.own.addresses.map(\.port) ?? []
+        evidence.isExpected =
+            history.hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
+        (evidence.hasArrivedBefore, evidence.hasProxy) = (history.hasArrived, names.hasProxy)
+        let verdict = evidence.verdict
+        history.hasArrived = history.hasArrived || evidence.hasArrived
+        history.hasWorked = history.hasWorked || verdict == .works
+        history.failingSince = verdict.problem == nil ? nil : history.failingSince ?? now
+        if verdict == .works { daemonState.arrivals.record(isSecure: target?.port == 443) }
+
+        let report = DNSReporting.report(names.configuration, node)
+        guard let written = report?.names.first(where: { $0.name == "\(host)" })?.addresses else { return verdict }
+        if written != history.written.addresses { history.written = (written, now) }
+        // Resolvers may still have the previous record.
+        let isPropagating =
+            !written.contains { $0 == target?.ip.description }
+            && history.written.since.duration(to: now) < names.configuration.dns.ttl + .seconds(15)
+        return verdict.problem != nil && isPropagating ? .unknown : verdict
+    }
+
+    /// Resolves a name, and requests the health page at its first address.
+    private func visit(_ host: HostName, _ names: VisitorNames, _ node: NodeSnapshot) async -> PublicEvidence {
+        let dns = DNSClient(timeout: .seconds(2))
+        guard let records = try? await dns.addresses(of: "\(host)") else {
+            return PublicEvidence(route: await dns.reachesInternet(above: host) ? .nowhere : .unknown)
+        }
+        let hasIPv6 = daemonState.snapshot.interfaceAddresses.contains { !$0.isIPv4 && $0.isPublic }
+        let usable = records.filter { $0.isPublic && ($0.isIPv4 || hasIPv6) }
+        let own = daemonState.homeLinks.publicAddresses.value
+        guard let ip = usable.first(where: { $0.isIPv4 && own.contains($0) }) ?? usable.first else {
+            return PublicEvidence(route: records.isEmpty ? .nowhere : .unknown)
+        }
+        let homes = daemonState.homeLinks.homes?.others.map(\.name) ?? []
+        let ports: [UInt16] = names.usesHTTPS(host) ? [443] : [80, 443]
+        let results = await ports.concurrentMap { port -> (rank: Int, evidence: PublicEvidence) in
+            let address = SocketAddress(ip: ip, port: port)
+            let request = VisitRequest(address: address, host: host, path: "/.bramble/health", isSecure: port == 443)
+            var evidence = PublicEvidence(route: .address(address, isOwn: nil))
+            evidence.outcome = await request.send(key: node.keyRing.newest.key, timeout: .seconds(4))
+            guard case .answered(let answer, _, let certified) = evidence.outcome else { return (0, evidence) }
+            evidence.hasArrived =
+                node.members.contains { $0.info.name == answer.node } || homes.contains { $0 == answer.home }
+            evidence.hasWrongCertificate =
+                names.hasProxy && names.needsCertificate(host) && !host.isCovered(by: certified)
+            // Port 80 of a proxy may only redirect.
+            return (evidence.hasArrived ? 3 : answer.status / 100 == 3 ? 1 : 2, evidence)
+        }
+        return results.max { $0.rank < $1.rank }?.evidence ?? PublicEvidence()
+    }
+
+    private func ownAddresses(for targets: Set<IPAddress>) async -> [IPAddress] {
+        let (watched, now) = (daemonState.homeLinks.publicAddresses.value, MonotonicClock.now())
+        guard watched.isEmpty else { return watched }
+        if let lookup, targets.isSubset(of: lookup.targets), lookup.at.duration(to: now) < Self.lookupLifetime {
+            return lookup.own
+        }
+        let own = await monitor.lookUp().addresses.all
+        // A name may rotate through several addresses.
+        lookup = (own, targets.union((lookup?.targets ?? []).prefix(64)), now)
+        return own
+    }
+
+    private func askOtherHome(about addresses: [IPAddress]) async {
+        let (links, now) = (daemonState.homeLinks, MonotonicClock.now())
+        if let remote, remote.at.duration(to: now) < Self.remoteLifetime { return }
+        let families = [addresses.first(where: \.isIPv4), addresses.first { !$0.isIPv4 }].compactMap { $0 }
+        guard let home = links.connected.value.min(), !families.isEmpty else { return remote = nil }
+        let request = ProbeRequest(host: nil, addresses: families)
+        let reply = try? await links.request(.probe, request.encoded, to: home, timeout: .seconds(6))
+        remote = (Dictionary(zip(request.targets, request.results(in: reply ?? []))) { first, _ in first }, now)
+    }
+}
+
+extension DNSClient {
+    /// Whether the resolver gets an answer from the top-level domain of `host`, for a name that it can't have cached.
+    func reachesInternet(above host: HostName?) async -> Bool {
+        let domain = host?.description.split(separator: ".").last ?? "com"
+        return (try? await resolve("bramble-\(UInt64.random(in: 0 ... .max)).\(domain)", kind: .a)) != nil
+    }
+}

@@ -1,0 +1,75 @@
+internal import Alerting
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import NodeCore
+internal import Outside
+internal import Settings
+internal import Wire
+
+/// Builds `StatusReport.addresses`.
+struct VisitorAddressBuilder {
+    let snapshot: DaemonState.Snapshot
+    let node: NodeSnapshot
+    let conditions: [Condition]
+
+    private func problem(_ code: Condition.Code, _ subject: String = "") -> String? {
+        conditions.first { $0.code == code && $0.subject == subject }?.text
+    }
+
+    private static func entry(
+        _ kind: VisitorAddress.Kind, _ name: String, url: String? = nil, problem: String?, doubt: String? = nil
+    ) -> VisitorAddress {
+        let state: VisitorAddress.State = problem != nil ? .down : doubt != nil ? .unknown : .works
+        return VisitorAddress(kind, name, url: url, state: state, details: problem ?? doubt)
+    }
+
+    /// The floating addresses and their mDNS name, or else this node's own address.
+    func lan(answering: [IPAddress]) -> [VisitorAddress] {
+        let (failure, unchecked) = (problem(.visitFailed) ?? problem(.noNodeServes), "This Pi hasn't checked it.")
+        let (host, url) = (SiteURL.host(snapshot), SiteURL.make(snapshot) + "/")
+        guard snapshot.configuration.floating.hasAddresses else {
+            return [Self.entry(.lan, host, url: url, problem: failure, doubt: answering.isEmpty ? unchecked : nil)]
+        }
+        let entries = LANVisitPlan.webAddresses(snapshot, node).map { floating in
+            let address = SocketAddress(ip: floating.address.ip, port: snapshot.httpPort)
+            return Self.entry(
+                .lan, "\(address.ip)", url: VisitRequest(address: address, host: nil, path: "/", isSecure: false).url,
+                problem: floating.isHeld ? failure : "No Pi has this address.",
+                doubt: answering.contains(address.ip) ? nil : unchecked)
+        }
+        guard var named = entries.first, host == snapshot.mdnsName?.name else { return entries }
+        (named.name, named.url) = (host, url)
+        return [named] + entries
+    }
+
+    func publicNames(working: [String]) -> [VisitorAddress] {
+        let names = VisitorNames(snapshot, node)
+        let doubt = "Bramble can't tell from inside your network. Try it on a phone without Wi-Fi."
+        return names.publicNames.map { host in
+            let (name, works) = ("\(host)", working.contains("\(host)"))
+            // Another home may serve the name while this one is offline.
+            let isAlone = StoredHomes(node.settings.values).linked?.others.isEmpty != false
+            let cause = (isAlone ? problem(.offline) : nil) ?? (works ? nil : problem(.visitFailed))
+            return Self.entry(
+                .public, name, url: "\(names.usesHTTPS(host) || names.hasProxy ? "https" : "http")://\(name)/",
+                problem: problem(.publicDown, name) ?? problem(.visitFailed, name) ?? cause, doubt: works ? nil : doubt)
+        }
+    }
+
+    func tunnels(_ tunnels: [TunnelStatus]) -> [VisitorAddress] {
+        tunnels.map { tunnel in
+            let isConnected = tunnel.connectors.contains { $0.state == .connected }
+            return Self.entry(.tunnel, tunnel.name, problem: isConnected ? problem(.offline) : "No Pi is connected.")
+        }
+    }
+
+    func homes(_ homes: [HomeStatus]) -> [VisitorAddress] {
+        homes.filter { !$0.isSelf }.map { home in
+            let isGone = !home.reachable && home.through == nil && problem(.offline) == nil
+            return Self.entry(
+                .home, home.name, url: snapshot.configuration.dns.homeNames[home.name].map { "http://\($0)/" },
+                problem: isGone ? "It can't be reached." : nil, doubt: problem(.offline))
+        }
+    }
+}

@@ -1,0 +1,109 @@
+internal import Alerting
+internal import ClusterState
+internal import ControlAPI
+internal import Deploying
+internal import Homes
+internal import Membership
+internal import NodeCore
+internal import Outside
+internal import Settings
+internal import Synchronization
+internal import Wire
+
+/// Checks what visitors get: every node in its own network, and the worker also from outside.
+final class VisitorJob: Job {
+    private let context: JobContext
+    private let lan: LANChecker
+    /// Why public names are down. Only the worker has entries.
+    private let publicProblems = Mutex<[HostName: String]>([:])
+
+    /// The time between the starts of two rounds, and before the first one.
+    static let interval = Duration.seconds(10)
+    /// The same after a failure.
+    private static let retryInterval = Duration.seconds(3)
+    /// The state has the public names that work, separated by spaces.
+    private static let stateKey = "working-names"
+
+    init(_ context: JobContext) { (self.context, lan) = (context, LANChecker(daemonState: context.daemonState)) }
+
+    func stateKeys(in configuration: Configuration) -> [String] { [Self.stateKey] }
+
+    func run() async {
+        async let local: Void = Self.repeatRounds { await self.lan.check() }
+        let checker = PublicChecker(context)
+        var previous: [HostName: PublicEvidence.Verdict] = [:]
+        await Self.repeatRounds { await checkPublicNames(with: checker, &previous) }
+        await local
+    }
+
+    /// Calls `round`, which returns false to run again soon, until the task is cancelled.
+    private static func repeatRounds(_ round: () async -> Bool) async {
+        var delay = interval
+        while await sleepUnlessCancelled(max(delay, .milliseconds(500))) {
+            let start = ContinuousClock.now
+            delay = (await round() ? interval : retryInterval) - start.duration(to: .now)
+        }
+    }
+
+    /// A verdict counts once two rounds agree on it, so that a lost packet changes nothing. Returns false until then.
+    private func checkPublicNames(with checker: PublicChecker, _ previous: inout [HostName: PublicEvidence.Verdict])
+        async -> Bool
+    {
+        let snapshot = context.daemonState.snapshot
+        guard let node = snapshot.node, context.daemonState.worker.value.runsJobs else {
+            previous = [:]
+            publicProblems.withLock { $0 = [:] }
+            return true
+        }
+        let verdicts = await checker.check(VisitorNames(snapshot, node), on: node)
+        guard !Task.isCancelled else { return true }
+        let pending = Set(verdicts.filter { $1 != .works && $1.state != previous[$0]?.state }.keys)
+        previous = verdicts
+        publicProblems.withLock { problems in
+            problems = problems.filter { pending.contains($0.key) }
+            for (name, verdict) in verdicts where !pending.contains(name) { problems[name] = verdict.problem }
+        }
+        let old = Self.workingNames(node)
+        let working = verdicts.filter { pending.contains($0) ? old.contains("\($0)") : $1 == .works }.keys.sorted()
+            .map(\.description)
+        if working != old { await context.setState(Array(working.joined(separator: " ").utf8), for: Self.stateKey) }
+        return pending.isEmpty
+    }
+
+    private static func workingNames(_ node: NodeSnapshot) -> [String] {
+        String(decoding: node.records.jobState(stateKey) ?? [], as: UTF8.self).split(separator: " ").map(String.init)
+    }
+
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        let failures = lan.results(snapshot, at: now).compactMap(\.failure)
+        let problems = publicProblems.withLock { $0 }
+        // A web server that fails in the LAN explains all names.
+        guard !problems.isEmpty, let node = snapshot.node,
+            !(failures + snapshot.peerConditions).contains(where: { $0.code == .visitFailed && $0.subject.isEmpty })
+        else { return failures }
+        return failures
+            + VisitorNames(snapshot, node).publicNames.compactMap { name in
+                problems[name].map { Condition(.publicDown, "\(name)", message: $0) }
+            }
+    }
+
+    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+        guard let node = snapshot.node else { return }
+        let answering = lan.results(snapshot, at: now).filter { $0.failure == nil }.map(\.visit.request.address.ip)
+        // The report leaves out conditions that a cause hides.
+        let conditions = conditions(snapshot, at: now) + snapshot.peerConditions + (report.conditions ?? [])
+        let builder = VisitorAddressBuilder(snapshot: snapshot, node: node, conditions: conditions)
+        report.addresses =
+            builder.lan(answering: answering) + builder.publicNames(working: Self.workingNames(node))
+            + builder.tunnels(report.tunnels ?? []) + builder.homes(report.homes ?? [])
+    }
+}
+
+extension DaemonState.Snapshot {
+    /// What the present peers report.
+    var peerConditions: [Condition] {
+        (node?.members ?? []).filter(\.state.isPresent).flatMap {
+            conditionGossip.conditions(of: $0.id, named: TerminalText.escape($0.info.name))
+        }
+    }
+}

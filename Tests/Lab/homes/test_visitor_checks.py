@@ -1,0 +1,68 @@
+"""The cluster opens its public names, and tells a dead line from a dead server."""
+
+from harness.dns_failover import NAME, at_knot, settings, wait_points_to
+from harness.visitor_checks import ROUND, problems, stays_green, wait_address, wait_problems
+
+
+def start_home(internet, nodes=1, more=None, **options):
+    internet.start_stun()
+    home = internet.add_home("home", nodes, settings(at_knot(internet, names=[NAME])) | (more or {}), **options)
+    internet.start()
+    wait_points_to(internet, home, [NAME])
+    return home
+
+
+def test_a_name_is_unknown_without_hairpin_nat_and_down_once_it_has_worked(internet):
+    home = start_home(internet, 2)
+    stays_green(home, 2 * ROUND)
+    wait_address(home, NAME, "unknown")
+    home.router.forward(80, 443, hairpin=True)
+    wait_address(home, NAME, "works")
+    home.router.forward()
+    wait_problems(home, ("public_down", NAME))
+    wait_address(home, NAME, "down")
+    home.router.forward(80, 443, hairpin=True)
+    wait_problems(home)
+
+
+def test_a_linked_home_sees_that_the_ports_are_closed(internet):
+    vps = internet.add_vps("vps")
+    home = start_home(internet)
+    internet.link(home, vps, "--follow-only")
+    wait_address(home, NAME, "works")
+    wait_address(home, "vps", "works")
+    home.router.forward()
+    wait_address(home, NAME, "down")
+
+
+def test_a_certificate_for_another_name_is_reported(internet):
+    certificate, key = internet.certificate("other.example.net")
+    home = start_home(internet, more={"https": {"certificate": certificate, "key": key}})
+    wait_problems(home, ("visit_failed", ""))
+    assert "certificate for another name" in home.nodes[0].status().report["conditions"][0]["details"]
+
+
+def test_a_dead_line_is_one_problem_and_a_dead_server_is_not_offline(internet):
+    certificate, key = internet.certificate(NAME)
+    home = start_home(internet, 2, {"https": {"certificate": certificate, "key": key}}, hairpin=True)
+    wait_address(home, NAME, "works")
+    internet.cut(home)
+    wait_problems(home, ("offline", ""))
+    wait_address(home, NAME, "down")
+    home.stays_true(lambda: problems(home.nodes[0]) == [("offline", "")], "it is the only problem", ROUND)
+    internet.restore()
+    wait_problems(home)
+    internet.cut(internet.resolver)
+    home.stays_true(lambda: ("offline", "") not in problems(home.nodes[0]), "the home isn't offline", 2 * ROUND)
+
+
+def test_the_first_visitor_ends_the_advice_to_forward_ports(internet):
+    home = internet.add_home("home", 3, {"internet": {"forward_ports": True}})
+    internet.start()
+
+    def advised() -> set[bool]:
+        return {"port_forwarding" in str(node.status().report["conditions"]) for node in home.nodes}
+
+    home.wait_until(lambda: advised() == {True}, "all give the advice")
+    assert internet.visitor.get(f"http://{home.public_address}/").status == 200
+    home.wait_until(lambda: advised() == {False}, "the advice is gone")
