@@ -18,6 +18,12 @@ static const dashboard_file files[] = {
 #embed "web/api.js"
     NEXT("bramble.svg")
 #embed "web/bramble.svg"
+    NEXT("conditions/fix.js")
+#embed "web/conditions/fix.js"
+    NEXT("conditions/list.js")
+#embed "web/conditions/list.js"
+    NEXT("conditions/state.js")
+#embed "web/conditions/state.js"
     NEXT("index.html")
 #embed "web/index.html"
     NEXT("main.js")
@@ -92,14 +98,14 @@ static const dashboard_file files[] = {
 #embed "web/pages/overview.css"
     NEXT("pages/overview.js")
 #embed "web/pages/overview.js"
+    NEXT("pages/overview/addresses.js")
+#embed "web/pages/overview/addresses.js"
     NEXT("pages/overview/chart.js")
 #embed "web/pages/overview/chart.js"
     NEXT("pages/overview/lights.js")
 #embed "web/pages/overview/lights.js"
     NEXT("pages/overview/pis.js")
 #embed "web/pages/overview/pis.js"
-    NEXT("pages/overview/problems.js")
-#embed "web/pages/overview/problems.js"
     NEXT("pages/overview/summary.js")
 #embed "web/pages/overview/summary.js"
     NEXT("pages/overview/traffic.js")
@@ -112,8 +118,6 @@ static const dashboard_file files[] = {
 #embed "web/pages/settings/alerts.js"
     NEXT("pages/settings/certificates.js")
 #embed "web/pages/settings/certificates.js"
-    NEXT("pages/settings/confirm.js")
-#embed "web/pages/settings/confirm.js"
     NEXT("pages/settings/control.js")
 #embed "web/pages/settings/control.js"
     NEXT("pages/settings/differences.js")

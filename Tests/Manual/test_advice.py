@@ -11,6 +11,7 @@ import pytest
 from pages import PROJECT
 
 WEB = PROJECT / "Sources/CDashboardPages/web"
+FIX = PROJECT / "Sources/Alerting/Conditions/Fix.swift"
 # Their messages are printed by commands, and never pass through the daemon.
 COMMAND_TARGETS = {"bramble", "OperatorTools"}
 COMMAND = re.compile(r"`(?:sudo )?bramble ([^`\n]+)`")
@@ -48,9 +49,21 @@ def test_each_command_in_a_message_has_a_rule():
 
 
 def test_each_button_that_advice_names_exists():
-    pages = [path.read_text(encoding="utf-8") for path in (WEB / "pages").rglob("*.js") if "overview" not in path.parts]
+    pages = [path.read_text(encoding="utf-8") for path in [*(WEB / "pages").rglob("*.js"), FIX]]
     for control in evaluate("advice.rules.flatMap(rule => rule[2] ?? [])"):
         assert any(f'"{control}"' in page for page in pages), control
+
+
+def cases_of(enum: str) -> set[str]:
+    """The raw values of an enum in Fix.swift."""
+    body = FIX.read_text(encoding="utf-8").split(f"enum {enum}:")[1].split("}")[0]
+    return {case.split(" = ")[-1].strip('"') for line in re.findall(r"case (.*)", body) for case in line.split(", ")}
+
+
+def test_the_dashboard_knows_each_page_and_action_of_a_fix():
+    assert {"nodes", "alerts"} <= cases_of("Page") <= set(evaluate("Object.keys(advice.places)"))
+    handled = re.findall(r'case "(\w+)":', (WEB / "conditions/fix.js").read_text(encoding="utf-8"))
+    assert cases_of("Action") == {"open", *handled}
 
 
 @pytest.mark.parametrize(("message", "shown"), [

@@ -1,32 +1,31 @@
-// Rewrites the commands in the daemon's messages as the pages and buttons that do the same.
+// Rewrites the commands in the daemon's messages as links to the pages that do the same.
 // It uses no DOM, so that Tests/Manual/test_advice.py can run it on every message in the sources.
 
-/** The pages that advice links to: fragment, name in a sentence, and the text of a button that leads there. */
+/** The pages that messages and conditions link to: the fragment, and the name in a sentence. */
 export const places = {
-  overview: ["#/", "the Overview", "Show the overview"],
-  sites: ["#/sites", "the Sites page", "Show the sites"],
-  apps: ["#/apps", "the Apps page", "Show the apps"],
-  nodes: ["#/nodes", "the Nodes page", "Show the nodes"],
-  logs: ["#/events?tab=logs", "the Logs page", "Read the logs"],
-  events: ["#/events", "the Events page", "Show the events"],
-  settings: ["#/settings", "the Settings page", "Open the settings"],
-  toml: ["#/settings/toml", "the TOML editor", "Edit the settings"],
-  history: ["#/settings/history", "the History page", "Show the history"],
-  tokens: ["#/settings/tokens", "the Tokens page", "Show the tokens"],
-  passwords: ["#/settings/passwords", "the Passwords page", "Show the passwords"],
-  private: ["#/settings/private", "the page “Private pages”", "Show the private pages"],
-  certificates: ["#/settings/certificates", "the Certificates page", "Show the certificates"],
-  homes: ["#/settings/homes", "the Homes page", "Show the homes"],
-  dns: ["#/settings/dns", "the DNS page", "Show DNS"],
-  tunnels: ["#/settings/tunnels", "the Tunnels page", "Show the tunnels"],
-  outside: ["#/settings/outside", "the Internet page", "Check from outside"],
-  ssh: ["#/settings/ssh", "the page “SSH keys”", "Show the SSH keys"],
-  alerts: ["#/settings/alerts", "the Alerts page", "Show the alerts"],
-  sources: ["#/sites/sources", "the source's card", "Show the source"],
-  mirrors: ["#/sites/mirrors", "the mirror's card", "Show the mirror"],
-  backups: ["#/backups", "the Backups page", "Show the backups"],
-  restore: ["#/backups/restore", "the Restore page", "Show the restore"],
-  updates: ["#/updates", "the Updates page", "Show the update"],
+  overview: ["#/", "the Overview"],
+  sites: ["#/sites", "the Sites page"],
+  apps: ["#/apps", "the Apps page"],
+  nodes: ["#/nodes", "the Nodes page"],
+  logs: ["#/events?tab=logs", "the Logs page"],
+  settings: ["#/settings", "the Settings page"],
+  toml: ["#/settings/toml", "the TOML editor"],
+  history: ["#/settings/history", "the History page"],
+  tokens: ["#/settings/tokens", "the Tokens page"],
+  passwords: ["#/settings/passwords", "the Passwords page"],
+  private: ["#/settings/private", "the page “Private pages”"],
+  certificates: ["#/settings/certificates", "the Certificates page"],
+  homes: ["#/settings/homes", "the Homes page"],
+  dns: ["#/settings/dns", "the DNS page"],
+  tunnels: ["#/settings/tunnels", "the Tunnels page"],
+  outside: ["#/settings/outside", "the Internet page"],
+  ssh: ["#/settings/ssh", "the page “SSH keys”"],
+  alerts: ["#/settings/alerts", "the Alerts page"],
+  sources: ["#/sites/sources", "the source's card"],
+  mirrors: ["#/sites/mirrors", "the mirror's card"],
+  backups: ["#/backups", "the Backups page"],
+  restore: ["#/backups/restore", "the Restore page"],
+  updates: ["#/updates", "the Updates page"],
 };
 
 /**
@@ -35,14 +34,12 @@ export const places = {
  * @type {[string, (keyof typeof places)?, string?][]}
  */
 export const rules = [
-  ["status --visits", "sites"],
   ["status", "overview"],
   ["admit", "nodes", "Admit"],
   ["pair open", "nodes", "Add a Pi"],
   ["pair close", "nodes", "Stop now"],
   ["pair join", "nodes", "Join another cluster"],
   ["identify", "nodes", "Identify"],
-  ["drain --app", "apps", "Drain"],
   ["resume --app", "apps", "Resume"],
   ["drain", "nodes", "Drain"],
   ["resume", "nodes", "Resume"],
@@ -66,10 +63,6 @@ export const rules = [
   ["check --outside", "outside"],
   ["ssh-key", "ssh"],
   ["logs", "logs"],
-  ["events", "events"],
-  ["support", "logs", "Support file"],
-  ["reboot", "nodes", "Restart"],
-  ["poweroff", "nodes", "Switch off"],
   ["token", "tokens"],
   ["password --admin"],
   ["password --read-only", "passwords"],
@@ -82,9 +75,7 @@ export const rules = [
   ["source add", "sites", "Follow a repository"],
   ["source deploy --force", "sources", "Publish anyway"],
   ["source deploy", "sources", "Deploy now"],
-  ["source log --preview", "sources", "Log"],
   ["source log", "sources", "Build log"],
-  ["source key --new", "sources", "Replace the deploy key"],
   ["source key", "sources", "Deploy key"],
   ["source trust", "sources", "Trust the new host key"],
   ["source webhook", "sources", "Webhook"],
@@ -93,7 +84,6 @@ export const rules = [
   ["mirror sync", "mirrors", "Sync now"],
   ["mirror", "mirrors"],
   ["backup key --saved", "backups", "I've saved it"],
-  ["backup key --new", "backups", "Replace the key"],
   ["backup key", "backups", "Show the key"],
   ["backup create", "backups", "Download a backup"],
   ["backup now", "backups", "Back up now"],
@@ -113,8 +103,8 @@ export const rules = [
 ];
 
 /**
- * A part of a message: plain text, code, or a link with the text of a button that leads to the same page.
- * @typedef {{text: string, isCode?: boolean, href?: undefined} | {text: string, href: string, action: string}} Part
+ * A part of a message: plain text, code, or a link.
+ * @typedef {{text: string, isCode?: boolean, href?: string}} Part
  */
 
 /** @param {string} command the words after "bramble" */
@@ -128,16 +118,16 @@ function rewrite(verb, code, where) {
   const command = /^journalctl /.test(code) ? "logs" : /^(?:sudo )?(?:bramble |(?=config ))(.*)$/.exec(code)?.[1];
   const [, name, control] = findRule(command ?? "") ?? [];
   if (!name) return [{ text: verb ? `${verb} ` : "" }, { text: code, isCode: true }, { text: where }];
-  const [fragment, page, action] = places[name];
+  const [fragment, page] = places[name];
   const setting = /^config (?:un)?set '?([a-z][^\s']*)/.exec(command ?? "")?.[1];
   const entry = ["sources", "mirrors"].includes(name) && /^\S+ \S+ (?:--\S+ )*([a-z0-9][a-z0-9-]*)$/.exec(command ?? "")?.[1];
   const href = setting ? `${fragment}/general?search=${encodeURIComponent(setting)}` : entry ? `${fragment}/${entry}` : fragment;
-  // One dashboard acts on all nodes of its cluster, but not on another cluster, and shows one node's warnings.
+  // One dashboard acts on all nodes of its cluster, but not on another cluster.
   const isElsewhere = /there|that/.test(where) && !["logs", "settings"].includes(name);
   const text = setting ? `the setting ${setting}` : control ? `“${control}” on ${page}` : page;
   const infinitive = setting ? "change" : control || /^use$/i.test(verb ?? "") ? "use" : "open";
   const newVerb = verb === "ran" ? "used " : verb ? `${/^[A-Z]/.test(verb) ? capitalized(infinitive) : infinitive} ` : "";
-  return [{ text: newVerb }, isElsewhere ? { text: `${text} of the dashboard there` } : { text, href, action }];
+  return [{ text: newVerb }, isElsewhere ? { text: `${text} of the dashboard there` } : { text, href }];
 }
 
 /** @param {string} text */

@@ -84,7 +84,7 @@ async function showPage(page, entry) {
 
 /**
  * Keeps the page of the URL in `main` until `signal` aborts.
- * @param {HTMLElement} main @param {(name: string) => void} onchange @param {AbortSignal} signal
+ * @param {HTMLElement} main @param {(name: string, page: Page) => void} onchange @param {AbortSignal} signal
  */
 export function startRouter(main, onchange, signal) {
   let current = new AbortController();
@@ -98,7 +98,7 @@ export function startRouter(main, onchange, signal) {
     const wasOnTab = document.activeElement?.closest(".tabs");
     document.title = `${entry?.title ?? "Not found"} · Bramble`;
     main.replaceChildren(page.root);
-    onchange(name);
+    onchange(name, page);
     if (event) {
       scrollTo(0, 0);
       main.setAttribute("aria-label", entry?.title ?? "Not found");

@@ -1,5 +1,7 @@
-// The frame around the pages: navigation, the state of the connection, the theme and signing out.
+// The frame around the pages: navigation, the page's conditions, the state of the connection, the theme and signing out.
 import { api } from "./api.js";
+import { pageConditions } from "./conditions/list.js";
+import { dashboardOf } from "./pages/nodes/members.js";
 import { href, pages, startRouter } from "./router.js";
 import { session } from "./session.js";
 import { latest, subscribe } from "./stream.js";
@@ -43,7 +45,7 @@ function otherAddresses() {
   return members
     .filter((member) => member.state === "alive" && !member.self)
     .slice(0, 4)
-    .map(({ name, address }) => button(`Try ${name}`, { small: true, href: `${location.protocol}//${address.replace(/\d+$/, location.port)}/` }));
+    .map((member) => button(`Try ${member.name}`, { small: true, href: dashboardOf(member) }));
 }
 
 /**
@@ -96,8 +98,9 @@ export function showShell(parent, signal) {
   signal.addEventListener("abort", () => clearTimeout(timer));
   startRouter(
     main,
-    (name) => {
+    (name, page) => {
       current = name;
+      main.prepend(pageConditions(href(name, ...page.path), page.signal));
       render();
     },
     signal,

@@ -16,12 +16,25 @@
  */
 
 /**
+ * @typedef {object} Condition
+ * @property {string} code
+ * @property {string} subject
+ * @property {string} name
+ * @property {"outage" | "risk" | "advice"} severity
+ * @property {number} since_seconds
+ * @property {string} title without a period
+ * @property {string} details
+ * @property {keyof typeof import("./advice-rules.js").places} page
+ * @property {{action: string, targets: string[], label: string}} fix
+ * @property {boolean} dismissed
+ */
+
+/**
  * @typedef {{
  *   node: {id: string, name: string, version: string, uptime_seconds: number, signal: string, draining: boolean},
  *   cluster: {members: Member[]} & Record<string, any>,
  *   floating: {address: string, holder_id?: string, holder_name?: string, holder_address?: string}[],
- *   health: {serving: boolean, reasons: string[]},
- *   warnings: string[],
+ *   conditions?: Condition[],
  * } & Record<string, any>} Status
  */
 

@@ -39,7 +39,7 @@ def test_an_alert_is_added_tested_edited_and_removed(single):
         dashboard.main.get_by_text("Timing").click()
         dashboard.main.locator("[name='alerts.heartbeat_interval']").fill("1s")
         dashboard.button("Save").click()
-        expect(dashboard.main).to_contain_text("Nothing arrives at heartbeat. It answers with the status 404.")
+        expect(dashboard.condition("heartbeat")).to_contain_text("It answers with the status 404.")
         assert SECRET not in dashboard.page.content()
         dashboard.check("alerts")
         services.failing = {}

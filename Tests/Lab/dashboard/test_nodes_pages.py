@@ -41,7 +41,7 @@ def test_each_action_while_the_leader_is_unplugged_in_between(lab):
                 expect(dashboard.dialog).to_contain_text(f"{third.name} is the last node that serves your site")
                 dashboard.button("Cancel").click()
             assert not third.status().report["node"]["draining"] and not helpers[third].commands
-            dashboard.button(f"Resume {second.name}").click()
+            row(second).get_by_role("button", name="Resume").click()
             expect(row(second)).to_contain_text("In service")
 
             # The node that serves the page restarts.
@@ -60,7 +60,7 @@ def test_each_action_while_the_leader_is_unplugged_in_between(lab):
             dashboard.button("Switch off").click()
             expect(row(third)).to_contain_text("Stopped")
             assert helpers[third].commands == ["reboot", "poweroff"] and member(second, third)["state"] == "left"
-            dashboard.button(f"Forget {leader.name}").click()
+            row(leader).get_by_role("button", name="Forget").click()
             dashboard.button("Forget").click()
             expect(row(leader)).to_have_count(0)
 

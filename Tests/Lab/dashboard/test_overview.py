@@ -5,6 +5,7 @@ import json
 import re
 
 import pytest
+from dashboard.fake_stream import condition, replace_stream
 from dashboard.hardware import Hardware
 from harness.chromium import Chromium
 from harness.dashboard import PASSWORD, PORT, expect, open_dashboard, set_password
@@ -60,9 +61,9 @@ def test_a_takeover_is_shown_live_and_the_buttons_fix_what_is_wrong(formed):
         assert card(dashboard, member).locator(".led.green").evaluate("led => led.getAnimations().length") == 0
 
         assert member.run_command("drain", "--config", member.config_path).returncode == 0
-        expect(verdict).to_have_text(f"{member.name} is out of service.")
+        expect(dashboard.condition("drained")).to_contain_text(f"{member.name} is out of service.")
         dashboard.button(f"Resume {member.name}").click()
-        expect(verdict).to_have_text("All is well.")
+        expect(dashboard.condition("drained")).to_have_count(0)
 
         dashboard.button("Last day").focus()
         page.evaluate("window.notReloaded = true")
@@ -71,7 +72,7 @@ def test_a_takeover_is_shown_live_and_the_buttons_fix_what_is_wrong(formed):
         dashboard.wait_live(successor)
         expect(card(dashboard, successor)).to_contain_text(FLOATING)
         expect(page.locator(".takeover")).to_contain_text(f"{successor.name} took over from {leader.name}")
-        expect(verdict).to_have_text(f"{leader.name} doesn't answer.")
+        expect(verdict).to_have_text(f"{leader.name} is gone.")
         expect(dashboard.main).to_contain_text(f"Your site is up at {FLOATING}, on 2 of 3 Pis.")
         expect(card(dashboard, leader)).to_contain_text("Gone")
         expect(page.get_by_role("list", name="Latest events")).to_contain_text(successor.name)
@@ -151,11 +152,10 @@ def test_fifty_nodes_fit_and_their_names_stay_text(single):
             members += [copy.deepcopy(members[0]) | {"id": f"{index:032x}", "name": f"pi-{index}", "self": False}
                         for index in range(49)]
             members[-1] |= {"name": markup, "state": "dead"}
-        body = f"event: status\ndata: {json.dumps(status)}\n\nevent: vitals\ndata: {json.dumps(vitals)}\n\n"
-        page.route("**/api/stream*", lambda route: route.fulfill(body=body, content_type="text/event-stream"))
-        page.reload()
+        status["conditions"] = [condition("node_gone", "risk", "nodes", f"{markup} is gone", details=markup)]
+        replace_stream(dashboard, status=status, vitals=vitals)
         expect(page.locator(".pi")).to_have_count(50)
-        expect(page.locator("#verdict")).to_have_text(f"{markup} doesn't answer.")
+        expect(page.locator("#verdict")).to_have_text(f"{markup} is gone.")
         assert page.locator(".pis").bounding_box()["height"] < 1200
         dashboard.button("Details").click()
         expect(page.get_by_role("meter", name="Share of the visitors")).to_have_count(49)

@@ -135,7 +135,7 @@ def test_the_read_only_role_sees_no_button_that_it_cannot_use(formed):
     with open_dashboard(lab, read_only=True) as dashboard:
         refused = []
         dashboard.page.on("response", lambda response: response.status == 403 and refused.append(response.url))
-        expect(dashboard.page.locator("#verdict")).to_have_text(f"{drained.name} is out of service.")
+        expect(dashboard.condition("drained")).to_contain_text(f"{drained.name} is out of service.")
         expect(dashboard.page.get_by_role("navigation", name="Main")).not_to_contain_text("Settings")
         for fragment in walk(dashboard, PAGES[:6]):
             expect(dashboard.main).not_to_contain_text("for the admin")

@@ -130,6 +130,10 @@ class Dashboard:
         scope = self.dialog if self.dialog.count() else self.page
         return scope.get_by_role("button", name=name, exact=True)
 
+    def condition(self, code: str) -> Locator:
+        """The conditions with this code that the page shows, with their buttons."""
+        return self.main.locator(f'[data-code="{code}"]:visible')
+
     def violations(self) -> list[str]:
         """What axe finds on the page as it is, and whether the page is wider than the window."""
         if not self.page.evaluate("'axe' in window"):

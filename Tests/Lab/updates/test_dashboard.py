@@ -98,7 +98,7 @@ def test_the_daily_look_is_set_up_and_its_offer_is_installed(single):
             dashboard.button("Save").click()
             expect(dashboard.button("Install it")).to_be_visible()
             dashboard.go("overview")
-            wait_for(dashboard, "Version 2.0 is available.")
+            expect(dashboard.condition("update_available")).to_contain_text("Version 2.0", timeout=1500 * ONE_NODE)
             dashboard.page.get_by_role("link", name="Show the update").click()
             dashboard.button("Install it").click()
             wait_for(dashboard, "The update to 2.0 waits for you.")

@@ -1,11 +1,12 @@
 // Backups: how they are, the recovery key, a download and the nightly one; and the tab that restores.
 import { advice } from "../advice.js";
 import { api } from "../api.js";
+import { isReported } from "../conditions/state.js";
 import { href } from "../router.js";
 import { subscribe } from "../stream.js";
 import { button, card, format, h, keep, loadingState, pageHeader, row, tabs, toast, update, verdict } from "../ui/index.js";
 import { downloadCard } from "./backups/download.js";
-import { keyCard, saveKeyFix } from "./backups/key.js";
+import { keyCard } from "./backups/key.js";
 import { backupList, placeEditor } from "./backups/places.js";
 import { restoreView } from "./backups/restore.js";
 import { message } from "./deploy/parts.js";
@@ -21,9 +22,6 @@ import { message } from "./deploy/parts.js";
  * @property {number} attempts
  */
 
-/** From this age on, the daemon warns. */
-const maxAgeSeconds = 50 * 3600;
-
 async function backUpNow() {
   await api.post("/api/backups");
   toast("The backup has started.");
@@ -37,18 +35,18 @@ function summary(nightly) {
   const { state, destination, node, last_good: last, age_seconds: age, problem } = nightly;
   const good = last && (age === undefined ? "There is a good backup, of unknown age." : `The last good backup was made ${format.ago(age)}.`);
   const facts = last && `${format.bytes(last.bytes)}, made by ${last.node}, and read back from ${last.destination}. ${last.note ?? ""}`.trim();
-  const isWell = state === "ok" && !last?.warning && (age ?? 0) <= maxAgeSeconds;
+  const hasCondition = isReported("backup");
   /** @type {Record<Nightly["state"], [import("../ui/layout.js").Tone, string | undefined, string | undefined]>} */
   const texts = {
-    waiting_for_key: ["warn", "Save your recovery key first.", "Without it, nobody can open a backup. The nightly one starts when you have it."],
+    waiting_for_key: ["accent", "The nightly backup waits.", "It starts when you have saved the recovery key."],
     waiting: ["accent", "The first backup is about to start.", `It goes to ${destination}.`],
     running: ["accent", `${node} is making a backup.`, `It goes to ${destination}, and is then read back.`],
-    ok: [isWell ? "good" : "warn", good, facts],
+    ok: [hasCondition || last?.warning ? "warn" : "good", good, facts],
     failed: ["bad", "The last backup has failed.", good ?? "There is no good one yet."],
   };
   const [tone, title, text] = texts[state];
-  const action = state === "waiting_for_key" ? button(saveKeyFix.text, { ...saveKeyFix.options, kind: "primary" }) : button("Back up now", { icon: "play", disabled: state === "running", onclick: backUpNow });
-  return verdict({ tone, icon: tone === "accent" ? "clock" : undefined, title, text, detail: problem && advice(problem), actions: row(action) }, message("warn", last?.warning), message("neutral", last?.note));
+  const action = state !== "waiting_for_key" && button("Back up now", { icon: "play", disabled: state === "running", onclick: backUpNow });
+  return verdict({ tone, icon: tone === "accent" ? "clock" : undefined, title, text, detail: !hasCondition && problem && advice(problem), actions: row(action) }, !hasCondition && message("warn", last?.warning), message("neutral", last?.note));
 }
 
 /** @param {AbortSignal} signal */

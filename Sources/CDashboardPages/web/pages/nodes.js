@@ -1,7 +1,7 @@
 // The page Nodes: the members with their actions, and the Pis that ask to join.
 import { session } from "../session.js";
 import { subscribe } from "../stream.js";
-import { badge, button, card, format, h, icon, loadingState, pageHeader, row, update } from "../ui/index.js";
+import { badge, button, card, format, h, loadingState, pageHeader, row, update } from "../ui/index.js";
 import { drain, forget, identify, power, resume } from "./nodes/actions.js";
 import { addPi, joinRequests } from "./nodes/joining.js";
 import { hostOf, isRunning, isServing } from "./nodes/members.js";
@@ -9,7 +9,7 @@ import { blink, board } from "./overview/lights.js";
 
 /** @typedef {import("../types.js").Member} Member */
 /** @typedef {import("../types.js").Status} Status */
-/** @typedef {{version?: string, uptime_seconds?: number, problems: {text: string}[], lights?: import("./overview/lights.js").Lights}} Vitals */
+/** @typedef {{version?: string, uptime_seconds?: number, lights?: import("./overview/lights.js").Lights}} Vitals */
 
 const nameOrder = new Intl.Collator("en", { numeric: true });
 
@@ -62,7 +62,6 @@ function nodeRow(member, status, vitals) {
       { class: "grow" },
       row(h("h3", null, label), badge(state, tone), isRunning(member) && held.length > 0 && badge("Leader", "accent", "crown")),
       h("p", { class: "quiet small" }, [hostOf(member), ...details].filter(Boolean).join(" · ")),
-      isRunning(member) && vitals?.problems.map((problem) => h("p", { class: "small toned warn" }, icon("warning"), " ", problem.text)),
     ),
     session.isAdmin && h("div", { class: "row", key: "actions" }, actions(member, label)),
   );

@@ -1,6 +1,7 @@
 // Updates of the cards' system: how far each Pi is, the box that takes a bundle, blocked versions and the settings.
 import { advice } from "../advice.js";
 import { api } from "../api.js";
+import { isReported } from "../conditions/state.js";
 import { session } from "../session.js";
 import { latest, subscribe } from "../stream.js";
 import { announce, badge, button, card, confirmDialog, emptyState, field, format, h, keep, loadingState, meter, pageHeader, table, update, verdict } from "../ui/index.js";
@@ -61,9 +62,9 @@ function summary(status) {
   const [tone, text] = looks[state] ?? ["accent", "Don't unplug the Pis. You can close this page."];
   const buttons = session.isAdmin && h("div", { class: "row", key: state }, actions(status));
   return verdict(
-    { tone, icon: tone === "accent" ? "download" : undefined, title: titleOf(status), text: [status.message && [advice(status.message), " "], text], actions: buttons },
+    { tone, icon: tone === "accent" ? "download" : undefined, title: titleOf(status), text: [!isReported("update") && status.message && [advice(status.message), " "], text], actions: buttons },
     download?.total ? meter(download.bytes / download.total, { label: "Download", progress: true }) : null,
-    message("warn", status.feed_problem),
+    !isReported("update_feed") && message("warn", status.feed_problem),
   );
 }
 

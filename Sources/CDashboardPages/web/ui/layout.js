@@ -114,16 +114,16 @@ export const notice = (tone, ...children) =>
 
 /**
  * The card at the top of a page that says in one sentence how things are.
- * @param {{tone: Tone, icon?: IconName, title: Child, isLong?: boolean, text: Child, detail?: Child, actions?: Child}} options
+ * @param {{tone: Tone, icon?: IconName, title: Child, isLong?: boolean, text: Child, detail?: Child, actions?: Child, code?: string}} options `code` is that of its condition
  * @param {...Child} children
  */
-export const verdict = ({ tone, icon: name = tone === "good" ? "check" : toneIcons[tone], title, isLong, text, detail, actions }, ...children) =>
+export const verdict = ({ tone, icon: name = tone === "good" ? "check" : toneIcons[tone], title, isLong, text, detail, actions, code }, ...children) =>
   h(
     "section",
     { class: ["card summary", tone], key: "verdict" },
     h(
       "div",
-      { class: "verdict" },
+      { class: "verdict", "data-code": code },
       h("span", { class: "tile large" }, icon(name)),
       h("div", { class: "grow" }, h("h2", { class: isLong && "long", id: "verdict" }, title), h("p", null, text), detail && h("p", { class: "quiet small" }, detail)),
       actions,

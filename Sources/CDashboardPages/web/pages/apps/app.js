@@ -37,7 +37,6 @@ function notices(app) {
       ? notice("bad", `${nameOf(app, id)} can't start, because another program listens on port ${app.port} on ${names(foreign)}. Stop it, and publish again.`)
       : notice("bad", `${nameOf(app, id)} doesn't answer on ${names(copies)}.${kept} `, log);
   });
-  const unsettled = present.filter((copy) => copy.refused_settings);
   return [
     app.release &&
       present.some((copy) => isChanging(copy, app)) &&
@@ -47,8 +46,6 @@ function notices(app) {
         meter(done / present.length, { label: "Rolling update", progress: true }),
       ),
     refused,
-    unsettled.length > 0 && notice("warn", `The program doesn't answer with its new settings on ${names(unsettled)}, so it runs with the old ones. `, log),
-    app.missing && notice("warn", `The settings of ${format.list(app.missing)} don't have this app.`),
   ];
 }
 

@@ -11,7 +11,7 @@ const changes = new EventTarget();
  * Shows the key, and resolves to whether the owner has saved it. The cluster makes one if it has none.
  * @returns {Promise<boolean>}
  */
-async function showKey() {
+export async function showKey() {
   const { fingerprint, saved, key, file_text: text } = await api.post(path, undefined, { retry: true });
   const onclick = () => saveFile(new Blob([text], { type: "text/plain" }), `bramble-recovery-key-${fingerprint}.txt`);
   async function confirm() {
@@ -32,9 +32,6 @@ async function showKey() {
 
 /** Resolves to whether the key is saved, and asks the owner to save it if it isn't. */
 export const ensureSavedKey = async () => (await api.get(path)).saved || showKey();
-
-/** @type {import("../overview/problems.js").Fix} */
-export const saveKeyFix = { text: "Save the key", options: { onclick: showKey } };
 
 /** @param {string} fingerprint */
 async function replaceKey(fingerprint) {

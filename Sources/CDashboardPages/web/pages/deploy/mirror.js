@@ -1,6 +1,7 @@
 // The cards of the buckets that have a copy of a site.
 import { advice } from "../../advice.js";
 import { api } from "../../api.js";
+import { isReported } from "../../conditions/state.js";
 import { session } from "../../session.js";
 import { button, card, details, facts, format, h, meter, toast } from "../../ui/index.js";
 import { releasesOf } from "../../upload/progress.js";
@@ -41,7 +42,7 @@ function progressBar({ sent, total }) {
 }
 
 /** @param {Mirror} mirror @param {import("../../upload/progress.js").Release[]} releases */
-function mirrorCard({ name, bucket, state, release, content, progress, last_change: change, problem, warning, limitations }, releases) {
+function mirrorCard({ name, bucket, state, release, content, progress, last_change: change, problem, limitations }, releases) {
   const copied = release && releases.find((other) => !other.draft && other.release.startsWith(release));
   const actions = session.isAdmin && [
     button("Sync now", { small: true, icon: "refresh", label: `Sync now: ${name}`, onclick: () => sync(name) }),
@@ -50,8 +51,7 @@ function mirrorCard({ name, bucket, state, release, content, progress, last_chan
   ];
   return card(
     { key: `mirror ${name}`, class: "mirror", icon: "bucket", title: ["A copy in a bucket ", liveBadge(...states[state])], text: h("code", null, bucket), actions },
-    message(state === "failing" ? "bad" : "neutral", problem),
-    message("warn", warning),
+    !isReported("mirror", name) && message(state === "failing" ? "bad" : "neutral", problem),
     progress && progressBar(progress),
     release &&
       facts([

@@ -1,7 +1,7 @@
 // What the cards of sources and mirrors share.
 import { advice } from "../../advice.js";
 import { href } from "../../router.js";
-import { h, notice, row } from "../../ui/index.js";
+import { h, notice } from "../../ui/index.js";
 
 /** @typedef {{site?: string, app?: string}} Target the main site if it has neither */
 /** @typedef {Target & {name: string, problem?: string}} Entry */
@@ -27,6 +27,6 @@ export const liveBadge = (text, tone) => h("span", { class: ["badge", tone], rol
 
 /**
  * A message of the daemon, if there is one.
- * @param {Tone} tone @param {string | undefined} text @param {import("../../ui/dom.js").Child} [actions]
+ * @param {Tone} tone @param {string | undefined} text
  */
-export const message = (tone, text, actions) => text && notice(tone, h("p", null, advice(text)), actions && row(actions));
+export const message = (tone, text) => text && notice(tone, h("p", null, advice(text)));

@@ -1,5 +1,6 @@
 // The card of the repository or bucket that a site or an app follows.
 import { api } from "../../api.js";
+import { isReported } from "../../conditions/state.js";
 import { session } from "../../session.js";
 import { latest } from "../../stream.js";
 import { button, card, facts, format, h, notice, row, toast } from "../../ui/index.js";
@@ -94,12 +95,11 @@ function addressFor({ state, problem = "" }, verb) {
 function fixes(source) {
   const { name, problem } = source;
   const [key, host] = [addressFor(source, "key"), addressFor(source, "trust")];
-  const buttons = [
+  return [
     key && button("Deploy key", { small: true, icon: "key", onclick: () => void showKey(name, key) }),
     host && button("Trust the new host key", { small: true, onclick: () => trustHost(name, host) }),
     problem?.includes("source deploy --force") && button("Publish anyway", { small: true, onclick: () => deploy(name, true) }),
-  ].filter(Boolean);
-  return buttons.length > 0 && buttons;
+  ];
 }
 
 /** @param {Commit} commit */
@@ -134,7 +134,7 @@ export function sourceCard(status, target, previewActions) {
       title: [isBucket ? "Follows a bucket " : "Follows a repository ", liveBadge(...states[state])],
       text: [h("code", null, address), branch && [", branch ", h("code", null, branch)]],
     },
-    message("bad", problem, session.isAdmin && fixes(source)),
+    !isReported("source", name) && message("bad", problem),
     state === "replaced" && notice("warn", `Another release was made live. It stays until the next ${noun}, or until you deploy.`),
     facts([
       commit && commit.id !== published?.id && [state === "building" ? "Building" : `Latest ${noun}`, describe(commit)],
@@ -146,6 +146,7 @@ export function sourceCard(status, target, previewActions) {
         "div",
         { class: "row", key: "buttons" },
         button("Deploy now", { icon: "play", kind: "primary", small: true, onclick: () => deploy(name) }),
+        fixes(source),
         button("Build log", { icon: "terminal", small: true, onclick: () => void showLog(name) }),
         !isBucket && button("Webhook", { icon: "bolt", small: true, onclick: () => void showWebhook(name) }),
         isSSH(address) && !addressFor(source, "key") && button("Deploy key", { icon: "key", small: true, onclick: () => void showKey(name) }),

@@ -1,5 +1,6 @@
 // The guide to a Cloudflare tunnel.
 import { advice } from "../../advice.js";
+import { activeConditions, toneOf } from "../../conditions/state.js";
 import { latest, subscribe } from "../../stream.js";
 import { badge, button, copyable, emptyState, field, form, format, h, loadingState, row, update } from "../../ui/index.js";
 import { addTunnel } from "../settings/tunnels.js";
@@ -7,13 +8,13 @@ import { checkOutside, hostOf, link, steps, verdictResult } from "./steps.js";
 
 /** @typedef {import("../settings/tunnels.js").Tunnel} Tunnel */
 
-/** @param {Tunnel} tunnel @param {string[]} warnings @returns {import("./steps.js").Result} */
-function connectorResult({ name, connectors }, warnings) {
+/** @param {Tunnel} tunnel @returns {import("./steps.js").Result} */
+function connectorResult({ name, connectors }) {
   const expected = connectors.filter(({ state }) => state !== "stopped" && state !== "absent");
   const connected = expected.filter(({ state }) => state === "connected").length;
   if (connected > 0 && connected === expected.length) return { tone: "good", text: `The tunnel is connected on ${format.count(connected, "node")}.` };
-  const problems = warnings.filter((text) => text.includes(`he tunnel ${name} `));
-  if (problems.length > 0) return { tone: "bad", text: problems.map((text) => h("p", null, advice(text))) };
+  const condition = activeConditions().find(({ code, page, subject }) => code === "offline" || (page === "tunnels" && subject === name));
+  if (condition) return { tone: toneOf(condition), text: h("p", { "data-code": condition.code }, `${condition.title}. `, advice(condition.details)) };
   return { tone: "accent", text: `${connected} of ${expected.length} are connected so far.` };
 }
 
@@ -30,8 +31,8 @@ export function show({ root, signal }) {
   }
 
   function render() {
-    /** @type {{tunnels?: Tunnel[], warnings: string[]}} */
-    const { tunnels = [], warnings } = latest("status");
+    /** @type {{tunnels?: Tunnel[]}} */
+    const { tunnels = [] } = latest("status");
     const tunnel = tunnels.find(({ kind }) => kind === "cloudflare");
     const connectors = tunnel?.connectors.map(({ name, state }) => (state === "connected" ? badge(`${name} is connected`, "good", "check") : badge(`${name} isn't connected`)));
     update(
@@ -49,7 +50,7 @@ export function show({ root, signal }) {
           {
             title: "Watch the nodes connect",
             body: [h("p", null, "Each node opens its own connection, so the tunnel survives the loss of any of them."), connectors && row(connectors)],
-            result: tunnel && connectorResult(tunnel, warnings),
+            result: tunnel && connectorResult(tunnel),
           },
           {
             title: "Give the tunnel a name",

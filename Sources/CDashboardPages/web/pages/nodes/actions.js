@@ -2,11 +2,12 @@
 import { api } from "../../api.js";
 import { latest } from "../../stream.js";
 import { confirmDialog, h, notice, stack, toast } from "../../ui/index.js";
-import { hostOf, isServing } from "./members.js";
+import { dashboardOf, hostOf, isServing } from "./members.js";
 
 /** @typedef {import("../../types.js").Member} Member */
+/** @typedef {{id: string, name: string, state?: string}} KnownNode */
 
-/** @param {Member} member @param {string} [action] */
+/** @param {KnownNode} member @param {string} [action] */
 const path = (member, action) => `/api/nodes/${member.id}${action ? `/${action}` : ""}`;
 
 /** @param {Member} member */
@@ -22,17 +23,17 @@ function isLastServing(member) {
  */
 const servesThisPage = (member) => [hostOf(member), member.name, `${member.name}.local`].includes(location.hostname);
 
-/** @param {Member} member */
+/** @param {KnownNode} member */
 export async function identify(member) {
   const { message } = await api.post(path(member, "identify"), undefined, { retry: true });
-  toast(`${message}.`, message.includes("can't blink") ? "warn" : "good");
+  toast(`${message}.`, "accent");
 }
 
 /** @param {Member} member */
 export async function drain(member) {
   const action = () => api.post(path(member, "drain"), undefined, { retry: true });
   if (isLastServing(member)) {
-    const own = `${location.protocol}//${hostOf(member)}:${location.port}/#/nodes`;
+    const own = `${dashboardOf(member)}#/nodes`;
     const text = stack(
       notice("bad", `${member.name} is the last node that serves your site. Visitors can't reach it until you choose Resume.`),
       !servesThisPage(member) &&
@@ -43,7 +44,7 @@ export async function drain(member) {
   toast(`${member.name} is going out of service. It stays out until you choose Resume, even after a restart.`);
 }
 
-/** @param {Member} member */
+/** @param {KnownNode} member */
 export async function resume(member) {
   await api.post(path(member, "resume"), undefined, { retry: true });
   toast(member.state === "alive" ? `${member.name} is going back into service.` : `${member.name} will be in service when it's back.`);
@@ -73,7 +74,7 @@ export async function power(member, kind) {
   }
 }
 
-/** @param {Member} member */
+/** @param {KnownNode} member */
 export async function forget(member) {
   const text = stack(
     h("p", null, "The other nodes stop warning you that it's missing. If it ever comes back, it's a member again."),

@@ -1,18 +1,24 @@
 // Letting new Pis in: one by its fingerprint, or all that are plugged in during three minutes.
 import { api } from "../../api.js";
 import { subscribe } from "../../stream.js";
-import { button, card, details, dialog, format, formDialog, h, icon, notice, row, toast, update } from "../../ui/index.js";
+import { button, card, details, dialog, format, formDialog, h, icon, notice, row, toast, toastError, update } from "../../ui/index.js";
 import { mergeHelp } from "./merge.js";
 
 /** @typedef {import("../../types.js").Status} Status */
 /** @typedef {{name: string, address: string, fingerprint: string, has_private_pages?: boolean}} JoinRequest */
 
 /** @param {JoinRequest} request */
-async function admit({ name, address, fingerprint, has_private_pages: hasPrivatePages }) {
+async function admit({ name, fingerprint }) {
+  await api.post("/api/pairing/admit", { fingerprint });
+  toast(`${name} gets the key and joins in a moment.`);
+}
+
+/** @param {JoinRequest} request */
+function confirmAdmission(request) {
+  const { name, address, fingerprint, has_private_pages: hasPrivatePages } = request;
   const page = `http://${address.includes(":") ? `[${address}]` : address}/`;
-  const onsubmit = () => api.post("/api/pairing/admit", { fingerprint });
-  const isAdmitted = await formDialog(
-    { title: `Admit ${name}?`, submit: "It's mine: admit it", onsubmit },
+  return formDialog(
+    { title: `Admit ${name}?`, submit: "It's mine: admit it", onsubmit: () => admit(request) },
     h(
       "p",
       { class: "quiet" },
@@ -24,7 +30,18 @@ async function admit({ name, address, fingerprint, has_private_pages: hasPrivate
     h("p", { class: "quiet" }, "It gets the cluster's key, your sites, and all settings and passwords."),
     hasPrivatePages && notice("warn", "It has private pages and brings its site along. They become public, unless the same paths are private here."),
   );
-  if (isAdmitted) toast(`${name} gets the key and joins in a moment.`);
+}
+
+/**
+ * Admits the Pis with these fingerprints. It asks first only for one whose private pages may become public.
+ * @param {string[]} fingerprints @param {Status} status
+ */
+export async function admitAll(fingerprints, { pairing }) {
+  /** @type {JoinRequest[]} */
+  const requests = pairing?.asking ?? [];
+  for (const request of requests.filter(({ fingerprint }) => fingerprints.includes(fingerprint))) {
+    await (request.has_private_pages ? confirmAdmission(request) : admit(request).catch(toastError));
+  }
 }
 
 /**
@@ -46,10 +63,9 @@ export function joinRequests({ pairing }) {
         h("h3", null, request.name),
         h("p", { class: "quiet small" }, request.address, " · ", h("code", { class: "nowrap" }, request.fingerprint)),
       ),
-      row(button("Admit", { kind: "primary", icon: "check", small: true, label: `Admit ${request.name}`, onclick: () => admit(request) })),
+      row(button("Admit", { kind: "primary", icon: "check", small: true, label: `Admit ${request.name}`, onclick: () => confirmAdmission(request) })),
     );
   const close = button("Stop now", { small: true, onclick: () => api.post("/api/pairing/close", undefined, { retry: true }) });
-  const title = requests.length === 1 ? "A Pi asks to join" : `${requests.length} Pis ask to join`;
   return [
     pairing?.standing === "open" &&
       h(
@@ -57,7 +73,7 @@ export function joinRequests({ pairing }) {
         { key: "pairing" },
         notice("accent", `Every new Pi on your network can join for another ${format.duration(pairing.closes_in_seconds ?? 0)}.`, row(close)),
       ),
-    requests.length > 0 && card({ title, key: "asking" }, h("ul", { class: "plain-list" }, requests.map(item))),
+    requests.length > 0 && card({ title: "New Pis", key: "asking" }, h("ul", { class: "plain-list" }, requests.map(item))),
   ];
 }
 

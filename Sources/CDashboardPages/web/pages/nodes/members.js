@@ -16,3 +16,9 @@ export const isServing = (member) => member.state === "alive" && member.serving 
  * @param {Member} member
  */
 export const hostOf = (member) => member.address.replace(/:\d+$/, "");
+
+/**
+ * The URL of the dashboard at the member's own address.
+ * @param {Member} member
+ */
+export const dashboardOf = (member) => `${location.protocol}//${hostOf(member)}:${location.port}/`;

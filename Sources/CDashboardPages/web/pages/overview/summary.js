@@ -1,70 +1,70 @@
-// The sentence at the top: all is well, or what is wrong, what still works, and a button that fixes it.
-import { advice } from "../../advice.js";
+// The top of the Overview: the worst condition or "All is well", the other conditions, and the addresses.
+import { fixButton } from "../../conditions/fix.js";
+import { conditionList, explanation } from "../../conditions/list.js";
+import { activeConditions, toneOf } from "../../conditions/state.js";
 import { session } from "../../session.js";
 import { siteURL } from "../../site-url.js";
 import { subscribe } from "../../stream.js";
-import { announce, button, details, format, h, icon, loadingState, toneIcons, update, verdict } from "../../ui/index.js";
-import { findProblems, fixButton, isServing } from "./problems.js";
+import { announce, button, details, format, h, loadingState, row, update, verdict } from "../../ui/index.js";
+import { isServing } from "../nodes/members.js";
+import { addressCard } from "./addresses.js";
 
 /** @typedef {import("../../types.js").Status} Status */
 
-/** @param {Status} status */
-function whatWorks(status) {
-  const members = status.cluster.members.filter((member) => member.state !== "left");
+/** The most characters that fit a phone in the verdict's large font. */
+const maxShortTitle = 22;
+
+/** @param {Status} status @param {boolean} isOutage */
+function whatWorks(status, isOutage) {
+  const { members } = status.cluster;
   const serving = members.filter(isServing);
   const held = status.floating.find((floating) => floating.holder_id || floating.holder_address);
-  if (serving.length === 0) return { isUp: false, text: "No Pi serves your site now." };
-  if (!held && status.floating.length > 0) {
-    return { isUp: false, text: "No Pi has the floating address now. Your site still answers at the Pis' own addresses." };
-  }
+  if (serving.length === 0) return "No Pi is in service.";
+  if (!held && status.floating.length > 0) return "Your site answers at the Pis' own addresses.";
+  if (isOutage) return `Visitors are affected. ${format.count(serving.length, "Pi is", "Pis are")} in service.`;
   const place = held ? ` at ${held.address}` : "";
-  if (serving.length === 1) return { isUp: true, text: `Your site is up${place}. ${serving[0].name} serves it alone, so no other Pi could take over.` };
+  if (serving.length === 1) return `Your site is up${place}. ${serving[0].name} serves it alone, so no other Pi could take over.`;
   const who = serving.length < members.length ? `${serving.length} of ${members.length}` : serving.length === 2 ? "both" : `all ${serving.length}`;
-  return { isUp: true, text: `Your site is up${place}, on ${who} Pis.` };
+  return `Your site is up${place}, on ${who} Pis.`;
 }
 
-/** @param {import("./problems.js").Problem} problem */
-const otherProblem = ({ title, text, tone, fix }) =>
-  h(
-    "li",
-    { class: tone, key: title },
-    icon(toneIcons[tone]),
-    h("p", { class: "grow" }, h("strong", null, advice(title)), " ", advice(text)),
-    session.isAdmin && fixButton(fix, { small: true }),
-  );
+/** For a takeover by a node whose status has no conditions. Its own pages can judge that status. */
+const olderNode = () =>
+  verdict({ tone: "neutral", title: "Reload this page.", text: "A Pi with an older version answers now.", actions: row(button("Reload", { onclick: () => location.reload() })) });
 
 /** @param {AbortSignal} signal */
 export function summary(signal) {
-  const root = h("div");
-  /** @type {{status?: Status, nodes: import("./pis.js").Vitals[], title?: string}} */
-  const state = { nodes: [] };
+  const root = h("div", { class: "stack" });
+  let previous = "";
 
-  function render() {
-    const { status, nodes } = state;
-    if (!status) return update(root, loadingState());
-    const [first, ...others] = findProblems(status, nodes);
-    const works = whatWorks(status);
-    const tone = works.isUp ? (first ? first.tone : "good") : "bad";
-    const title = first?.title ?? (works.isUp ? "All is well." : "Visitors can't reach your site.");
-    if (state.title && state.title !== title) announce(`${title} ${works.text}`);
-    state.title = title;
+  /** @param {Status} status */
+  function render(status) {
+    if (!status.conditions) return update(root, olderNode());
+    const [first, ...others] = activeConditions().filter(({ severity }) => severity !== "advice");
+    const advice = activeConditions().filter(({ severity }) => severity === "advice");
+    const dismissed = status.conditions.filter((condition) => condition.dismissed);
+    const [title, text] = [`${first?.title ?? "All is well"}.`, whatWorks(status, first?.severity === "outage")];
+    if (previous && previous !== title) announce(`${title} ${text}`);
+    previous = title;
     const isNew = session.isAdmin && status.site.number === undefined;
-    const actions = first
-      ? session.isAdmin && fixButton(first.fix, { kind: "primary" })
+    const buttons = first
+      ? session.isAdmin && fixButton(first, status, { kind: "primary" })
       : [button("Open your site", { href: siteURL(status), icon: "external" }), isNew && button("Publish your own", { href: "#/start", kind: "primary" })];
-    /** @param {typeof others} problems */
-    const list = (problems) => h("ul", { class: "plain-list problems" }, problems.map(otherProblem));
+    const actions = h("div", { class: "row", key: title }, buttons);
+    const isFolded = others.length > 2;
     update(
       root,
       verdict(
-        { tone, title: advice(title), isLong: title.length > 60, text: works.text, detail: first?.text && advice(first.text), actions: h("div", { class: "row", key: title }, actions) },
-        others.length > 2 ? details(format.count(others.length, "more problem"), list(others)) : others.length > 0 && list(others),
+        { tone: first ? toneOf(first) : "good", code: first?.code, title, isLong: title.length > maxShortTitle, text, detail: first && explanation(first), actions },
+        isFolded && details(format.count(others.length, "more problem"), conditionList(others, status)),
+        conditionList(isFolded ? advice : [...others, ...advice], status),
+        dismissed.length > 0 && h("div", { key: "dismissed" }, details("Dismissed advice", conditionList(dismissed, status))),
       ),
+      addressCard(status.addresses),
     );
   }
 
-  render();
-  subscribe("status", (status) => [Object.assign(state, { status }), render()], signal);
-  subscribe("vitals", ({ nodes }) => [Object.assign(state, { nodes }), render()], signal);
+  update(root, loadingState());
+  subscribe("status", render, signal);
   return root;
 }

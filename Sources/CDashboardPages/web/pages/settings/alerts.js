@@ -1,8 +1,7 @@
 // The services that get alerts, and the heartbeat.
-import { advice } from "../../advice.js";
 import { api } from "../../api.js";
 import { subscribe } from "../../stream.js";
-import { badge, button, card, details, emptyState, h, notice, row, toast, update } from "../../ui/index.js";
+import { badge, button, card, details, emptyState, row, toast, update } from "../../ui/index.js";
 import { serviceNames } from "./control.js";
 import { editEntry, entryItems } from "./entries.js";
 import { select, settingsEditor } from "./form.js";
@@ -26,9 +25,6 @@ async function sendTest(name) {
 const testButton = (target) =>
   target && !target.elsewhere && button("Send a test", { small: true, icon: "bell", label: `Send a test to ${target.name}`, onclick: () => sendTest(target.name) });
 
-/** @param {Target | undefined} target */
-const failure = (target) => target?.problem && notice("bad", h("strong", null, `Nothing arrives at ${target.name}. `), advice(target.problem), " Bramble keeps trying.");
-
 /** @param {import("../../router.js").Page} page */
 export function show({ root, signal }) {
   /** @type {Target[]} */
@@ -36,18 +32,17 @@ export function show({ root, signal }) {
   /** @param {string} name */
   const find = (name) => targets.find((target) => target.name === name);
 
-  const list = settingsView(signal, (table) => [
-    targets.filter((target) => target.name !== "heartbeat").map(failure),
+  const list = settingsView(signal, (table) =>
     entryItems(table, {
       ...entry,
       summary: ({ kind = "json" }, name) => row(serviceNames[kind] ?? kind, find(name)?.elsewhere && badge("Used by another home")),
       actions: (name) => testButton(find(name)),
       empty: emptyState({ icon: "bell", title: "Nobody is told yet", text: "The easiest is ntfy: subscribe to a topic in its app, and add the topic's URL here." }),
     }),
-  ]);
+  );
   const heartbeat = settingsEditor({
     signal,
-    layout: (table, controls) => [failure(find("heartbeat")), controls(select(table, ["alerts.heartbeat"])), details("Timing", controls(select(table, ["alerts.heartbeat_interval", "alerts.delay"])))],
+    layout: (table, controls) => [controls(select(table, ["alerts.heartbeat"])), details("Timing", controls(select(table, ["alerts.heartbeat_interval", "alerts.delay"])))],
   });
 
   function render() {
@@ -64,7 +59,7 @@ export function show({ root, signal }) {
     ({ alerts = [] }) => {
       if (JSON.stringify(alerts) === JSON.stringify(targets)) return;
       targets = alerts;
-      for (const draw of [list.render, heartbeat.render, render]) draw();
+      for (const draw of [list.render, render]) draw();
     },
     signal,
   );

@@ -1,6 +1,7 @@
 // The certificate for HTTPS: the cluster's own, one from an issuer, or the owner's.
 import { advice } from "../../advice.js";
 import { APIError, api, download, every } from "../../api.js";
+import { isReported } from "../../conditions/state.js";
 import { badge, button, card, confirmDialog, details, emptyState, facts, field, format, formDialog, h, load, notice, row, update } from "../../ui/index.js";
 import { select, settingsEditor } from "./form.js";
 import { reportSaved } from "./save.js";
@@ -65,7 +66,8 @@ function view(report, reload) {
       expires && ["Expires", format.date(expires)],
       next_attempt && ["Next attempt", format.dateTime(next_attempt)],
     ]),
-    last_error && notice("bad", advice(format.sentence(last_error)), report.failed_names.map(({ name, error }) => h("p", null, `${name}: ${error}`))),
+    last_error && !isReported("certificate") && notice("bad", advice(format.sentence(last_error))),
+    last_error && report.failed_names.map(({ name, error }) => h("p", { class: "quiet small" }, `${name}: ${error}`)),
     row(
       (source === "acme" || next_attempt || last_error) && action("Renew now", renew, "refresh"),
       action("Use your own", upload, "upload"),

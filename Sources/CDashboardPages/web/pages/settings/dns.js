@@ -2,11 +2,11 @@
 import { advice } from "../../advice.js";
 import { api } from "../../api.js";
 import { subscribe } from "../../stream.js";
-import { button, card, confirmDialog, details, emptyState, format, h, loadingState, notice, row, table, toast, update } from "../../ui/index.js";
+import { button, card, confirmDialog, details, emptyState, format, h, loadingState, row, table, toast, update } from "../../ui/index.js";
 import { select, settingsEditor } from "./form.js";
 
 /** @typedef {{name: string, home?: string, addresses: string[], why: string, route53?: string[], problem?: string}} Name */
-/** @typedef {{provider: string, names: Name[], homes: unknown[], warnings: string[]}} Report */
+/** @typedef {{provider: string, names: Name[], homes: unknown[]}} Report */
 
 /**
  * What each provider needs besides its secret.
@@ -32,7 +32,6 @@ function route53Button(isOn) {
 function view(report) {
   if (!report) return emptyState({ icon: "globe", title: "No DNS provider", text: "Choose yours below, and your names follow your public address." });
   return [
-    report.warnings.map((warning) => notice("warn", advice(warning))),
     table({
       label: "Names",
       rows: report.names,

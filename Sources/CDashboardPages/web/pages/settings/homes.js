@@ -1,6 +1,7 @@
 // Linked homes: clusters in other places that serve the same sites.
 import { advice } from "../../advice.js";
 import { api, every } from "../../api.js";
+import { isReported } from "../../conditions/state.js";
 import { badge, button, card, confirmDialog, copyable, details, dialog, emptyState, field, format, formDialog, h, load, notice, row, toast, update } from "../../ui/index.js";
 import { lines } from "./control.js";
 
@@ -110,7 +111,7 @@ function item(home, isLinked, reload) {
         isLinked && !home.removed && removeButton(name, is_self ? "Leave" : "Remove", "That home keeps what it has, and serves on alone. To come back, it needs a new invitation.", reload),
       ),
     ),
-    home.problem && notice("warn", advice(home.problem)),
+    home.problem && !isReported("home_gone", name) && notice("warn", advice(home.problem)),
   );
 }
 

@@ -1,10 +1,9 @@
 // One site: what is live, the box that publishes, its drafts and its releases.
-import { advice } from "../../advice.js";
 import { api } from "../../api.js";
 import { href, navigate } from "../../router.js";
 import { session } from "../../session.js";
 import { latest, subscribe } from "../../stream.js";
-import { button, card, confirmDialog, emptyState, facts, format, h, keep, notice, toast, update } from "../../ui/index.js";
+import { button, card, confirmDialog, emptyState, facts, format, h, keep, toast, update } from "../../ui/index.js";
 import { liveURL, nodeChips, previewURL, releasesOf } from "../../upload/progress.js";
 import { publisher } from "../../upload.js";
 import { mirrorCards } from "../deploy/mirror.js";
@@ -98,10 +97,8 @@ export function siteView(site, signal) {
     const branchButtons = ({ branch, release }) => drafts.filter((draft) => draft.release === release).map((draft) => previewButton(draft, branch));
 
     const isMirrorFailing = status.mirrors?.some((/** @type {import("../deploy/mirror.js").Mirror} */ mirror) => mirror.site === site && (mirror.state === "failing" || mirror.warning));
-    const problems = site ? [] : [status.site.problem, ...(status.site.differences ?? [])].filter(Boolean);
     update(
       element,
-      problems.length > 0 && h("div", { key: "problems" }, notice("warn", problems.map((text) => h("p", null, advice(format.sentence(text)))))),
       h("div", { class: "pair", key: "top" }, liveCard(site, live, status.site), upload),
       sourceCard(status, { site }, branchButtons),
       isMirrorFailing && mirrorCards(status, site),

@@ -41,12 +41,6 @@ export const phases = {
  */
 export const isActive = ({ state }) => !["idle", "done", "failed", "cancelled"].includes(state);
 
-/**
- * The nodes that may be out of service or silent because of the update.
- * @param {Update} [status]
- */
-export const busyNodes = (status) => status?.nodes.filter(({ phase }) => phase !== "fetching" && (phases[phase] ?? phases.unknown)[1] === "accent") ?? [];
-
 /** @param {Update} status */
 export function titleOf({ state, version, rollback }) {
   if (state === "idle") return "No update is running.";

@@ -1,0 +1,53 @@
+// The button for a condition's fix. The actions are those of Fix.swift.
+import { places } from "../advice-rules.js";
+import { api } from "../api.js";
+import { showKey } from "../pages/backups/key.js";
+import { drain, forget, identify, resume } from "../pages/nodes/actions.js";
+import { admitAll } from "../pages/nodes/joining.js";
+import { dashboardOf } from "../pages/nodes/members.js";
+import { button, confirmDialog, toast } from "../ui/index.js";
+import { fragmentOf } from "./state.js";
+
+const confirmSettings = () =>
+  confirmDialog({
+    title: "Go on without these settings?",
+    text: "Private pages that are missing become public, and a missing address stops working. If that is a mistake, put them back instead.",
+    confirm: "Go on without them",
+    danger: true,
+    action: async () => toast((await api.post("/api/settings/confirm")).notes?.join(" ") || "Confirmed."),
+  });
+
+/**
+ * @param {import("../types.js").Condition} condition @param {import("../types.js").Status} status
+ * @param {import("../ui/button.js").ButtonOptions} style @param {string} [current] the fragment that is shown, which needs no link
+ */
+export function fixButton(condition, status, style, current) {
+  const { action, targets, label } = condition.fix;
+  const member = status.cluster.members.find(({ id }) => id === targets[0]);
+  // A node that hasn't been seen since the start may not be among the members.
+  const node = member ?? { id: targets[0], name: condition.name };
+  /** @param {() => unknown} onclick */
+  const run = (onclick) => button(label, { ...style, onclick });
+  switch (action) {
+    case "logs":
+      return button(label, { ...style, href: places.logs[0] });
+    case "admit":
+      return run(() => admitAll(targets, status));
+    case "forget":
+      return run(() => forget(node));
+    case "resume":
+      return run(() => resume(node));
+    case "identify":
+      return run(() => identify(node));
+    case "drain":
+      return member && !member.draining && run(() => drain(member));
+    case "save_key":
+      return run(showKey);
+    case "confirm_settings":
+      return node.id === status.node.id ? run(confirmSettings) : member && button(`${label} on ${member.name}`, { ...style, href: dashboardOf(member) });
+    default: {
+      const href = fragmentOf(condition, status);
+      return !current?.startsWith(href) && button(label, { ...style, href });
+    }
+  }
+}
