@@ -58,21 +58,23 @@ function showStatus(status) {
   const addresses = (status.floating ?? []).map(floating => floating.address).join(", ");
   byID("summary").textContent =
     `${alive} of ${members.length} nodes alive` + (addresses ? `. Floating address: ${addresses}` : "");
-  showWarnings(status.warnings ?? [], status.pairing ?? {});
+  showWarnings(status.conditions ?? [], status.pairing ?? {});
   const holders = new Set((status.floating ?? []).map(floating => floating.holder_id));
   byID("members").replaceChildren(...members.map(member => row(member, holders.has(member.id))));
 }
 
-function showWarnings(warnings, { fingerprint, cluster_dashboard: dashboard }) {
-  const list = byID("warnings"), others = warnings.filter(text => !text.includes(`admit ${fingerprint}`));
-  const notice = dashboard || others.length < warnings.length ? admissionNotice(fingerprint, dashboard) : null;
+function showWarnings(conditions, { fingerprint, cluster_dashboard: dashboard }) {
+  const list = byID("warnings"), problems = conditions.filter(({ severity }) => severity !== "advice");
+  const isWaiting = dashboard || conditions.some(({ code }) => code === "awaiting_admission");
+  const notice = isWaiting ? admissionNotice(fingerprint, dashboard) : null;
   // An unchanged notice stays, or its link would lose clicks and the focus.
   for (const item of [...list.children]) if (!item.isEqualNode(notice)) item.remove();
   if (notice && !list.firstElementChild) list.append(notice);
-  list.append(...others.map(text => Object.assign(document.createElement("li"), { textContent: text })));
+  list.append(...problems.map(({ title, details }) =>
+    Object.assign(document.createElement("li"), { textContent: `${title}. ${details}` })));
 }
 
-// Replaces the warning of a node that waits to be admitted.
+// The notice of a node that waits to be admitted.
 function admissionNotice(fingerprint, dashboard) {
   const link = Object.assign(document.createElement("a"), { textContent: "open Nodes in its dashboard" });
   if (dashboard) link.href = `${dashboard}#/nodes`;
