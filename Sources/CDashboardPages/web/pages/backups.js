@@ -42,7 +42,7 @@ function summary(nightly) {
     waiting: ["accent", "The first backup is about to start.", `It goes to ${destination}.`],
     running: ["accent", `${node} is making a backup.`, `It goes to ${destination}, and is then read back.`],
     ok: [hasCondition || last?.warning ? "warn" : "good", good, facts],
-    failed: ["bad", "The last backup has failed.", good ?? "There is no good one yet."],
+    failed: ["warn", good ?? "There is no good backup yet.", facts],
   };
   const [tone, title, text] = texts[state];
   const action = state !== "waiting_for_key" && button("Back up now", { icon: "play", disabled: state === "running", onclick: backUpNow });

@@ -55,7 +55,7 @@ function summary(status) {
     idle: [offer ? "accent" : "good", offer],
     done: [offer ? "accent" : "good", offer],
     cancelled: ["neutral", offer],
-    failed: ["bad", offer],
+    failed: ["warn", offer],
     downloading: ["accent", download && [download.bytes, download.total ?? []].flat().map(format.bytes).join(" of ")],
     asking: ["warn", undefined],
   };
