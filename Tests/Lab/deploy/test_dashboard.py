@@ -159,7 +159,7 @@ def test_an_app_follows_a_repository_with_a_deploy_key(single, node):
         submit(dashboard, "Close")
         code.push({"notes": "even more"}, "Wave to the guests")
         dashboard.button("Deploy now").click()
-        expect(card).to_contain_text("Bramble may not read it")
+        expect(dashboard.condition("source")).to_contain_text("Bramble may not read it")
         code.add_deploy_key(new_key)
         dashboard.button("Deploy now").click()
         expect(card).to_contain_text(re.compile(r"Published\w+ Wave to the guests"))

@@ -17,6 +17,7 @@ import { pathOf, showKey, showLog, showWebhook, trustHost } from "./source-dialo
 /**
  * @typedef {import("./parts.js").Entry & {
  *   address: string, branch?: string, state: State, commit?: Commit, published?: Commit, webhook?: string, previews?: Preview[],
+ *   remedy?: {action: "key" | "trust" | "force", address?: string},
  * }} Source
  */
 
@@ -79,26 +80,15 @@ async function deploy(name, force) {
 }
 
 /**
- * The address in a command that a problem's message names, which may be that of a submodule. Text that the message
- * quotes from a server or a repository doesn't count.
- * @param {Source} source @param {"key" | "trust"} verb
- */
-function addressFor({ state, problem = "" }, verb) {
-  const [own] = problem.split(" Git says: ");
-  return state === "unreachable" ? new RegExp(`\`bramble source ${verb} ([^\\s\`]+)\``).exec(own)?.[1] : undefined;
-}
-
-/**
- * The buttons for the commands that a problem's message names.
+ * The buttons for the deploy key and for the remedy of a problem. The remedy's address may be that of a submodule.
  * @param {Source} source
  */
-function fixes(source) {
-  const { name, problem } = source;
-  const [key, host] = [addressFor(source, "key"), addressFor(source, "trust")];
+function fixes({ name, address, remedy }) {
+  const needsKey = remedy?.action === "key";
   return [
-    key && button("Deploy key", { small: true, icon: "key", onclick: () => void showKey(name, key) }),
-    host && button("Trust the new host key", { small: true, onclick: () => trustHost(name, host) }),
-    problem?.includes("source deploy --force") && button("Publish anyway", { small: true, onclick: () => deploy(name, true) }),
+    remedy?.action === "trust" && button("Trust the new host key", { small: true, onclick: () => trustHost(name, remedy.address ?? address) }),
+    remedy?.action === "force" && button("Publish anyway", { small: true, onclick: () => deploy(name, true) }),
+    (needsKey || isSSH(address)) && button("Deploy key", { small: true, icon: "key", onclick: () => void showKey(name, needsKey ? remedy.address : undefined) }),
   ];
 }
 
@@ -149,7 +139,6 @@ export function sourceCard(status, target, previewActions) {
         fixes(source),
         button("Build log", { icon: "terminal", small: true, onclick: () => void showLog(name) }),
         !isBucket && button("Webhook", { icon: "bolt", small: true, onclick: () => void showWebhook(name) }),
-        isSSH(address) && !addressFor(source, "key") && button("Deploy key", { icon: "key", small: true, onclick: () => void showKey(name) }),
         button("Edit", { small: true, icon: "edit", label: `Edit ${name}`, onclick: () => editEntry(entry(target, isBucket), name) }),
         removeEntryButton("source", name, "The cluster stops following it. What has been published stays."),
       ),
