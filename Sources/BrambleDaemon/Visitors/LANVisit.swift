@@ -8,6 +8,8 @@ struct LANVisit: Hashable, Sendable {
     enum Subject: Hashable, Sendable {
         /// The web server itself. Any status counts.
         case server
+        /// The same at an address that a foreign VRRP router may hold, with its own web server.
+        case anyServer
         /// The site of a virtual host, or the main site.
         case site(HostName?)
         case app(String)
@@ -32,6 +34,7 @@ struct LANVisit: Hashable, Sendable {
         case .refused: Self.condition(.server, "Connections to \(place) are refused. \(advice)")
         case .unreachable: Self.condition(.server, "Nothing answers at \(place). \(advice)")
         case .broken: Self.condition(.server, "Connections to \(place) end without an answer. It may have too many.")
+        case .answered where subject == .anyServer: nil
         case .answered(let answer, _, _) where !answer.isBramble:
             Self.condition(.server, "Another web server answers at \(place).")
         case .timedOut: Self.condition(subject, "\(request.url) takes too long to answer on \(nodeName).")
@@ -55,7 +58,7 @@ struct LANVisit: Hashable, Sendable {
 
     private static func condition(_ subject: Subject, _ message: String) -> Condition {
         switch subject {
-        case .server, .site(nil): Condition(.visitFailed, name: "your site", message: message)
+        case .server, .anyServer, .site(nil): Condition(.visitFailed, name: "your site", message: message)
         case .site(let host?): Condition(.visitFailed, "\(host)", message: message)
         case .app(let name): Condition(.visitFailed, name, name: "the app \(name)", message: message)
         }

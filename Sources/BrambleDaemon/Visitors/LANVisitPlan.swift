@@ -37,11 +37,17 @@ struct LANVisitPlan {
         var covered = Set<NodeID>()
         for floating in Self.webAddresses(snapshot, node) {
             let ip = floating.address.ip
-            guard let holder = serving.first(where: { $0.id == holderID(of: floating) }) else { continue }
             // Otherwise the request would go to the router.
             let isOnLink = snapshot.trustedClients.networks.contains { $0.contains(ip) }
+            // In standard mode, only the holder of an IPv6 address knows that it is a member.
+            let isAnonymous = configuration.floating.mode == .standard && !ip.isIPv4
+            if isAnonymous, isOnLink, floating.externalHolder != nil, let own = serving.first(where: { $0.id == ownID })
+            {
+                found += visits([(.anyServer, nil, "/.bramble/health", false)], at: ip, of: own)
+            }
+            guard let holder = serving.first(where: { $0.id == floating.holder }) else { continue }
             guard isOnLink || holder.id == ownID else { continue }
-            let others = isOnLink ? serving.filter { $0.id != holder.id } : []
+            let others = isOnLink && !isAnonymous ? serving.filter { $0.id != holder.id } : []
             if !others.isEmpty, ip.isIPv4 { covered.insert(holder.id) }
             // The other nodes only need the state of the address.
             found += visits((others.first ?? holder).id == ownID ? pages : Array(pages.prefix(1)), at: ip, of: holder)
@@ -68,16 +74,10 @@ struct LANVisitPlan {
         addresses.isEmpty || addresses.contains(ip) || addresses.contains(ip.isIPv4 ? .v4(0) : .v6(0, 0))
     }
 
-    /// In standard mode, the holder of an IPv6 address is known only by its link-local address.
-    private func holderID(of floating: NodeSnapshot.AddressStatus) -> NodeID? {
-        guard floating.holder == nil, let source = floating.externalHolder else { return floating.holder }
-        return node.sharing?.plan?.members.first { $0.address.ipv6 == source }?.node
-    }
-
     private func getsVisitors(_ member: Member) -> Bool {
         let sharing = node.sharing?.isDisabledByHolders == false ? node.sharing?.plan?.members ?? [] : []
         return sharing.contains { $0.node == member.id && $0.weight > 0 }
-            || node.floatingAddresses.contains { holderID(of: $0) == member.id }
+            || node.floatingAddresses.contains { $0.holder == member.id }
     }
 
     private func visits(_ pages: [Page], at ip: IPAddress, of member: Member) -> [LANVisit] {
