@@ -8,8 +8,9 @@ struct Status: ParsableCommand {
         commandName: "status",
         abstract: "Show how the cluster is doing, as this node sees it.",
         discussion: """
-            Exit status: 0 if all is well, 1 if something is wrong, 2 if the daemon can't be reached, 3 if the only \
-            problem is that a node doesn't have the newest version of your site, or can't get the next one.
+            Exit status: 0 if all is well or there is only advice, 1 if something is wrong or this node is drained, \
+            2 if the daemon can't be reached, 3 if the only problem is that a node doesn't have the newest version \
+            of your site, or can't get the next one.
 
             EXAMPLES
               bramble status
