@@ -277,7 +277,8 @@ let tests: [Target] = [
         swiftSettings: standard),
     // What several of them use: files, the built program, sample reports.
     .target(
-        name: "TestSupport", dependencies: ["ControlAPI", "LinuxPlatform", "Releases", "Wire"], path: "Tests/Support",
+        name: "TestSupport", dependencies: ["Alerting", "ControlAPI", "LinuxPlatform", "Releases", "Wire"],
+        path: "Tests/Support",
         swiftSettings: standard),
     .testTarget(
         name: "Simulation",

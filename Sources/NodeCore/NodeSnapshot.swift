@@ -90,7 +90,7 @@ public struct NodeSnapshot: Sendable {
     /// Whether the node can serve, and why not.
     public let health: Health
     /// Whether the node serves the site to clients.
-    public let siteAccess: SiteAccess
+    public internal(set) var siteAccess: SiteAccess
     /// Whether the node is draining or drained.
     public let isDraining: Bool
     /// Whether an operator has drained the node. Otherwise a drain is for an update.
@@ -100,19 +100,19 @@ public struct NodeSnapshot: Sendable {
     /// The signal that the lights show.
     public let signal: Signal
     /// All members, this one included, sorted by node ID.
-    public let members: [Member]
+    public internal(set) var members: [Member]
     /// The peers of an earlier run that have not been seen in this one.
     public let unseenPeers: [KnownPeer]
     /// The floating addresses, in the order of the configuration.
     public let floatingAddresses: [AddressStatus]
     /// Why visitors get nothing at some floating addresses; empty if all are served.
-    public let addressProblems: [AddressProblem]
+    public internal(set) var addressProblems: [AddressProblem]
     /// The load sharing status; nil if this node cannot share.
     public let sharing: ShareStatus?
     /// The DHCP lease status; nil if DHCP is not used.
     public let lease: LeaseStatus?
     /// The current problems between this node and others, most harmful first.
-    public let problems: [ProblemReport]
+    public internal(set) var problems: [ProblemReport]
     /// The pairing status; nil if pairing is disabled.
     public let pairing: PairingStatus?
     /// The site replication status of this node and its peers.
@@ -120,9 +120,9 @@ public struct NodeSnapshot: Sendable {
     /// The settings in force.
     public let settings: SettingsStore
     /// The live peers whose settings have differed from this node's for some seconds.
-    public let settingsLaggingPeers: [NodeID]
+    public internal(set) var settingsLaggingPeers: [NodeID]
     /// The shared records.
-    public let records: SharedRecords
+    public internal(set) var records: SharedRecords
     /// Whether a live peer's records differ or are not known yet. A token may have been revoked there.
     public let hasUnsyncedPeers: Bool
     /// How many datagrams were dropped, by reason.

@@ -24,8 +24,12 @@ struct AlertConditionTests {
         let member = Member(
             session: Session(node: id, bootCounter: 1, salt: 0), address: nil, state: state,
             incarnation: Incarnation(bootCounter: 1, salt: 0, counter: 0), info: info, since: .zero)
-        let conditions = AlertObservation.nodes([member], unseen: [], records: records)
-        return Dictionary(uniqueKeysWithValues: conditions.map { ($0.subject.kind, $0.state) })
+        var (tracker, inventory) = (ConditionTracker(), AlertInventory())
+        inventory.add([member], unseen: [], records: records)
+        let own = KnownNode.all([member], unseen: [], records: records).flatMap { $0.conditions(presentCount: 1) }
+        let earlier = [Condition.Code.nodeGone, .heat, .cardFailing].map { AlertSubject($0, "\(id)") }
+        let observed = inventory.observations(of: tracker.update(own: own, delay: .zero, at: .zero), earlier: earlier)
+        return Dictionary(uniqueKeysWithValues: observed.map { ($0.subject.kind, $0.state) })
     }
 
     @Test(
@@ -73,9 +77,10 @@ struct AlertConditionTests {
                 ObservedHome(
                     id: "\($0)", name: "", isOwn: $0 == own, isReachable: isBack || $0 != gone, sendsAlerts: $0 != 1)
             }
-            return AlertObservation.homes(homes).contains {
-                $0.subject.id == "\(gone)" && !$0.isReportedElsewhere
-            }
+            var inventory = AlertInventory()
+            inventory.add(homes)
+            return inventory.observations(of: ConditionList(), earlier: [AlertSubject(.homeGone, "\(gone)")])
+                .contains { !$0.isReportedElsewhere }
         }
         #expect(reporters == [gone == 0 ? 2 : 0])
     }
@@ -87,6 +92,8 @@ struct AlertConditionTests {
         _ = records.set("alert certificate ", to: [1, 1, 0x61], by: id)
         _ = records.set("alert flood cellar", to: [1, 1, 0x61], by: id)
         _ = records.set("alert-failure bc", to: [3, 0x4E, 0x6F, 0x2E], by: id)
+        var reader = ByteReader([1, 12] + Array("name_taken a".utf8))
+        #expect((try? Dismissals(from: &reader))?.contains(AlertSubject(.nameTaken, "a")) == true)
         let ledger = AlertLedger(records)
         #expect(ledger.subjects == [AlertSubject(.nodeGone, "2a"), AlertSubject(.certificate, "")])
         #expect(ledger[AlertSubject(.nodeGone, "2a")] == ["a", "bc"] && ledger.failures == ["bc": "No."])

@@ -82,6 +82,17 @@ struct AlertSchedulerTests {
         #expect(sender.run(300) == ["chat: oak is gone."] && sender.ledger.failures.isEmpty)
     }
 
+    @Test("a failing target is reported to the others only, and a failing heartbeat goes on")
+    func deliveryFailures() {
+        var sender = Sender()
+        sender.targets.append(AlertTarget(name: "chat", url: "https://example.org/chat"))
+        sender.set("", .failing, kind: .heartbeat)
+        #expect(sender.run(100).count == 2 && sender.scheduler.isAllWell(sender.ledger))
+        sender.set("chat", .failing, kind: .alertDelivery)
+        #expect(
+            sender.run(100) == ["phone: Alerts to chat don't arrive."] && !sender.scheduler.isAllWell(sender.ledger))
+    }
+
     @Test("the pause that a target asks for is kept, until its settings change")
     func retryAfter() {
         var sender = Sender()

@@ -1,3 +1,4 @@
+import Alerting
 import Testing
 
 @testable import ControlAPI
@@ -7,7 +8,29 @@ import Testing
 struct ExitStatusTests {
     private let behind = "oak isn't serving the site, because it doesn't have the newest release yet."
 
-    @Test("0 if all is well, 3 if a node only lacks a release, 1 if anything else is wrong")
+    @Test(
+        "the conditions decide",
+        arguments: [
+            ([Condition.Code](), Int32(0)), ([.nameTaken], 0), ([.releaseBehind, .joinRequest], 3),
+            ([.releaseBehind, .heat], 1), ([.tunnelDown], 1),
+        ])
+    func conditions(codes: [Condition.Code], expected: Int32) {
+        var report = SampleReports.healthy
+        report.conditions = codes.map { Condition($0, message: "") }
+        #expect(report.exitStatus == expected)
+        report.node.isDraining = true
+        #expect(report.exitStatus == 1)
+    }
+
+    @Test("a condition of a newer version is read, and counts")
+    func newerVersion() throws {
+        let json = try JSONCoding.string(Condition(.nameTaken, message: ""))
+        let newer = ["name_taken", "advice", "settings", "open"].reduce(json) { $0.replacing($1, with: "new") }
+        let condition = try JSONCoding.decode(Condition.self, from: newer.utf8)
+        #expect(condition.code == .unknown && condition.severity == .risk)
+    }
+
+    @Test("for an older daemon: 0 if all is well, 3 if a node only lacks a release, 1 if anything else is wrong")
     func status() {
         var report = SampleReports.healthy
         #expect(report.exitStatus == 0)

@@ -1,3 +1,4 @@
+import Alerting
 import Testing
 import Wire
 
@@ -18,8 +19,10 @@ struct FailoverTests {
         return world
     }
 
-    private func warnings(_ world: FailoverWorld, _ home: Int) -> String {
-        world.homes[home].workers.flatMap(\.machine.status.warnings).joined(separator: " ")
+    private func warnings(_ world: FailoverWorld, _ home: Int, _ code: Condition.Code? = nil) -> String {
+        world.homes[home].workers.flatMap(\.machine.status.conditions).filter { $0.code == code ?? $0.code }.map(
+            \.details
+        ).joined(separator: " ")
     }
 
     @Test("a home that is cut off loses both names to the next one within 30 s", arguments: [2, 3, 8])
@@ -50,7 +53,7 @@ struct FailoverTests {
         let world = settled(count)
         for one in 0..<count { for other in 0..<one { world.cutLines.insert([one, other]) } }
         world.run(seconds: 600)
-        #expect(world.moves.count == 1 && warnings(world, 1).contains("is online"))
+        #expect(world.moves.count == 1 && warnings(world, 1, .dnsFailover).contains("is online"))
         #expect(world.provider.peakRequests(within: .seconds(300)) <= 1200)
         world.homes[0].isOnline = false
         world.run(seconds: 60)
@@ -130,7 +133,7 @@ struct FailoverTests {
         let foreign = IPAddress.v6(0x2001 << 48, 1)
         let world = settled(1) { $0.provider.names[name] = .init(addresses: [.v4(1), foreign]) }
         #expect(world.provider.names[name]?.addresses == [world.homes[0].ipv4, foreign])
-        #expect(warnings(world, 0).contains("Delete that AAAA record"))
+        #expect(warnings(world, 0, .dnsRecord).contains("Delete that AAAA record"))
     }
 
     @Test("two workers of one home don't overwrite each other's IPv6 address in turn")
@@ -150,7 +153,7 @@ struct FailoverTests {
         (world.homes[0].workers, world.homes[1].workers) = ([], [])
         world.startAll()
         world.run(seconds: 700)
-        #expect(world.moves.map(\.to) == [0, 1] && warnings(world, 0).contains("another Bramble"))
+        #expect(world.moves.map(\.to) == [0, 1] && warnings(world, 0, .dnsName).contains("another Bramble"))
     }
 
     @Test("homes that are apart and have different lists of names don't fight over a common one")

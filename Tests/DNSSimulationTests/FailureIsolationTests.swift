@@ -1,3 +1,4 @@
+import Alerting
 import Testing
 import Wire
 
@@ -16,7 +17,7 @@ struct FailureIsolationTests {
     }
 
     private func warnings(_ world: FailoverWorld) -> [String] {
-        world.homes[0].workers.flatMap(\.machine.status.warnings)
+        world.homes[0].workers.flatMap(\.machine.status.conditions).map(\.details)
     }
 
     @Test(

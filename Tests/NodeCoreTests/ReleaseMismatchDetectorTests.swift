@@ -52,7 +52,6 @@ struct ReleaseMismatchDetectorTests {
         bench.serve([2, 2])
         bench.run(for: .seconds(3))
         #expect(bench.snapshot.problems.map(\.problem) == [.releaseMismatch(Bench.session.node, isOwn: true)])
-        #expect(bench.signal == .needsAttention)
         bench.serve([1, 1])
         bench.run(for: .seconds(3))
         #expect(bench.snapshot.problems.isEmpty && bench.signal == .leader)

@@ -1,3 +1,4 @@
+import Alerting
 import Releases
 import Wire
 
@@ -54,7 +55,7 @@ enum SampleReports {
         var report = healthy
         let status = SkippedFilesStatus(skipped)
         report.site.skippedFiles = status
-        report.warnings = [status.warning ?? ""]
+        report.conditions = [Condition(.filesSkipped, message: status.warning ?? "")]
         return report
     }
 
@@ -90,7 +91,7 @@ enum SampleReports {
                 + "floating address, but not under this name. Set another name in [floating] mdns on every node, or rename "
                 + "that device")
         report.mdns = name
-        report.warnings = [name.problem ?? ""]
+        report.conditions = [Condition(.nameTaken, name.name, message: name.problem ?? "").with(\.sinceSeconds, 300)]
         return report
     }
 

@@ -57,6 +57,7 @@ struct MemberConditions {
         return [PairingReport(status, at: now).condition].compactMap { $0 }
     }
 
+    /// Returns the condition for a problem that isn't about an absent member.
     private func network(_ report: NodeSnapshot.ProblemReport) -> Condition? {
         let message = StatusBuilder.sentence(report.text)
         switch report.problem {

@@ -35,6 +35,6 @@ struct HomeBackupRuleTests {
         let refusal = try #require(rule.refusal(changing: plain, to: linked))
         #expect(refusal.hasPrefix("pi2.") && refusal.contains("the app shop"))
         #expect(rule.refusal(changing: linked, to: linked) == nil && rule.refusal(changing: [], to: plain) == nil)
-        #expect(rule.warnings(linked).count == 1 && rule.warnings(plain).isEmpty)
+        #expect(rule.conditions(linked).count == 1 && rule.conditions(plain).isEmpty)
     }
 }

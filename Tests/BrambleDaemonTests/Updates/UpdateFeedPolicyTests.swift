@@ -101,16 +101,16 @@ struct UpdateFeedPolicyTests {
 
     @Test("a refused bundle is reported at once and not offered, and a failing feed after a day")
     func alerts() {
-        func states(_ state: UpdateFeedState) -> [AlertCondition.State] {
-            UpdateFeedReport(state, settings: .init(), policy: policy, minuteOfDay: 0).alertConditions.map(\.state)
+        func codes(_ state: UpdateFeedState) -> [Condition.Code] {
+            UpdateFeedReport(state, settings: .init(), policy: policy, minuteOfDay: 0).conditions.map(\.code)
         }
         var (refused, failing) = (state, UpdateFeedState(nil, url: Self.url))
         refused.offers[0].refusal = "No."
-        #expect(states(state) == [.ok, .failing(delayFactor: 1)] && states(refused) == [.failing(delayFactor: 1)])
+        #expect(codes(state) == [.updateAvailable] && codes(refused) == [.updateFeed])
         failing.failures = 13
-        #expect(states(failing) == [.ok])
+        #expect(codes(failing) == [])
         failing.failures = 14
-        #expect(states(failing) == [.failing(delayFactor: 1)])
+        #expect(codes(failing) == [.updateFeed])
     }
 
     @Test("the state of the first release is read, and only for its URL")

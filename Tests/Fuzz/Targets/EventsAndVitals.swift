@@ -1,3 +1,4 @@
+import Alerting
 import ControlAPI
 import NodeCore
 import Telemetry
@@ -16,7 +17,12 @@ extension FuzzTarget {
             .watch(seconds: 16), .vitals(sample), .event(sampleEvent, ageMilliseconds: 3, unixMilliseconds: 1 << 40),
             .traffic(increase: [3, 0, 1, 3], bootCounter: 2, salt: 5),
         ]
-        return messages.map(\.bytes)
+        var (tracker, gossip) = (ConditionTracker(), ConditionGossip())
+        let conditions = [Instant.zero, .zero.advanced(by: .seconds(9))].flatMap { now in
+            let own = [Condition(.notServing, "2a", name: "oak", message: "No port.")]
+            return gossip.update(tracker.update(own: own, delay: .zero, at: now), hasPeers: true, at: now)
+        }
+        return (messages + conditions.map(TelemetryMessage.condition)).map(\.bytes)
     } check: { bytes throws(Violation) in
         guard let message = try? TelemetryMessage(decoding: bytes) else { return }
         try require(message.bytes.count < SealedLink.maxPayloadSize, "\(message) is too long")

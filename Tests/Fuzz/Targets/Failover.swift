@@ -1,3 +1,4 @@
+import Alerting
 import Wire
 
 @testable import Homes
@@ -25,7 +26,9 @@ extension FuzzTarget {
                 }
             }
         }
-        let isPrintable = machine.status.warnings.joined().utf8.allSatisfy { (0x20...0x7E).contains($0) }
+        let isPrintable = machine.status.conditions.map(\.details).joined().utf8.allSatisfy {
+            (0x20...0x7E).contains($0)
+        }
         try require(isPrintable, "a warning isn't printable")
     }
 

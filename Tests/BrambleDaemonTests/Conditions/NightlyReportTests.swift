@@ -31,7 +31,7 @@ import Testing
     @Test func aRecentBackupHasItsAgeAndNoWarning() {
         let report = report(hoursLater: 30)
         #expect(report.status.state == .ok && report.status.ageSeconds == 108_000 && report.status.attempts == 3)
-        #expect(report.warnings.isEmpty && report.alertCondition.state == .ok)
+        #expect(report.conditions.isEmpty)
     }
 
     @Test(arguments: [nil, -5])
@@ -39,10 +39,11 @@ import Testing
 
     @Test func anOldBackupRaisesAnAlertUnlessTheNextIsRunning() {
         let old = report(hoursLater: 75)
-        #expect(old.warnings == ["The last good backup is 3 days old."])
-        #expect(old.alertCondition.state == .failing(delayFactor: 10))
-        #expect(report(hoursLater: 75) { $0.running = Self.run }.alertCondition.state == .unknown)
-        #expect(report(hoursLater: 75, isKeySaved: false).alertCondition.detail.hasSuffix(NightlyReport.keyAdvice))
+        #expect(old.conditions.map(\.details) == ["The last good backup is 3 days old."])
+        #expect(old.conditions.map(\.code) == [.backup])
+        #expect(report(hoursLater: 75) { $0.running = Self.run }.conditions.map(\.isRetrying) == [true])
+        #expect(report(hoursLater: 75, isKeySaved: false).conditions.last?.details == NightlyReport.keyAdvice)
+        #expect(report(hoursLater: 1, isKeySaved: false).conditions.map(\.code) == [.backupKey])
     }
 
     @Test func theGroupBrambleMayNeitherUseNorRedirectBackups() {
@@ -58,7 +59,7 @@ import Testing
         (backup.complete, backup.warning) = (false, String(repeating: "\"\u{1b}", count: 5000))
         let report = report(hoursLater: 0) { $0.succeed(Self.run, with: backup) }
         #expect(report.state.lastComplete == "bramble-0a1b2c3d-000003-2027-01-15-9f3e.tar.age")
-        #expect(report.alertCondition.state == .failing(delayFactor: 10))
+        #expect(report.conditions.map(\.code) == [.backup])
         #expect(report.state.bytes.count < 2000 && NightlyState(report.state.bytes) == report.state)
     }
 }

@@ -6,7 +6,7 @@ import Wire
 
 @testable import BrambleDaemon
 
-@Suite("The warnings and alerts of a rollout")
+@Suite("The conditions of a rollout")
 struct UpdateReportTests {
     /// Cards that share one replica of the records. They fetch a bundle at once, and never finish another task.
     private struct Cards {
@@ -53,22 +53,22 @@ struct UpdateReportTests {
     func waitingAlert(needsConsent: Bool) throws {
         var cards = Cards(systems: [old, new].map { SlotStatus(version: $0, compatible: "pi") })
         cards.unhealthyCard = needsConsent ? 1 : 0
-        #expect(cards.report().alertConditions.isEmpty)
+        #expect(cards.report().conditions.map(\.code) == [.oldVersion])
         let digest = String(repeating: "ab", count: 32)
         let bundle = try #require(UpdateBundle(version: new, compatible: "pi", digest: digest, size: 5))
         try UpdateCommands(cards.view(of: 0)).update(to: bundle, id: 1, allowsDowntime: false, retries: false)
             .apply(to: &cards.replica)
-        let conditions = cards.report().alertConditions
-        let condition = try #require(conditions.first { $0.subject.kind == .updateAvailable })
-        #expect(condition.state == .failing(delayFactor: needsConsent ? 20 : UpdateFeedReport.overdueFactor))
-        #expect(condition.detail.contains("bramble update continue") == needsConsent)
+        let conditions = cards.report().conditions
+        let condition = try #require(conditions.first { $0.code == .updateAvailable })
+        #expect(condition.delayFactor == (needsConsent ? 20 : UpdateFeedReport.overdueFactor))
+        #expect(condition.details.contains("bramble update continue") == needsConsent)
     }
 
     @Test("cards with different versions are told to install the newest one")
     func mixedVersions() {
         var cards = Cards(systems: [old, new, old].map { SlotStatus(version: $0, compatible: "pi") })
         #expect(
-            cards.report().warnings == [
+            cards.report().conditions.flatMap(\.warnings) == [
                 "The cards run different versions: 2 on pi1; 1 on pi0 and pi2. "
                     + "To make them the same, install the newest one with `bramble update`."
             ])
@@ -84,7 +84,7 @@ struct UpdateReportTests {
         try UpdateCommands(cards.view(of: 0)).rollback(id: 1, allowsDowntime: false).apply(to: &cards.replica)
         try UpdateCommands(cards.view(of: 0)).cancel().apply(to: &cards.replica)
         if !hasFallback { cards.systems[1] = SlotStatus(version: new, compatible: "pi") }
-        let warning = try #require(cards.report().warnings.first)
+        let warning = try #require(cards.report().conditions.flatMap(\.warnings).first)
         #expect(warning.hasSuffix(hasFallback ? "run `bramble update rollback`." : "flash its cards again."))
     }
 }
