@@ -25,7 +25,7 @@ struct ChallengePlan: Sendable {
                 } else {
                     httpNames.append(name)
                 }
-                if case .refused = error { continue }
+                if error.isRefusal { continue }
                 problems[name] = error.description
             }
         }

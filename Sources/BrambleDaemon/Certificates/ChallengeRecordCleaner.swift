@@ -46,7 +46,7 @@ struct ChallengeRecordCleaner: Sendable {
                 let ttl = max(1, provider.capabilities.minTTL)
                 try await provider.updateTXT(named: name, removing: entries.map(\.value), ttl: ttl)
             } catch {
-                guard case .refused = error else {
+                guard error.isRefusal else {
                     isComplete = false
                     continue
                 }

@@ -39,7 +39,7 @@ struct ProviderChallengeZone: ChallengeZone {
                 _ = try await provider.values(named: record, type: .txt)
                 return record
             } catch {
-                guard case .refused = error, aliasCount < Self.maxAliasCount,
+                guard error.isRefusal, aliasCount < Self.maxAliasCount,
                     let target = await explicitAlias(of: record)
                 else { throw error }
                 (record, aliasCount) = (target, aliasCount + 1)

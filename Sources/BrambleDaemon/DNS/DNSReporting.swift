@@ -62,8 +62,16 @@ enum DNSReporting {
     }
 
     /// Returns the report on the worker.
-    static func report(_ status: FailoverStatus, _ settings: FailoverSettings, _ inputs: DNSInputs) -> DNSReport {
+    static func report(
+        _ status: FailoverStatus, _ settings: FailoverSettings, _ inputs: DNSInputs, aliases: [String: String]
+    ) -> DNSReport {
+        // A chain or a loop of aliases is still reported.
+        let followers = aliases.filter { aliases[$0.value] == nil }
+        let conditions = status.conditions.filter { $0.code != .dnsName || followers[$0.subject] == nil }
         let names = status.names.map { name in
+            if let target = followers[name.name] {
+                return DNSReport.Name(name: name.name, home: nil, addresses: [], why: "it is a CNAME for \(target)")
+            }
             var entry = DNSReport.Name(
                 name: name.name, home: name.home.map(settings.name),
                 addresses: name.addresses.prefix(maxAddressCount).map(\.description), why: reason(name, settings),
@@ -82,7 +90,7 @@ enum DNSReporting {
         }
         return DNSReport(
             provider: inputs.dns.provider.rawValue, names: names, homes: homes,
-            conditions: status.conditions + unknownHomes(inputs))
+            conditions: conditions + unknownHomes(inputs))
     }
 
     /// Returns the warning that no other home could take the shared names; nil if one could, or if there is none.

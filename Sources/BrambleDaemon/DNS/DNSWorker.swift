@@ -115,7 +115,8 @@ final class DNSWorker: Sendable {
         var last: (report: DNSReport, at: Instant)?
         var noStandbySince: Instant?
         while await sleepUnlessCancelled(Self.reportInterval) {
-            var report = DNSReporting.report(machine.withLock { $0.status }, settings, inputs)
+            var report = DNSReporting.report(
+                machine.withLock { $0.status }, settings, inputs, aliases: calls.aliases.value)
             let now = MonotonicClock.now()
             let standbyWarning = DNSReporting.standbyWarning(report, settings)
             noStandbySince = standbyWarning == nil ? nil : noStandbySince ?? now

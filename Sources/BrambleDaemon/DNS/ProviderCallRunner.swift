@@ -9,6 +9,8 @@ struct ProviderCallRunner: Sendable {
     /// Nil unless the provider is Route 53.
     let route53: Route53Failover?
     let ttl: Int
+    /// The names that are CNAMEs for another name in `[dns]`, with their targets. They need no records of their own.
+    let aliases = LatestValue([String: String]())
     private let hasHTTPS: Bool
     private let settings: Configuration.DNS
 
@@ -30,6 +32,7 @@ struct ProviderCallRunner: Sendable {
             case .throttled(let delay): .throttled(retryAfter: delay)
             case .badCredentials(let reason): .badCredentials(reason)
             case .refused(let reason): .refused(reason)
+            case .cname: .refused(error.description)
             case .transient(let reason): .failed(reason)
             }
         }
@@ -46,9 +49,7 @@ struct ProviderCallRunner: Sendable {
         switch call {
         case .readTexts(let name):
             return .texts(try await provider.values(named: OwnerRecord.recordName(for: name), type: .txt))
-        case .readAddresses(let name):
-            let sets = try await provider.recordSets(named: name, types: [.a, .aaaa])
-            return .addresses(sets.flatMap(\.values).compactMap { IPAddress($0) })
+        case .readAddresses(let name): return .addresses(try await addresses(of: name))
         case .write(let name, let texts, let addresses):
             try await provider.apply(changes(name, texts, addresses))
         case .updateRoute53(let name, let isPrimary, let addresses):
@@ -56,6 +57,20 @@ struct ProviderCallRunner: Sendable {
             _ = try await route53.setUp(name: name, targets: targets(isPrimary: isPrimary, addresses), ttl: ttl)
         }
         return .done
+    }
+
+    private func addresses(of name: String) async throws(DNSProviderError) -> [IPAddress] {
+        do {
+            let sets = try await provider.recordSets(named: name, types: [.a, .aaaa])
+            aliases.update { $0[name] = nil }
+            return sets.flatMap(\.values).compactMap { IPAddress($0) }
+        } catch {
+            if case .cname(_, let target) = error {
+                let managed = settings.names.first { [$0, $0 + "."].contains(target?.lowercased() ?? "") }
+                aliases.update { $0[name] = managed }
+            }
+            throw error
+        }
     }
 
     /// The owner record comes first, as it guards the others.

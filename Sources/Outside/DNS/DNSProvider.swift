@@ -7,7 +7,7 @@ public protocol DNSProvider: Sendable {
     var capabilities: DNSProviderCapabilities { get }
 
     /// The record sets of `types` that exist at `name`, from the provider and not from a cache.
-    /// Throws `refused` if records of another kind are in their place: a CNAME, or Route 53's aliases and routing.
+    /// Throws `cname` if a CNAME is in their place, and `refused` for Route 53's aliases and routing.
     func recordSets(named name: String, types: [DNSRecordType]) async throws(DNSProviderError) -> [DNSRecordSet]
 
     /// Applies `changes`, as one transaction for each zone where the provider has transactions. Zones are changed in

@@ -6,8 +6,10 @@ public enum DNSProviderError: Error, Hashable, Sendable, CustomStringConvertible
     case throttled(retryAfter: Duration)
     /// The credentials are wrong, lack a permission, or are blocked. Retrying doesn't help.
     case badCredentials(String)
-    /// The request can't succeed as it is: no such zone, a CNAME at the name, an unsupported type.
+    /// The request can't succeed as it is: no such zone, an unsupported type.
     case refused(String)
+    /// The name is an alias, so it can have no other records.
+    case cname(at: String, target: String?)
     /// A network or server failure. A change may have been applied nevertheless. Retry with backoff.
     case transient(String)
 
@@ -17,11 +19,16 @@ public enum DNSProviderError: Error, Hashable, Sendable, CustomStringConvertible
         case .conflict: "somebody else changed the record at the same time"
         case .throttled(let delay): "the DNS provider asks for a pause of \(max(1, delay.components.seconds)) s"
         case .badCredentials(let reason), .refused(let reason), .transient(let reason): reason
+        case .cname(let name, _):
+            "\(name) is a CNAME record, which Bramble doesn't change. Delete it at the DNS provider"
         }
     }
 
-    /// The error for a name that is an alias.
-    static func cname(at name: String) -> Self {
-        .refused("\(name) is a CNAME record, which Bramble doesn't change. Delete it at the DNS provider")
+    /// Whether the request can't succeed for this name, though others may.
+    public var isRefusal: Bool {
+        switch self {
+        case .refused, .cname: true
+        default: false
+        }
     }
 }

@@ -35,7 +35,7 @@ extension DNSProviderError {
         case .conflict: "conflict"
         case .throttled: "throttled"
         case .badCredentials: "badCredentials"
-        case .refused: "refused"
+        case .refused, .cname: "refused"
         case .transient: "transient"
         }
     }

@@ -69,7 +69,7 @@ struct CloudflareAPI: Sendable {
             switch error {
             case .throttled(let delay): throw await pacer.pause(for: delay)
             case .refused, .badCredentials: zones.removeAll()
-            case .conflict, .transient: break
+            case .conflict, .transient, .cname: break
             }
             throw error
         }

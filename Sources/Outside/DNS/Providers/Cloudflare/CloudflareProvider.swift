@@ -66,7 +66,7 @@ struct CloudflareProvider: DNSProvider {
 
     private func records(named name: String, in zone: String) async throws(DNSProviderError) -> [CloudflareRecord] {
         let records = try await api.records(named: name, in: zone)
-        guard !records.contains(where: { $0.type == "CNAME" }) else { throw .cname(at: name) }
+        if let alias = records.first(where: { $0.type == "CNAME" }) { throw .cname(at: name, target: alias.content) }
         return records
     }
 

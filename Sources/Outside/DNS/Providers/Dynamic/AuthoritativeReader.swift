@@ -25,7 +25,7 @@ final class AuthoritativeReader: RecordSetReader {
             zones.withLock { $0[zoneMember] = nil }
             throw .transient("\(name) can't be looked up: \(error)")
         }
-        guard response.records(named: name, kind: .cname).isEmpty else { throw .cname(at: name) }
+        if let alias = response.records(named: name, kind: .cname).first { throw .cname(at: name, target: alias.value) }
         return response.recordSet(named: name, type: type)
     }
 

@@ -27,7 +27,7 @@ struct RFC2136Provider: DNSProvider {
             let records = response.answers.filter { $0.name == name }
             guard !records.isEmpty else { continue }
             if try await isSynthesized(records, named: name, kind: kind, zone: zone) { return [] }
-            guard !records.contains(where: { $0.kind == .cname }) else { throw .cname(at: name) }
+            if let alias = records.first(where: { $0.kind == .cname }) { throw .cname(at: name, target: alias.value) }
             if let set = response.recordSet(named: name, type: type) { sets.append(set) }
         }
         return sets

@@ -37,7 +37,7 @@ struct Route53API: Sendable {
         throw Self.tooManyPages
     }
 
-    /// The record sets of all types at `name`. Throws `refused` if one is a CNAME.
+    /// The record sets of all types at `name`. Throws `cname` if one is a CNAME.
     func recordSets(named name: String, in zone: String) async throws(DNSProviderError) -> [Route53RecordSet] {
         var sets: [Route53RecordSet] = []
         var query = [("name", (name.hasPrefix("*") ? "\\052" + name.dropFirst() : name) + ".")]
@@ -47,7 +47,9 @@ struct Route53API: Sendable {
             guard page["IsTruncated"]?.text == "true", let next = page["NextRecordName"]?.text,
                 Route53RecordSet.name(fromListed: next) == name
             else {
-                guard !sets.contains(where: { $0.type == "CNAME" }) else { throw .cname(at: name) }
+                if let alias = sets.first(where: { $0.type == "CNAME" }) {
+                    throw .cname(at: name, target: alias.values.first)
+                }
                 return sets
             }
             query = [("name", next)]
