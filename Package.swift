@@ -82,7 +82,7 @@ let layers: [Target] = [
         name: "ControlAPI",
         dependencies: [
             "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Homes",
-            "Alerting", "Wire",
+            "Alerting", "Deploying", "Wire",
             crypto, system,
         ],
         swiftSettings: small),

@@ -124,7 +124,9 @@ final class SourceBuilder: Sendable {
                 reason.replace("`, and publish the folder ", with: "`, and its folder to ")
             }
             let advice = "run `bramble source deploy --force \(source.name)`"
-            throw SourceFailure(.build, reason.replacing("use --force", with: advice))
+            throw SourceFailure(
+                .build, reason.replacing("use --force", with: advice),
+                remedy: reason.contains("use --force") ? SourceRemedy(.force) : nil)
         }
         guard let id = report?.outcome.release, let release = ReleaseID(id) else {
             throw SourceFailure(.build, "The build gave no files.")

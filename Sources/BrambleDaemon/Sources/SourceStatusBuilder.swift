@@ -22,7 +22,7 @@ enum SourceStatusBuilder {
         status.published = state.published.map { commit($0.revision, time: $0.time) }
         status.commit = state.attempt.map { commit($0.revision, time: $0.time) } ?? status.published
         status.state = summary(of: state, target: target)
-        status.problem = problem(of: state, source)
+        (status.problem, status.remedy) = (problem(of: state, source), state.remedy)
         status.finishedRequest = state.finishedRequest == 0 ? nil : state.finishedRequest
         let previews = stored.previews.entries.map { preview($0, target: target) }
         status.previews = previews.isEmpty ? nil : previews

@@ -1,3 +1,5 @@
+public import Deploying
+
 /// A repository or a bucket that the cluster follows. It has no secret.
 public struct SourceStatus: Codable, Hashable, Sendable {
     /// What has become of the latest commit.
@@ -66,6 +68,8 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     public var published: Commit?
     /// What has failed, what still works and what to do, in full sentences; nil if nothing has.
     public var problem: String?
+    /// The command that `problem` suggests, if the dashboard has a button for it.
+    public var remedy: SourceRemedy?
     /// The path of its webhook at the site's address; nil if it has none.
     public var webhook: String?
     /// The branches that become drafts; nil if there are none.
@@ -80,7 +84,7 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     public static func webhookPath(of name: String) -> String { "/.bramble/hook/\(name)" }
 
     enum CodingKeys: String, CodingKey {
-        case name, address, branch, site, app, state, commit, published, problem, webhook, previews
+        case name, address, branch, site, app, state, commit, published, problem, remedy, webhook, previews
         case finishedRequest = "finished_request"
     }
 }

@@ -57,11 +57,14 @@ public struct SourceFailure: Error, Hashable, Sendable {
     public let kind: Kind
     /// What happened and what to do, in full sentences. It has no secret, and text from others is escaped.
     public let message: String
+    /// The command that the message suggests.
+    public let remedy: SourceRemedy?
     /// The revision that has failed; nil if it wasn't fetched.
     public private(set) var revision: SourceRevision?
 
     /// Creates a failure, and truncates its message.
-    public init(_ kind: Kind, _ message: String) {
+    public init(_ kind: Kind, _ message: String, remedy: SourceRemedy? = nil) {
+        self.remedy = remedy
         (self.kind, self.message) = (kind, message.truncated(toBytes: Self.maxMessageSize))
     }
 

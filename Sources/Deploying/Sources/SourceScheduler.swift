@@ -153,7 +153,7 @@ public struct SourceScheduler: Sendable {
         case .failed(let failure) where failure.kind == .build:
             guard isOwnAttempt, let count = state.attempt?.count else { break }
             if let revision = failure.revision, revision.id == build.head.id { state.attempt?.revision = revision }
-            recordBuildProblem(failure.message)
+            recordBuildProblem(failure.message, remedy: failure.remedy)
             earliestRetry = now.advanced(by: min(settings.interval, .seconds(60)) * (count > 1 ? 4 : 1))
         case .failed(let failure) where failure.kind != .changed:
             if isOwnAttempt { refundAttempt() }
@@ -249,7 +249,8 @@ public struct SourceScheduler: Sendable {
         state.remember([publication.release])
     }
 
-    private mutating func recordBuildProblem(_ message: String) {
+    private mutating func recordBuildProblem(_ message: String, remedy: SourceRemedy? = nil) {
+        state.buildRemedy = remedy
         state.buildProblem = message.truncated(toBytes: SourceFailure.maxMessageSize)
         state.finishedRequest = state.startedRequest
     }
@@ -270,7 +271,7 @@ public struct SourceScheduler: Sendable {
         state.finishedRequest = state.startedRequest
         // Messages that differ only in a duration or a port would be written to every card after every poll.
         if isAwaited || state.fetchProblem?.filter({ !$0.isNumber }) != failure.message.filter({ !$0.isNumber }) {
-            state.fetchProblem = failure.message
+            (state.fetchProblem, state.fetchRemedy) = (failure.message, failure.remedy)
         }
     }
 

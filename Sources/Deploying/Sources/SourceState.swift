@@ -50,6 +50,9 @@ public struct SourceState: Hashable, Sendable {
     public internal(set) var buildProblem: String?
     /// Why the source can't be read; nil if it can.
     public internal(set) var fetchProblem: String?
+    /// What repairs the last problem of each kind. Earlier versions don't store these.
+    var buildRemedy: SourceRemedy?
+    var fetchRemedy: SourceRemedy?
     /// The number of the last ``DeployRequest`` that a worker has taken.
     public internal(set) var startedRequest: UInt64 = 0
     /// The number of the last ``DeployRequest`` that has a result.
@@ -58,6 +61,9 @@ public struct SourceState: Hashable, Sendable {
     /// The prefixes of the releases that workers have made or seen, newest first. If one of them becomes live, that is
     /// a rollback. Any other release of a source comes from a worker whose state was lost.
     private(set) var knownReleases: [UInt64] = []
+
+    /// What repairs `fetchProblem`, or else `buildProblem`.
+    public var remedy: SourceRemedy? { fetchProblem != nil ? fetchRemedy : buildProblem != nil ? buildRemedy : nil }
 
     /// Decodes a state. A missing or malformed one is that of a new source. Trailing bytes are ignored.
     public init(_ bytes: [UInt8]? = nil) {
@@ -89,6 +95,8 @@ public struct SourceState: Hashable, Sendable {
         (startedRequest, finishedRequest) = (try reader.readCounter(), try reader.readCounter())
         demand = Demand(rawValue: try reader.readInteger()) ?? .rebuild
         for _ in 0..<(try reader.readInteger(UInt8.self)) { knownReleases.append(try reader.readInteger()) }
+        buildRemedy = try? reader.readOptional { (reader) throws(DecodeError) in try SourceRemedy(from: &reader) }
+        fetchRemedy = try? reader.readOptional { (reader) throws(DecodeError) in try SourceRemedy(from: &reader) }
     }
 
     /// The stored form.
@@ -113,6 +121,8 @@ public struct SourceState: Hashable, Sendable {
         writer.writeInteger(finishedRequest)
         writer.writeBytes([demand.rawValue, UInt8(clamping: knownReleases.count)])
         for release in knownReleases { writer.writeInteger(release) }
+        guard buildRemedy != nil || fetchRemedy != nil else { return writer.bytes }
+        for remedy in [buildRemedy, fetchRemedy] { writer.writeOptional(remedy) { $1.write(to: &$0) } }
         return writer.bytes
     }
 }

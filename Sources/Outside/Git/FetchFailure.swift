@@ -13,7 +13,10 @@ struct FetchFailure {
     func described(as kind: String) -> SourceFailure {
         switch kind {
         case "access":
-            SourceFailure(.refused, "\(subject) doesn't exist, or Bramble may not read it. \(accessAdvice)\(reason)")
+            SourceFailure(
+                .refused, "\(subject) doesn't exist, or Bramble may not read it. \(accessAdvice)\(reason)",
+                remedy: address.isSSH && address.host == remote.address.host
+                    ? SourceRemedy(.key, address: "\(address)") : nil)
         case "branch": SourceFailure(.refused, "\(subject) has no branch \(remote.sanitized(branch)).")
         case "network":
             SourceFailure(.transient, "\(subject) can't be reached. Check the network and the server.\(reason)")
@@ -26,7 +29,8 @@ struct FetchFailure {
             SourceFailure(
                 .refused,
                 "The SSH key of \(address.host) has changed, so nothing is fetched from it. Its new fingerprint is "
-                    + "\(detail). If the server's owner confirms that, run `bramble source trust \(address)`.")
+                    + "\(detail). If the server's owner confirms that, run `bramble source trust \(address)`.",
+                remedy: SourceRemedy(.trust, address: "\(address)"))
         case "content": SourceFailure(.build, isSubmodule ? "In the submodule \(address): \(detail)" : detail)
         default: SourceFailure(.refused, detail)
         }

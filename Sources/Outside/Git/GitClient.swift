@@ -79,7 +79,8 @@ public struct GitClient: Sendable {
             throw SourceFailure(
                 .refused,
                 "The repository \(remote.address) has no deploy key yet. Run `bramble source key \(remote.address)`, "
-                    + "and add the key that it prints to the repository.")
+                    + "and add the key that it prints to the repository.",
+                remedy: SourceRemedy(.key, address: "\(remote.address)"))
         }
         let fetcher = try SandboxConnection(unit: "bramble-fetch.socket", path: fetcherPath, timeout: timeout)
         let request = remote.request(operation, timeout: timeout, branch: branch, folder: folder)
