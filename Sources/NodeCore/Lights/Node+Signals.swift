@@ -57,7 +57,9 @@ extension Node {
         case .starting: isStarting(at: now)
         case .draining: isDraining
         case .pairing: pairing?.closesAt != nil
-        case .awaitingAdmission: pairing?.record.state == .alone && !membershipView.hasPresentPeers
+        case .awaitingAdmission:
+            (pairing?.record.state == .alone && !membershipView.hasPresentPeers)
+                || (pairing?.record.isProvisional == true && pairing?.acceptsAdmission == true)
         case .joining: !membershipView.hasPresentPeers && now < joinDeadline
         case .alone: !membershipView.hasPresentPeers && !membershipView.hasDeadPeers
         case .degradedLeader: isDegraded && routers.contains { $0.vrrp.state == .active }

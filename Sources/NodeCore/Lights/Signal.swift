@@ -31,7 +31,7 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     case oneWay
     /// The pairing window is open for nodes without a key.
     case pairing
-    /// This node serves alone and requests admission to a cluster, because pairing ended without finding another node.
+    /// This node requests admission to a cluster, because pairing ended without another node or in a provisional group.
     case awaitingAdmission
     /// Another node uses an unsupported protocol version.
     case otherVersion
