@@ -38,7 +38,7 @@ extension Condition.Code {
         case .appDegraded:
             .init(
                 .risk, .apps, "The app % fails on some nodes", of: .app, delay: 10, traits: .noLight,
-                recovery: "The app % runs on all nodes again")
+                recovery: "The app % no longer fails on any node")
         case .appRejected: .init(.risk, .apps, "A change of the app % has failed", of: .app, ownCauses: [.appDown])
         case .appMissing:
             .init(.outage, .apps, "Some Pis lack the app %", of: .app, causes: [.settingsBehind, .settingsDamaged])

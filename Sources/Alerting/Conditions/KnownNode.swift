@@ -43,7 +43,13 @@ public struct KnownNode: Sendable {
     public func conditions(presentCount: Int, diagnosis: [String] = []) -> [Condition] {
         let drained = isDrained ? [condition(.drained, "It gets no visitors until you resume it.")] : []
         if state.isPresent {
-            let hardware = hardwareProblems.map { condition($0.code, $0.message(node: name)) }
+            let hardware = hardwareProblems.map { problem in
+                var found = condition(problem.code, problem.message(node: name))
+                if isDrained, found.fix.action == .drain {
+                    found.fix = Fix(.identify, page: found.page, subject: "\(id)", name: name)
+                }
+                return found
+            }
             return hardware + drained.map { $0.with(\.warnings, []) }
         }
         guard !isDrained else { return drained.map { $0.with(\.warnings, diagnosis) } }
