@@ -32,6 +32,8 @@ public struct SourceScheduler: Sendable {
     public static let maxAttempts: UInt8 = 3
     /// How many network errors in a row are not reported.
     static let toleratedFailures = 2
+    /// How many downloads in a row may meet a change without a report. An upload ends, but a missing object doesn't.
+    private static let toleratedChanges = 10
     /// How many builds in a row are dropped for a newer commit. The next is published, so that steady pushes can't
     /// keep the site from changing.
     static let maxOutdatedBuilds = 3
@@ -266,7 +268,8 @@ public struct SourceScheduler: Sendable {
         let delay = min(min(settings.interval, .seconds(10)) * (1 << (failures - 1)), maxBackoff)
         nextPoll = max(earliestPoll, now.advanced(by: delay))
         let isAwaited = state.finishedRequest < state.startedRequest
-        guard failure.kind != .changed, failure.kind != .transient || failures > Self.toleratedFailures || isAwaited
+        guard failure.kind != .changed || failures > Self.toleratedChanges,
+            failure.kind != .transient || failures > Self.toleratedFailures || isAwaited
         else { return }
         state.finishedRequest = state.startedRequest
         // Messages that differ only in a duration or a port would be written to every card after every poll.

@@ -154,12 +154,14 @@ struct SourceSchedulerTests {
         expectBuilds(1)
     }
 
-    @Test("a bucket that changes during each download is read again after a pause, and nothing is reported")
+    @Test("a bucket that changes during each download is read again after a pause, and reported in the end")
     mutating func changingBucket() {
         world.push("")
-        expectBuilds(30, .failed(SourceFailure(.changed, "It has changed.")))
+        expectBuilds(10, .failed(SourceFailure(.changed, "It has changed.")))
+        #expect(world.state.fetchProblem == nil)
+        expectBuilds(20, .failed(SourceFailure(.changed, "It has changed.")))
         #expect(world.now >= Instant.zero.advanced(by: .seconds(29 * 20)))
-        #expect(world.state.fetchProblem == nil && world.state.buildProblem == nil)
+        #expect(world.state.fetchProblem != nil && world.state.buildProblem == nil)
     }
 
     @Test("a rollback or another site stays until the next commit, whoever works", arguments: [false, true])
