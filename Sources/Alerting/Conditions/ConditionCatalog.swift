@@ -127,8 +127,10 @@ extension Condition.Code {
             .init(.risk, .updates, "The update to version % has failed", recovery: "Updates need no more attention")
         case .updateSlots: .init(.risk, .updates, "% can't be updated", of: .node, traits: .local)
         case .alertDelivery:
-            .init(.risk, .alerts, "Alerts to % don't arrive", of: .alertTarget, causes: [.offline, .isolated])
-        case .heartbeat: .init(.risk, .alerts, "The heartbeat doesn't arrive", causes: [.offline, .isolated])
+            .init(
+                .risk, .alerts, "Alerts to % don't arrive", of: .alertTarget, delay: 20, causes: [.offline, .isolated])
+        case .heartbeat:
+            .init(.risk, .alerts, "The heartbeat doesn't arrive", delay: 20, causes: [.offline, .isolated])
         case .undervoltage:
             .init(
                 .risk, .nodes, "% gets too little power", of: .node, fix: .identify,
