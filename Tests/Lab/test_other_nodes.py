@@ -38,7 +38,7 @@ def test_a_firewall_before_the_port_for_releases_is_named(formed, verdict):
     lab.wait_until(lambda: warning in warnings(walled), "it says so", PORT_WARNING_TIMEOUT)
     lab.wait_until(lambda: f"{walled.name} can't connect to TCP port {RELEASES} of any" in warnings(other), "so do others")
     assert answers(lab, walled), "what it has is current, so it goes on serving"
-    assert walled.status().signal == "attention", "its lights say that it needs a person"
+    lab.wait_until(lambda: walled.status().signal == "attention", "its lights say that it needs a person")
     assert command(walled, "status").returncode == UNEVEN
     checked = walled.run_command("check", "--config", walled.config_path, timeout=60)
     found = " ".join(checked.stdout.split())
