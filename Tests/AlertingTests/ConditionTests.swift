@@ -75,6 +75,14 @@ struct ConditionTests {
         #expect(list.shown.map(\.id.recordID) == ["release_behind b", "card_full a"])
     }
 
+    @Test("an outage is sent although its cause was sent long ago")
+    mutating func escalation() {
+        var sender = Sender()
+        _ = run(&sender, [make(.notServing, "oak")], for: 100)
+        let messages = run(&sender, [make(.notServing, "oak"), make(.noNodeServes), make(.addressDown)], for: 100)
+        #expect(messages == ["phone: No Pi serves your site."])
+    }
+
     @Test("dismissed advice returns when it explains an outage")
     mutating func dismissal() {
         let advice = make(.portForwarding)

@@ -46,7 +46,7 @@ extension Condition.Code {
         case .releaseBehind:
             .init(
                 .risk, .sites, "% lacks the newest release", of: .node, delay: 10, traits: .replication,
-                causes: [.releasePort], ownCauses: [.notServing, .cardFull, .cardFailing])
+                ownCauses: [.releasePort, .notServing, .cardFull, .cardFailing])
         case .releasePort: .init(.risk, .nodes, "% can't copy releases", of: .node, traits: [.local, .replication])
         case .releaseDamaged:
             .init(.risk, .sites, "A file is damaged on %", of: .node, traits: .local, ownCauses: [.cardFailing])

@@ -42,7 +42,7 @@ public struct ConditionTracker: Hashable, Sendable {
                 due.append(condition)
             }
         }
-        hideConsequences(among: due, in: &list)
+        hideConsequences(among: due, delay: delay, in: &list)
         for index in list.shown.indices where list.shown[index].severity == .advice {
             list.shown[index].isDismissed = dismissed.contains(list.shown[index].id)
         }
@@ -51,8 +51,9 @@ public struct ConditionTracker: Hashable, Sendable {
     }
 
     /// A cause takes on the severity and the delay of what it hides, so that hiding never suppresses or delays an alert.
-    private mutating func hideConsequences(among conditions: [Condition], in list: inout ConditionList) {
-        let roots = conditions.map { Self.rootCause(of: $0, among: conditions) }
+    private mutating func hideConsequences(among conditions: [Condition], delay: Duration, in list: inout ConditionList)
+    {
+        let roots = conditions.map { rootCause(of: $0, among: conditions, delay: delay) }
         for (var cause, root) in zip(conditions, roots) where root == cause.id {
             if consequences.contains(cause.id) {
                 let factors = Self.aftermathFactors
@@ -72,12 +73,18 @@ public struct ConditionTracker: Hashable, Sendable {
     }
 
     /// The recursion ends, because the catalog's causes have no cycle.
-    private static func rootCause(of condition: Condition, among all: [Condition]) -> AlertSubject {
+    private func rootCause(of condition: Condition, among all: [Condition], delay: Duration) -> AlertSubject {
         let definition = condition.code.definition
-        let cause = all.first {
-            definition.causes.contains($0.code)
-                || definition.ownCauses.contains($0.code) && $0.subject == condition.subject
+        let cause = all.first { cause in
+            let lead = (startTimes[cause.id] ?? .zero).duration(to: startTimes[condition.id] ?? .zero)
+            // The owner knows of an old risk, but not that it now affects visitors. Being offline implies that.
+            let isEscalation =
+                condition.severity == .outage && cause.severity == .risk && ![.offline, .isolated].contains(cause.code)
+                && lead > delay * cause.delayFactor + .seconds(2)
+            guard !isEscalation else { return false }
+            return definition.causes.contains(cause.code)
+                || definition.ownCauses.contains(cause.code) && cause.subject == condition.subject
         }
-        return cause.map { rootCause(of: $0, among: all) } ?? condition.id
+        return cause.map { rootCause(of: $0, among: all, delay: delay) } ?? condition.id
     }
 }
