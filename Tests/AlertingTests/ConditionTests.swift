@@ -83,6 +83,12 @@ struct ConditionTests {
         #expect(messages == ["phone: No Pi serves your site."])
     }
 
+    @Test("an alert quotes no setting", arguments: [Condition.Code.settingsFile, .unknown, .source])
+    mutating func confidential(code: Condition.Code) {
+        let observed = AlertInventory().observations(of: update([make(code, "", "hunter2")]), earlier: [])
+        #expect(observed.map { $0.detail.contains("hunter2") } == [code == .source])
+    }
+
     @Test("dismissed advice returns when it explains an outage")
     mutating func dismissal() {
         let advice = make(.portForwarding)

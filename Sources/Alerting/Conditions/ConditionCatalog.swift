@@ -65,11 +65,14 @@ extension Condition.Code {
                 .outage, .sites, "Visitors don't get %", fix: .logs, traits: .local,
                 causes: [.isolated, .noNodeServes, .addressDown, .addressConflict, .webPort],
                 ownCauses: [.appDown, .appMissing])
-        case .settingsFile: .init(.risk, .settings, "bramble.toml on % has a mistake", of: .node, traits: .local)
-        case .editRefused: .init(.risk, .settings, "An edit on % isn't in force", of: .node, traits: .local)
+        case .settingsFile:
+            .init(.risk, .settings, "bramble.toml on % has a mistake", of: .node, traits: [.local, .confidential])
+        case .editRefused:
+            .init(.risk, .settings, "An edit on % isn't in force", of: .node, traits: [.local, .confidential])
         case .settingsRemoved:
             .init(.risk, .settings, "Settings are missing on %", of: .node, fix: .confirmSettings, traits: .local)
-        case .settingsConflict: .init(.risk, .settings, "Some settings don't go together", traits: .local)
+        case .settingsConflict:
+            .init(.risk, .settings, "Some settings don't go together", traits: [.local, .confidential])
         case .settingsBehind:
             .init(
                 .risk, .nodes, "% lacks the newest settings", of: .node, traits: [.local, .replication],
@@ -104,7 +107,8 @@ extension Condition.Code {
                 .outage, .outside, "% is off the Internet", traits: .local,
                 causes: [.offline, .isolated, .noNodeServes, .addressDown, .tunnelDown, .dnsProvider, .portForwarding],
                 ownCauses: [.dnsName, .visitFailed])
-        case .homeSync: .init(.risk, .homes, "The homes don't have the same sites", causes: [.offline])
+        case .homeSync:
+            .init(.risk, .homes, "The homes don't have the same sites", traits: .confidential, causes: [.offline])
         case .homeCertificate:
             .init(.risk, .certificates, "Check another home's certificate", delay: 10, causes: [.offline, .homeGone])
         case .source:

@@ -28,6 +28,8 @@ public struct ConditionDefinition: Sendable {
         public static let noLight = Self(rawValue: 8)
         /// Advice that switches the attention light on.
         public static let light = Self(rawValue: 16)
+        /// Its details may quote settings, so alerts leave them out.
+        public static let confidential = Self(rawValue: 32)
     }
 
     /// The default severity.

@@ -48,7 +48,7 @@ public struct AlertInventory: Sendable {
         }
         var current = alerting.map {
             let state: AlertObservation.State = $0.isRetrying ? .unknown : .failing(delayFactor: $0.delayFactor)
-            return AlertObservation($0.id, name: $0.name, state, detail: $0.code == .unknown ? $0.text : $0.details)
+            return AlertObservation($0.id, name: $0.name, state, detail: Self.detail(of: $0))
         }
         current += list.hidden.map { AlertObservation($0.id, name: $0.name, .unknown) }
         for subject in Set(earlier).subtracting(current.map(\.subject)).sorted() where !subject.isNotice {
@@ -61,6 +61,12 @@ public struct AlertInventory: Sendable {
             current[index].isReportedElsewhere = entry(for: current[index].subject)?.isReportedElsewhere == true
         }
         return current
+    }
+
+    private static func detail(of condition: Condition) -> String {
+        let hint = "The dashboard and `bramble status` have the details."
+        if condition.code == .unknown { return "\(condition.title). \(hint)" }
+        return condition.code.definition.traits.contains(.confidential) ? hint : condition.details
     }
 
     private func entry(for subject: AlertSubject) -> Entry? {
