@@ -14,7 +14,7 @@ extension Condition.Code {
         case .notServing:
             .init(
                 .risk, .nodes, "% can't serve your site", of: .node, fix: .logs, traits: [.local, .noLight],
-                ownCauses: [.cardFailing])
+                ownCauses: [.cardReadOnly, .cardFailing])
         case .noNodeServes:
             .init(.outage, .nodes, "No Pi serves your site", traits: .noLight, causes: [.notServing, .settingsDamaged])
         case .networkFault:
@@ -26,6 +26,7 @@ extension Condition.Code {
         case .oldVersion: .init(.risk, .updates, "The Pis run different versions", delay: 10, traits: .noLight)
         case .keyProblem: .init(.risk, .nodes, "Check the cluster key on %", of: .node, traits: .local)
         case .systemNotice: .init(.risk, .nodes, "The system on % needs you", of: .node, fix: .identify, traits: .local)
+        case .nodeFault: .init(.risk, .nodes, "A part of Bramble fails on %", of: .node, fix: .logs, traits: .local)
         case .hookFailed: .init(.risk, .settings, "A hook has failed on %", of: .node, fix: .logs, traits: .local)
         case .noLease: .init(.outage, .settings, "The cluster has no address", traits: .noLight, causes: [.isolated])
         case .addressConflict: .init(.outage, .settings, "Another device uses %", traits: [.local, .noLight])
@@ -46,12 +47,14 @@ extension Condition.Code {
         case .releaseBehind:
             .init(
                 .risk, .sites, "% lacks the newest release", of: .node, delay: 10, traits: .replication,
-                ownCauses: [.releasePort, .notServing, .cardFull, .cardFailing])
+                ownCauses: [.cardReadOnly, .releasePort, .notServing, .cardFull, .cardFailing])
         case .releasePort: .init(.risk, .nodes, "% can't copy releases", of: .node, traits: [.local, .replication])
         case .releaseDamaged:
             .init(.risk, .sites, "A file is damaged on %", of: .node, traits: .local, ownCauses: [.cardFailing])
         case .siteFolder:
-            .init(.risk, .sites, "The folder on % isn't published", of: .node, traits: .local, ownCauses: [.cardFull])
+            .init(
+                .risk, .sites, "The folder on % isn't published", of: .node, traits: .local,
+                ownCauses: [.cardReadOnly, .cardFull])
         case .filesSkipped: .init(.risk, .sites, "Files are missing from your site", traits: .local)
         case .webPort:
             .init(.outage, .settings, "% can't open its web port", of: .node, traits: .local, ownCauses: [.notServing])
@@ -76,11 +79,11 @@ extension Condition.Code {
         case .settingsBehind:
             .init(
                 .risk, .nodes, "% lacks the newest settings", of: .node, traits: [.local, .replication],
-                ownCauses: [.cardFull, .cardFailing])
+                ownCauses: [.cardReadOnly, .cardFull, .cardFailing])
         case .settingsDiffer:
             .init(
-                .risk, .nodes, "The Pis have different settings", traits: .noLight,
-                causes: [.settingsBehind, .settingsDamaged, .networkFault])
+                .risk, .nodes, "The Pis have different settings", traits: [.local, .noLight],
+                causes: [.cardReadOnly, .settingsBehind, .settingsDamaged, .networkFault])
         case .settingsDamaged:
             .init(
                 .risk, .settings, "% doesn't know what is private", of: .node, fix: .confirmSettings,
@@ -148,6 +151,10 @@ extension Condition.Code {
             .init(
                 .risk, .nodes, "The card of % has errors", of: .node, fix: .drain,
                 recovery: "The card of % reports no more errors")
+        case .cardReadOnly:
+            .init(
+                .risk, .nodes, "% can't write to its card", of: .node, fix: .identify, traits: .local,
+                ownCauses: [.cardFailing])
         case .updateFeed:
             .init(
                 .risk, .updates, "Bramble can't get updates", of: .updateFeed, causes: [.offline],

@@ -17,6 +17,7 @@ extension Condition {
         case oldVersion = "old_version"
         case keyProblem = "key_problem"
         case systemNotice = "system_notice"
+        case nodeFault = "node_fault"
         case hookFailed = "hook_failed"
 
         // The floating addresses.
@@ -81,6 +82,7 @@ extension Condition {
         case heat
         case cardFull = "card_full"
         case cardFailing = "card_failing"
+        case cardReadOnly = "card_read_only"
 
         // New versions.
         case updateFeed = "update_feed"

@@ -40,6 +40,7 @@ struct LocalConditions {
         found += own(.settingsFile, snapshot.configurationProblems).map {
             $0.with(\.severity, snapshot.isConfigRejected ? .risk : .advice)
         }
+        found += own(.nodeFault, snapshot.faults) + own(.cardReadOnly, [snapshot.writeProblem].compactMap { $0 })
         found += own(.sharedFile, snapshot.sharedFileWarnings)
         found += own(.hookFailed, HookStatus.warnings(snapshot.hooks, snapshot.configuration.hooks))
         let stopped = snapshot.apps.stoppedApps.map { "The app \($0) no longer answers on this node." }

@@ -1,3 +1,4 @@
+internal import Logging
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
@@ -154,6 +155,10 @@ final class DaemonState: Sendable {
         var keyWarnings: [String] = []
         /// What this node can't do, for example for lack of privileges.
         var limitations: [String] = []
+        /// The parts of the daemon that have failed until its next start.
+        var faults: [String] = []
+        /// Why the data directory can't be written.
+        var writeProblem: String?
 
         /// The port on which the web server listens for HTTP, or else the configured one.
         var httpPort: UInt16 { if case .open(let port, _) = httpListener { port } else { configuration.http.port } }
@@ -188,6 +193,12 @@ final class DaemonState: Sendable {
         }
         withExtendedLifetime(oldSnapshot) {}
         updateCount.update { $0 &+= 1 }
+    }
+
+    /// Logs that a part of the daemon has ended, and shows it in the status.
+    func reportFault(_ message: String, to logger: Logger) {
+        logger.error("\(message)")
+        update { $0.faults.append(message) }
     }
 
     /// Records the configuration file's problems, and whether the file was rejected.

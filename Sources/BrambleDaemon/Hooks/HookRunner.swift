@@ -93,7 +93,7 @@ final class HookRunner: ThreadService {
                 pollRunning(&supervisor)
             }
         } catch {
-            logger.error("hooks no longer run: \(error)")
+            daemonState.reportFault("hooks no longer run: \(error)", to: logger)
         }
     }
 

@@ -73,7 +73,7 @@ final class MDNSService: ThreadService {
                 _ = try poller.wait(until: driver?.prepareToWait())
             }
         } catch {
-            logger.error("the cluster's name is no longer published: \(error)")
+            daemonState.reportFault("the cluster's name is no longer published: \(error)", to: logger)
         }
     }
 

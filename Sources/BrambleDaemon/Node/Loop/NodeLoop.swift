@@ -75,7 +75,7 @@ final class NodeLoop {
         } catch {
             announcer = nil
             let warning = "this node can't tell the network when it takes over the floating address: \(error)"
-            setup.daemonState.update { $0.limitations.append(warning) }
+            setup.daemonState.update { $0.faults.append(warning) }
             setup.logger.warning("\(warning)")
         }
         driver = NodeDriver(setup.makeNode(at: now), setup.configuration)

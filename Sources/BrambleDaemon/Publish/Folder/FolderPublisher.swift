@@ -135,7 +135,7 @@ final class FolderPublisher: Service {
                 _ = try poller.wait(until: delay.map { MonotonicClock.now().advanced(by: $0) })
             }
         } catch {
-            logger.error("the site's directory is no longer read: \(error)")
+            daemonState.reportFault("the site's directory is no longer read: \(error)", to: logger)
         }
     }
 
