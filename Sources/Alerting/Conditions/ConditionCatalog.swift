@@ -25,7 +25,8 @@ extension Condition.Code {
         case .duplicateCard: .init(.risk, .nodes, "Two Pis have copies of one card", traits: .noLight)
         case .oldVersion: .init(.risk, .updates, "The Pis run different versions", delay: 10, traits: .noLight)
         case .keyProblem: .init(.risk, .nodes, "Check the cluster key on %", of: .node, traits: .local)
-        case .systemNotice: .init(.risk, .nodes, "The system on % needs you", of: .node, fix: .identify, traits: .local)
+        case .systemNotice:
+            .init(.risk, .nodes, "The system on % needs you", of: .node, fix: .identify, traits: [.local, .light])
         case .nodeFault: .init(.risk, .nodes, "A part of Bramble fails on %", of: .node, fix: .logs, traits: .local)
         case .hookFailed: .init(.risk, .settings, "A hook has failed on %", of: .node, fix: .logs, traits: .local)
         case .noLease: .init(.outage, .settings, "The cluster has no address", traits: .noLight, causes: [.isolated])

@@ -52,6 +52,10 @@ public struct AlertInventory: Sendable {
         }
         current += list.hidden.map { AlertObservation($0.id, name: $0.name, .unknown) }
         for subject in Set(earlier).subtracting(current.map(\.subject)).sorted() where !subject.isNotice {
+            // It has become advice. That is no recovery, so its alert ends without a message.
+            if subject.kind.definition.severity != .advice, list.shown.contains(where: { $0.id == subject }) {
+                continue
+            }
             let entry = entry(for: subject)
             guard entry != nil || subject.kind.definition.subjectKind == nil else { continue }
             let state: AlertObservation.State = entry?.isVisible == false ? .unknown : .ok

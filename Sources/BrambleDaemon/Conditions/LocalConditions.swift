@@ -27,6 +27,8 @@ struct LocalConditions {
                 }
             found.append(node.condition(code, message))
         }
+        // The owner may be working on a drained node.
+        if node.isDrainedByOperator { found = found.map { $0.with(\.severity, .advice) } }
         // The kernel has removed a hung node's addresses.
         let hang =
             "Bramble hangs on this node, so this status is out of date, and the node has no floating address. If that "
@@ -36,21 +38,32 @@ struct LocalConditions {
 
     private var system: [Condition] {
         var found = own(.nodeLimited, snapshot.limitations + snapshot.dashboard.warnings)
-        found += own(.interfaceDown, snapshot.networkWarnings) + own(.systemNotice, snapshot.systemNotices)
+        found += own(.interfaceDown, snapshot.networkWarnings)
+        found += own(.systemNotice, snapshot.systemNotices).map {
+            $0.with(\.severity, snapshot.hasSeriousNotice ? .risk : .advice)
+        }
         found += own(.settingsFile, snapshot.configurationProblems).map {
             $0.with(\.severity, snapshot.isConfigRejected ? .risk : .advice)
         }
         found += own(.nodeFault, snapshot.faults) + own(.cardReadOnly, [snapshot.writeProblem].compactMap { $0 })
         found += own(.sharedFile, snapshot.sharedFileWarnings)
-        found += own(.hookFailed, HookStatus.warnings(snapshot.hooks, snapshot.configuration.hooks))
+        // A repaired hook may not run again for months.
+        let isRecent = snapshot.hooks.lastResults.values.contains {
+            $0.outcome != .succeeded && $0.endedAt.duration(to: now) < .seconds(3600)
+        }
+        found += own(.hookFailed, HookStatus.warnings(snapshot.hooks, snapshot.configuration.hooks)).map {
+            $0.with(\.severity, isRecent ? .risk : .advice)
+        }
         let stopped = snapshot.apps.stoppedApps.map { "The app \($0) no longer answers on this node." }
         return found + own(.appStopped, stopped).map(\.withoutWarning)
     }
 
     private var keys: [Condition] {
         let isDropped = snapshot.configuredKeys.map { KeyStatus.fileStatus(of: $0, in: node.keyRing) } == "dropped"
-        // The owner may have meant these.
-        let harmless = [StartupKeys.clusterChangedWarning, StartupKeys.keyRemovedWarning]
+        // The node has a working key despite these.
+        let harmless = [
+            StartupKeys.clusterChangedWarning, StartupKeys.keyRemovedWarning, KeyStatus.droppedFileKeyWarning,
+        ]
         return (snapshot.keyWarnings + (isDropped ? [KeyStatus.droppedFileKeyWarning] : [])).map {
             node.condition(.keyProblem, $0).with(\.severity, harmless.contains($0) ? .advice : .risk)
         }

@@ -55,10 +55,12 @@ enum DNSReporting {
 
     static func conditions(_ configuration: Configuration, _ node: NodeSnapshot) -> [Condition] {
         guard let report = report(configuration, node) else {
-            return configuration.dns.incompleteWarning.map { [Condition(.dnsProvider, message: $0)] } ?? []
+            return configuration.dns.incompleteWarning.map {
+                [Condition(configuration.dns.provider == .off ? .settingUnused : .dnsProvider, "dns", message: $0)]
+            } ?? []
         }
         return report.conditions?.map { Condition($0.code, $0.subject, message: $0.details) }
-            ?? report.warnings.map { Condition(.unknown, "dns", message: $0) }
+            ?? report.warnings.map { Condition(.unknown, "dns", message: $0).with(\.delayFactor, 10) }
     }
 
     /// Returns the report on the worker.

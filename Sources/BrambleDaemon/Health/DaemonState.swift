@@ -147,6 +147,8 @@ final class DaemonState: Sendable {
         @Boxed var settingsWarnings = SettingsWarnings()
         /// Messages from the operating system; see `SystemNotices`.
         var systemNotices: [String] = []
+        /// Whether one of them is more than advice.
+        var hasSeriousNotice = false
         /// The cluster keys in the configuration file.
         @Boxed var configuredKeys: SealingKeys?
         /// Whether an admin password from the card is on its way to the cluster.

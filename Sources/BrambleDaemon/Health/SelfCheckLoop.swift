@@ -95,7 +95,8 @@ final class SelfCheckLoop: ThreadService {
     func runChecks(floating: inout [IPAddress]) -> SelfCheckResult {
         let hasLostData = notices.reportsDataLoss
         let notices = notices.read()
-        daemonState.update { $0.systemNotices = notices }
+        let isSerious = !notices.isEmpty && self.notices.isSerious
+        daemonState.update { ($0.systemNotices, $0.hasSeriousNotice) = (notices, isSerious) }
         let state = daemonState.snapshot
         var reasons: [Health.Reason] = []
         var provesLiveness = true

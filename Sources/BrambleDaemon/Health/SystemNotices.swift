@@ -14,6 +14,9 @@ struct SystemNotices: Sendable {
     /// Whether a notice says that the node's data was unreadable, or that the node started without it.
     var reportsDataLoss: Bool { Directory.names(in: directory).contains("data") }
 
+    /// Whether a notice is about a lasting fault. The others stay until the next boot, although everything works.
+    var isSerious: Bool { !Set(Directory.names(in: directory)).isSubset(of: ["data-size", "data-mended", "password"]) }
+
     /// Returns the notices, one line each, sorted by file name. Unreadable files are skipped.
     func read() -> [String] {
         Directory.names(in: directory).sorted().prefix(Self.maxCount).compactMap { name in

@@ -53,7 +53,9 @@ struct HomeStatusBuilder {
                     + "that you invited. Unless its own ID is \(kept.id), run `bramble home remove \(kept.name)` here.")
         }
         if !linked.others.isEmpty, let problems = snapshot.node?.records[SyncProblems.key] {
-            found += problems.messages.map { Condition(.homeSync, message: $0) }
+            found += problems.messages.map {
+                Condition(.homeSync, message: $0).with(\.severity, problems.isAdvice ? .advice : .risk)
+            }
         }
         return found + snapshot.homeCertificateWarnings.map { Condition(.homeCertificate, message: $0) }
     }

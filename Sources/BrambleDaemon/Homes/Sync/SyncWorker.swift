@@ -145,7 +145,9 @@ actor SyncWorker {
                     last.label.isEmpty ? nil : HomeRelease(label: last.label), to: .release(of: other.id), in: local)
             }
         }
-        stores.write(problems.isEmpty ? nil : SyncProblems(problems), to: SyncProblems.key, in: local)
+        let isAdvice = summary.isEmpty && connected.values.allSatisfy(\.state.problem.isEmpty)
+        stores.write(
+            problems.isEmpty ? nil : SyncProblems(problems, isAdvice: isAdvice), to: SyncProblems.key, in: local)
         for problem in problems where !loggedProblems.contains(problem) { logger.warning("\(problem)") }
         loggedProblems = problems
     }

@@ -26,7 +26,7 @@ extension HookStatus {
     /// A sentence for each hook whose last run failed.
     static func warnings(_ stats: HookStats, _ hooks: Configuration.Hooks) -> [String] {
         HookKind.allCases.compactMap { kind in
-            guard let result = stats.lastResults[kind], result.outcome != .succeeded, !kind.command(in: hooks).isEmpty
+            guard let result = stats.lastResults[kind], result.outcome != .succeeded
             else { return nil }
             return result.message(command: kind.command(in: hooks), timeout: hooks.timeout) + "."
         }

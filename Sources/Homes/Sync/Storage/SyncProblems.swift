@@ -10,13 +10,16 @@ public struct SyncProblems: RecordValue {
 
     /// The problems, each in full sentences.
     public let messages: [String]
+    /// Whether nothing has failed, and the messages only explain why the homes differ.
+    public let isAdvice: Bool
 
     private static let maxCount = 12
     /// In Unicode scalars.
     private static let maxLength = 600
 
     /// Creates the record with the first messages, and cuts long ones.
-    public init(_ messages: [String]) {
+    public init(_ messages: [String], isAdvice: Bool = false) {
+        self.isAdvice = isAdvice
         self.messages = messages.prefix(Self.maxCount).map {
             String(String.UnicodeScalarView($0.unicodeScalars.prefix(Self.maxLength)))
         }
@@ -29,7 +32,7 @@ public struct SyncProblems: RecordValue {
             messages.append(
                 String(decoding: try reader.readBytes(Int(try reader.readInteger(UInt16.self))), as: UTF8.self))
         }
-        self.init(messages)
+        self.init(messages, isAdvice: (try? reader.readInteger(UInt8.self)) == 1)
     }
 
     /// Encodes the record.
@@ -39,5 +42,6 @@ public struct SyncProblems: RecordValue {
             writer.writeInteger(UInt16(message.utf8.count))
             writer.writeBytes(message.utf8)
         }
+        if isAdvice { writer.writeInteger(UInt8(1)) }
     }
 }
