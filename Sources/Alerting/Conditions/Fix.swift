@@ -41,10 +41,12 @@ public struct Fix: Codable, Hashable, Sendable {
 
     init(_ action: Action, page: Page, subject: String, name: String) {
         let targets = subject.split(separator: " ").map(String.init)
-        // The command is pasted into a shell, and names are untrusted.
-        let node = Self.isShellSafe(name) ? name : String(subject.filter(\.isHexDigit).prefix(8))
+        // The command is pasted into a shell, and names are untrusted and may be ambiguous.
+        let node = String(subject.filter(\.isHexDigit).prefix(8))
         let (label, arguments): (String, String) =
             switch action {
+            case .open where page == .apps && name == subject && Self.isShellSafe(name):
+                ("Show the app", "logs --app \(name)")
             case .open: Self.opening(page)
             case .logs: ("Read the logs", "logs")
             case .admit:
@@ -56,7 +58,7 @@ public struct Fix: Codable, Hashable, Sendable {
             case .drain: ("Drain \(name)", "drain \(node)")
             case .resume: ("Resume \(name)", "resume \(node)")
             case .identify: ("Identify \(name)", "identify \(node)")
-            case .confirmSettings: ("Confirm", "config confirm  # on \(node)")
+            case .confirmSettings: ("Confirm", "config confirm  # on \(Self.isShellSafe(name) ? name : node)")
             case .saveKey: ("Show the key", "backup key")
             }
         (self.action, self.targets, self.label, command) = (action, targets, label, "sudo bramble " + arguments)
@@ -73,8 +75,8 @@ public struct Fix: Codable, Hashable, Sendable {
         case .sites: ("Show the sites", "releases")
         case .apps: ("Show the apps", "logs")
         case .sources: ("Show the source", "source list")
-        case .mirrors: ("Show the mirror", "mirror sync")
-        case .backups: ("Show the backups", "backup now")
+        case .mirrors: ("Show the mirror", "mirror list")
+        case .backups: ("Show the backups", "backup list")
         case .restore: ("Show the restore", "restore --help")
         case .updates: ("Show the update", "update status")
         case .settings: ("Open the settings", "config show")
@@ -84,7 +86,7 @@ public struct Fix: Codable, Hashable, Sendable {
         case .dns: ("Show DNS", "dns")
         case .tunnels: ("Show the tunnels", "tunnel list")
         case .outside: ("Check from outside", "check --outside")
-        case .alerts: ("Show the alerts", "alert test")
+        case .alerts: ("Show the alerts", "alert list")
         }
     }
 }
