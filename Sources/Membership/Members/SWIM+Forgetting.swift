@@ -72,6 +72,13 @@ extension SWIM {
     /// several nodes had at the same time, such as a default name, proves nothing.
     mutating func forgetReplaced(named name: String, at now: Instant, into actions: inout [Action]) {
         guard !name.isEmpty, name != localRecord.info.name else { return }
+        // The card was replaced while this node was off.
+        let stored = knownPeerCache.known.filter { $0.name == name && $0.forgottenIncarnation == nil }
+        if stored.count == 1, let unseen = placeholderRecord(stored[0].id),
+            peerTable.peers.contains(where: { $0.record.info.name == name && $0.state.isPresent })
+        {
+            forget(unseen, at: now, into: &actions)
+        }
         let departed = peerTable.peers.filter { $0.record.info.name == name && !$0.state.isPresent && !$0.isForgotten }
         for peer in departed.sorted(by: { ($0.downSince ?? now, $0.node) < ($1.downSince ?? now, $1.node) }) {
             let others = peerTable.peers.filter {

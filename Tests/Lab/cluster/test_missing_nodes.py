@@ -3,6 +3,7 @@
 import subprocess
 from pathlib import Path
 
+from harness.cluster_settings import make_blank, wait_well
 from harness.commands import ask
 from harness.dashboard import PASSWORD
 from harness.dashboard_access import call, sign_in
@@ -78,3 +79,16 @@ def test_a_stopped_node_is_named_until_any_node_forgets_it(formed):
     assert gone.name in output(second, "password", "--admin")
     assert ask(first, "forget", gone.name).returncode == 0
     lab.wait_until(lambda: "on every node" in output(second, "password", "--admin"), "the other has forgotten it, too")
+
+
+def test_a_card_that_was_replaced_while_all_were_off_is_not_missed(formed):
+    lab, first = formed
+    replaced = lab.backups(first)[0]
+    wait_stored(first, f" {replaced.name}\n")
+    for node in lab.nodes:
+        node.kill()
+    make_blank(replaced)
+    for node in lab.nodes:
+        node.start()
+    wait_well(lab)
+    assert len(first.status().report["cluster"]["members"]) == len(lab.nodes)
