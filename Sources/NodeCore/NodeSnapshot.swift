@@ -88,7 +88,7 @@ public struct NodeSnapshot: Sendable {
     /// When the node started.
     public let startedAt: Instant
     /// Whether the node can serve, and why not.
-    public let health: Health
+    public internal(set) var health: Health
     /// Whether the node serves the site to clients.
     public internal(set) var siteAccess: SiteAccess
     /// Whether the node is draining or drained.

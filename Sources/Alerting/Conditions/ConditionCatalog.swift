@@ -146,8 +146,8 @@ extension Condition.Code {
         case .heat: .init(.risk, .nodes, "% is too hot", of: .node, fix: .identify, recovery: "% has cooled down")
         case .cardFull:
             .init(
-                .risk, .sites, "The card of % is almost full", of: .node, recovery: "The card of % has free space again"
-            )
+                .risk, .sites, "The card of % is almost full", of: .node, traits: .local,
+                recovery: "The card of % has free space again")
         case .cardFailing:
             .init(
                 .risk, .nodes, "The card of % has errors", of: .node, fix: .drain,

@@ -1,3 +1,4 @@
+internal import Telemetry
 internal import Alerting
 internal import ControlAPI
 internal import NodeCore
@@ -45,7 +46,7 @@ struct LocalConditions {
         found += own(.settingsFile, snapshot.configurationProblems).map {
             $0.with(\.severity, snapshot.isConfigRejected ? .risk : .advice)
         }
-        found += own(.nodeFault, snapshot.faults) + own(.cardReadOnly, [snapshot.writeProblem].compactMap { $0 })
+        found += own(.nodeFault, snapshot.faults) + storage
         found += own(.sharedFile, snapshot.sharedFileWarnings)
         // A repaired hook may not run again for months.
         let isRecent = snapshot.hooks.lastResults.values.contains {
@@ -56,6 +57,13 @@ struct LocalConditions {
         }
         let stopped = snapshot.apps.stoppedApps.map { "The app \($0) no longer answers on this node." }
         return found + own(.appStopped, stopped).map(\.withoutWarning)
+    }
+
+    private var storage: [Condition] {
+        guard node.health.cannotWrite else { return [] }
+        let isFull = snapshot.hardware.card?.freeBytes ?? .max < StoreProbe.minFreeBytes
+        let message = "Its data folder is \(isFull ? "full" : "read-only"), so it gets no new releases or settings."
+        return own(isFull ? .cardFull : .cardReadOnly, [message])
     }
 
     private var keys: [Condition] {

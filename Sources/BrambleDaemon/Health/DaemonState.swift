@@ -159,8 +159,6 @@ final class DaemonState: Sendable {
         var limitations: [String] = []
         /// The parts of the daemon that have failed until its next start.
         var faults: [String] = []
-        /// Why the data directory can't be written.
-        var writeProblem: String?
 
         /// The port on which the web server listens for HTTP, or else the configured one.
         var httpPort: UInt16 { if case .open(let port, _) = httpListener { port } else { configuration.http.port } }

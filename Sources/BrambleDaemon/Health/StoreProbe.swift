@@ -20,7 +20,7 @@ final class StoreProbe: Sendable {
     /// How long a read may take. SD cards stall for a second or two during their internal housekeeping.
     static let timeout = Duration.seconds(3)
     /// With less free space, the disk counts as full.
-    private static let minFreeBytes: UInt64 = 1 << 20
+    static let minFreeBytes: UInt64 = 1 << 20
 
     private let directory: String?
     private let read: @Sendable () -> StoreError?

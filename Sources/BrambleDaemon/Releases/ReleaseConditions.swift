@@ -24,15 +24,14 @@ struct ReleaseConditions {
 
     /// A node that is stuck alerts at once. One that is copying gets time for it.
     private var laggingNodes: [Condition] {
-        let current = node.site.nodes.compactMap(\.served).max()
-        return node.site.nodes.filter { $0.served != current }.map { other in
-            let name = TerminalText.escape(node.memberNames[other.node] ?? other.node.short)
-            var condition = node.condition(
-                .releaseBehind, of: other.node,
-                "\(name) isn't serving the site, because it doesn't have the newest release yet\(Self.lagReason(other))."
-            )
-            if other.problem != nil { condition.delayFactor = 1 }
-            return other.node == node.session.node ? condition.withoutWarning : condition
+        node.site.missingSites.map { missing in
+            let name = TerminalText.escape(node.memberNames[missing.node] ?? missing.node.short)
+            let message =
+                missing.host.map { "\(name) doesn't have the newest release of \($0) yet" }
+                ?? "\(name) isn't serving the site, because it doesn't have the newest release yet"
+            var condition = node.condition(.releaseBehind, of: missing.node, "\(message)\(lagReason(missing)).")
+            if missing.problem != nil { condition.delayFactor = 1 }
+            return missing.node == node.session.node && missing.host == nil ? condition.withoutWarning : condition
         }
     }
 
@@ -55,9 +54,10 @@ struct ReleaseConditions {
         }
     }
 
-    private static func lagReason(_ node: SiteReport.Node) -> String {
-        if let problem = node.problem { return ": \(problem.text)" }
-        return node.missingBytes.map { ": \(HumanFormat.size($0)) left to copy" } ?? ""
+    private func lagReason(_ missing: SiteReport.MissingSite) -> String {
+        if let problem = missing.problem { return ": \(problem.text)" }
+        let bytes = missing.host == nil ? node.site.nodes.first { $0.node == missing.node }?.missingBytes : nil
+        return bytes.map { ": \(HumanFormat.size($0)) left to copy" } ?? ""
     }
 
     /// The message for a cluster-wide outage: the nodes with the newest release are alive but not serving, and no other

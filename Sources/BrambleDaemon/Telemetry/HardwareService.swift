@@ -1,4 +1,3 @@
-internal import Glibc
 internal import ClusterState
 internal import ControlAPI
 internal import LinuxPlatform
@@ -20,7 +19,6 @@ final class HardwareService: Sendable {
     /// How often to look for sensors again. Their drivers may be loaded after the daemon has started.
     private static let searchInterval = Duration.seconds(60)
 
-    private let dataDirectory: String
     private let diskSensor: DiskSensor
     private let disk = Mutex<DiskReading?>(nil)
     private let state = Mutex(State())
@@ -29,7 +27,6 @@ final class HardwareService: Sendable {
     private let logger: Logger
 
     init(dataDirectory: String, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        self.dataDirectory = dataDirectory
         diskSensor = DiskSensor(directory: dataDirectory)
         (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
     }
@@ -38,12 +35,6 @@ final class HardwareService: Sendable {
     func readDisk() {
         let reading = diskSensor.read()
         disk.withLock { $0 = reading }
-        // This finds a read-only mount without a write.
-        let reason = faccessat(AT_FDCWD, dataDirectory, W_OK, AT_EACCESS) == 0 ? nil : String(cString: strerror(errno))
-        let problem = reason.map {
-            "\(dataDirectory) can't be written (\($0)), so this node gets no new releases or settings."
-        }
-        if problem != daemonState.snapshot.writeProblem { daemonState.update { $0.writeProblem = problem } }
     }
 
     /// Reads the other sensors and publishes all changes. Call it about once a second, because the kernel resets the

@@ -59,7 +59,7 @@ struct ConditionCollectorTests {
         #expect(codes { $0.nodeUpdatedAt = .zero } == [.nodeHangs])
         #expect(codes { $0.sharedFileWarnings = ["No."] } == [.sharedFile])
         #expect(codes { $0.faults = ["No."] } == [.nodeFault])
-        #expect(codes { $0.writeProblem = "No." } == [.cardReadOnly])
+        #expect(codes { $0.node?.health.cannotWrite = true } == [.cardReadOnly])
         #expect(codes { $0.limitations = ["No."] } == [.nodeLimited])
         #expect(codes { $0.apps.stoppedApps = ["shop"] } == [.appStopped])
         #expect(codes { $0.mdnsName = ("bramble", .conflict(with: [Self.ip])) } == [.nameTaken])
