@@ -103,7 +103,7 @@ actor SettingsService: Service {
             case .task(let task): await execute(task)
             case .adopt(let newFile, let done):
                 file = newFile
-                await apply()
+                await apply(isNewFile: true)
                 done.finish()
             }
         }
@@ -154,7 +154,7 @@ actor SettingsService: Service {
     }
 
     /// Passes the configuration to the subscribers if it has changed, and asks for a restart if a setting needs one.
-    private func apply() async {
+    private func apply(isNewFile: Bool = false) async {
         let resolved = ResolvedConfiguration(file: file, values: store.orderedValues)
         let changes = running.changes(to: resolved.configuration)
         let next = running.withReloadableSettings(of: resolved.configuration)
@@ -173,7 +173,7 @@ actor SettingsService: Service {
             warnings.restartChanges = restartChanges
             mailbox.post(.updateSettings { replica, _ in replica.setNeedsRestart(!restartChanges.isEmpty) })
         }
-        warnings.update(resolved, file: file, store: store)
+        warnings.update(resolved, file: file, store: store, isProposing: !isNewFile && waiting?.isEmpty == false)
         publishWarnings()
     }
 

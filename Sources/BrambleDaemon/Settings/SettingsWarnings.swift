@@ -37,7 +37,11 @@ struct SettingsWarnings {
         }
     }
 
-    mutating func update(_ resolved: ResolvedConfiguration, file: Configuration.LoadResult, store: SettingsStore) {
+    /// - Parameter isProposing: Whether a change is under way. The store may then know a newer file than `file`.
+    mutating func update(
+        _ resolved: ResolvedConfiguration, file: Configuration.LoadResult, store: SettingsStore,
+        isProposing: Bool = false
+    ) {
         conflicts = resolved.skipped.map {
             "The setting \($0.key) isn't in force, because it doesn't go with the others: \($0.reason). "
                 + "Change it or them with `bramble config`."
@@ -55,6 +59,7 @@ struct SettingsWarnings {
                     "Change \($0.change.stamp.number) of the settings is undone within \($0.seconds) s, unless you keep it. "
                     + "If all works, run `bramble config keep`.")
         }
+        guard removal != nil || !isProposing else { return }
         let held = FileChanges(from: store.baseline.values, to: file, cluster: store.values).heldRemovals
         let names = held.map(\.key).filter { !$0.isProtection || $0.isProtectedArea }.map(\.description)
         removal =
