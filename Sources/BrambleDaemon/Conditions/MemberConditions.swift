@@ -12,9 +12,6 @@ struct MemberConditions {
     private let others: [Condition]
     private let now: Instant
 
-    /// How long a peer may take to begin serving.
-    private static let startupTime = Duration.seconds(10)
-
     /// - Parameter others: The conditions of the features and of the peers, which may explain a member's state.
     init(_ node: NodeSnapshot, others: [Condition], at now: Instant) {
         (self.node, self.others, self.now) = (node, others, now)
@@ -38,13 +35,14 @@ struct MemberConditions {
     }
 
     private var serving: [Condition] {
-        // A node of an older version doesn't tell its reason.
+        // A node of an older version doesn't tell its reason. Others may be starting, or are about to tell it.
         let unexplained = node.members.filter {
             $0.state == .alive && !$0.info.isServing && !$0.info.isDraining && $0.id != node.session.node
-                && $0.since.duration(to: now) > Self.startupTime
                 && !has($0.id, [.notServing, .releaseBehind, .settingsBehind, .settingsDamaged])
         }
-        var found = unexplained.map { node.condition(.notServing, of: $0.id, "Its log says why.") }
+        var found = unexplained.map {
+            node.condition(.notServing, of: $0.id, "Its log says why.").with(\.isExpected, true)
+        }
         if !node.members.contains(where: { $0.state.isPresent && $0.info.isServing && !$0.info.isDraining }) {
             found.append(Condition(.noNodeServes, message: "Each one is off, out of service or has a problem."))
         }

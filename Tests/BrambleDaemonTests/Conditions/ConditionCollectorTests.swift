@@ -91,8 +91,12 @@ struct ConditionCollectorTests {
         #expect(found == expected)
     }
 
-    @Test func aPeerIsReportedWithoutItsHelp() {
-        #expect(codes { $0.node?.members.append(peer(isServing: false)) } == [.notServing])
+    @Test func aPeerIsReportedWithoutItsHelp() throws {
+        var node = try #require(snapshot().node)
+        node.members.append(peer(isServing: false))
+        let earlier = ConditionCollector(snapshot(), node, at: .zero)
+        #expect(earlier.list.shown.isEmpty)
+        #expect(codes { ($0.node, $0.conditionTracker) = (node, earlier.tracker) } == [.notServing])
         let lagging = codes {
             $0.node?.members.append(peer())
             $0.node?.settingsLaggingPeers = [Self.elm]
