@@ -1,3 +1,4 @@
+internal import Settings
 internal import LinuxPlatform
 internal import Logging
 internal import Releases
@@ -20,9 +21,12 @@ struct SiteSettingsMonitor: Service {
 
     func run() async throws {
         try? await cancelWhenGracefulShutdown {
-            var checked: (areas: [PrivateArea], releases: Set<ReleaseID>, options: Set<SiteOptions>) = ([], [], [])
+            var checked:
+                (areas: [PrivateArea], releases: Set<ReleaseID>, options: Set<SiteOptions>, appPaths: [String]) = (
+                    [], [], [], []
+                )
             while true {
-                let current = (self.privatePages.all, self.site.releases, self.site.allOptions)
+                let current = (self.privatePages.all, self.site.releases, self.site.allOptions, self.appPaths)
                 // Check only after a change, because searching a large site is slow.
                 if current != checked, self.updateWarnings() { checked = current }
                 try await Task.sleep(for: Self.pollInterval)
@@ -30,13 +34,24 @@ struct SiteSettingsMonitor: Service {
         }
     }
 
+    /// The paths of the apps, on any host.
+    private var appPaths: [String] {
+        daemonState.snapshot.configuration.apps.flatMap { [$0.path] + $0.allRoutes.map(\.path) }.filter { !$0.isEmpty }
+    }
+
     /// Recomputes the warnings. Returns false if that is not possible at the moment.
     private func updateWarnings() -> Bool {
         guard let paths = privatePages.unusedPaths(in: site), let fallbacks = site.missingFallbacks else {
             return false
         }
+        // An app that has a whole host could have any page, and must not hide every typing mistake.
+        let apps = appPaths.map { $0.split(separator: "/") }.filter { !$0.isEmpty }
+        let unused = paths.filter { path in
+            let segments = path.split(separator: "/")
+            return !apps.contains { segments.starts(with: $0) || $0.starts(with: segments) }
+        }
         let warnings =
-            [Self.unusedProtectionWarning(paths)].compactMap { $0 } + fallbacks.map(Self.missingFallbackWarning)
+            [Self.unusedProtectionWarning(unused)].compactMap { $0 } + fallbacks.map(Self.missingFallbackWarning)
         let previous = daemonState.snapshot.siteSettingsWarnings
         for warning in warnings where !previous.contains(warning) { logger.warning("\(warning)") }
         daemonState.update { $0.siteSettingsWarnings = warnings }
