@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ControlAPI
 internal import LinuxPlatform
+internal import Membership
 internal import NodeCore
 internal import Outside
 internal import Settings
@@ -54,12 +55,31 @@ final class LANChecker: Sendable {
         var outcome = await visit.request.send(key: key, timeout: Self.timeout)
         if visit.condition(for: outcome) == nil { return (visit, nil) }
         guard await isListening(visit) else { return nil }
+        let isClosed = outcome == .refused || outcome == .unreachable
+        async let isIntended = isClosed ? await isClosedElsewhere(visit) : false
         if !hasFailed, outcome != .timedOut, await sleepUnlessCancelled(.seconds(1)) {
             outcome = await visit.request.send(key: key, timeout: Self.timeout)
         }
+        if await isIntended { return nil }
         // A takeover or a deployment may have happened meanwhile.
         let current = plan().first { $0.request == visit.request && $0.node == visit.node }
         return current.map { ($0, $0.condition(for: outcome)) }
+    }
+
+    /// Whether another peer's own address is closed too. The firewalls then admit only the floating address.
+    private func isClosedElsewhere(_ visit: LANVisit) async -> Bool {
+        let address = visit.request.address
+        guard let node = daemonState.snapshot.node, !node.floatingAddresses.isEmpty,
+            !node.floatingAddresses.contains(where: { $0.address.ip == address.ip })
+        else { return false }
+        let peers = node.members.filter { $0.state == .alive && $0.id != node.session.node && $0.id != visit.node }
+        // If the holders are open, a closed port elsewhere is a fault, however many nodes have it.
+        let holders = peers.filter { peer in node.floatingAddresses.contains { $0.holder == peer.id } }
+        guard let ip = (holders + peers).first?.address?.ip, !ip.isLinkLocal else { return false }
+        let request = VisitRequest(
+            address: SocketAddress(ip: ip, port: address.port), host: nil, path: "/.bramble/health",
+            isSecure: visit.request.isSecure)
+        return [.refused, .unreachable].contains(await request.send(key: node.keyRing.newest.key, timeout: .seconds(1)))
     }
 
     /// Whether a peer's own settings have the address and the port.

@@ -29,6 +29,16 @@ def test_a_firewall_on_any_node_is_one_problem(lab):
             wait_problems(lab)
 
 
+def test_firewalls_that_admit_only_the_floating_address_are_no_problem(lab):
+    lab.start()
+    lab.wait_settled()
+    for node in lab.nodes:
+        chain = f"type filter hook input priority 0; iifname != lo ip daddr != {FLOATING} tcp dport {{ 80, 443 }} drop;"
+        nft(node.namespace, f"table inet wall {{ chain wall {{ {chain} }}; }}")
+    wait_address(lab, FLOATING, "works")
+    stays_green(lab)
+
+
 def test_an_app_that_only_passes_its_check_is_reported(single):
     with running(single, SETTINGS.replace("/guestbook", "/broken")):
         wait_problems(single, ("visit_failed", "guestbook"))
