@@ -100,7 +100,7 @@ actor PublicChecker {
 
         let report = DNSReporting.report(names.configuration, node)
         guard let written = report?.names.first(where: { $0.name == "\(host)" })?.addresses else { return verdict }
-        if written != history.written.addresses { history.written = (written, now) }
+        if !written.isEmpty, written != history.written.addresses { history.written = (written, now) }
         // Resolvers may still have the previous record.
         let isPropagating =
             !written.contains { $0 == target?.ip.description }
