@@ -58,9 +58,13 @@ struct VisitorAddressBuilder {
     }
 
     func tunnels(_ tunnels: [TunnelStatus]) -> [VisitorAddress] {
-        tunnels.map { tunnel in
+        let doubt = "It is connected. To have it checked from outside, add your site's name to http.status_names."
+        let hasName = !VisitorNames(snapshot, node).publicNames.isEmpty
+        return tunnels.map { tunnel in
             let isConnected = tunnel.connectors.contains { $0.state == .connected }
-            return Self.entry(.tunnel, tunnel.name, problem: isConnected ? problem(.offline) : "No Pi is connected.")
+            return Self.entry(
+                .tunnel, tunnel.name, problem: isConnected ? problem(.offline) : "No Pi is connected.",
+                doubt: hasName ? nil : doubt)
         }
     }
 

@@ -32,7 +32,8 @@ struct VisitorNames: Sendable {
         let isPublic =
             configuration.dns.hasProvider || !configuration.https.names.isEmpty || !configuration.tunnels.isEmpty
             || configuration.internet.forwardsPorts
-        return isPublic ? Array(all.filter(\.isPublic).prefix(Self.maxPublicCount)) : []
+        let names = all + configuration.http.statusNames.filter { !all.contains($0) }
+        return isPublic ? Array(names.filter(\.isPublic).prefix(Self.maxPublicCount)) : []
     }
 
     /// Whether visitors may come through a proxy, which has its own certificate.
