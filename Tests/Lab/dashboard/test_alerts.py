@@ -6,9 +6,9 @@ import sys
 from collections.abc import Iterator
 
 import pytest
-from dashboard.hardware import Hardware
 from harness.alert_services import SECRET, Ntfy, StandIns, inline_table, stand_ins
 from harness.cluster_settings import config, run, wait_warning, warnings
+from harness.hardware import Hardware
 from lab import Lab
 from node import PROJECT, Node
 

@@ -6,9 +6,9 @@ import re
 
 import pytest
 from dashboard.fake_stream import condition, replace_stream
-from dashboard.hardware import Hardware
 from harness.chromium import Chromium
 from harness.dashboard import PASSWORD, PORT, expect, open_dashboard, set_password
+from harness.hardware import Hardware
 from lab import FLOATING
 
 # In the page: the times in ms at which an LED's animation switches it, and its period.

@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from dashboard.hardware import Hardware
 from harness.clock import WITH_THE_TIME
 from harness.cluster_settings import SHARED, config, run, wait_warning, warnings
 from harness.dashboard import PASSWORD, PORT, READ_ONLY_PASSWORD, set_password
 from harness.data_folder import command, publish
+from harness.hardware import Hardware
 from harness.programs import Program, running
 from harness.small_disks import on_a_disk_of
 from lab import FLOATING, Lab

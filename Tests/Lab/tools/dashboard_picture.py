@@ -6,8 +6,8 @@ import shutil
 import time
 from pathlib import Path
 
-from dashboard.hardware import Hardware
 from harness.dashboard import PROJECT, browser, expect, set_password
+from harness.hardware import Hardware
 from lab import TEST_SITE, Lab
 from node import NoAnswer, Node
 
