@@ -193,7 +193,6 @@ def test_a_sender_that_was_cut_off_does_not_report_the_others(lab, services, cut
     assert not [each for each in lab.nodes if "don't arrive" in warnings(each)]
 
 
-@pytest.mark.promise(9)
 def test_an_app_the_certificate_and_the_hardware_are_reported(lab, services):
     pis = [Hardware(node) for node in lab.nodes]
     for node, pi in zip(lab.nodes, pis, strict=True):

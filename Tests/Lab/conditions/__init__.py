@@ -1,0 +1,1 @@
+"""Conditions: real faults are reported, and set-ups that work are not."""

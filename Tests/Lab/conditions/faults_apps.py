@@ -1,0 +1,72 @@
+"""Faults of apps and services."""
+
+import contextlib
+from pathlib import Path
+
+from conditions.rows import Fault, Steps
+from conditions.scene import NO_ANSWER, Scene
+from harness.programs import SETTINGS, Program
+from harness.published_programs import System, make_program, publish
+from namespace import firewall
+
+
+def start_published(scene: Scene) -> None:
+    for node in scene.home.nodes:
+        system = scene.enter_context(contextlib.closing(System(node)))
+        scene.start_options[node] = {"environment": {"BRAMBLE_STARTED_APPS": system.started}}
+    scene.start()
+    scene.configure("app.guestbook", '{ path = "/guestbook", port = 8000, check = "/up", start_timeout = "10s" }')
+    assert publish(scene.observer, make_program(Path(scene.home.directory), "one")).returncode == 0
+    scene.visit_path("/guestbook/")
+
+
+@Fault("service_down", "outage", "settings", visitors=NO_ANSWER, short=True)
+def a_service_has_no_node(scene: Scene) -> Steps:
+    program = Program.outside(scene.victim.namespace, "service")
+    scene.start("[[service]]\nport = 5000\nto = 8000\n")
+    scene.visit = lambda: scene.home.http(port=5000).status
+    yield
+    program.kill()
+    yield
+    Program.outside(scene.victim.namespace, "service")
+
+
+@Fault("app_down", "outage", "apps", visitors=503)
+def the_only_copy_of_an_app_crashes(scene: Scene) -> Steps:
+    program = Program(scene.victim)
+    scene.start(SETTINGS)
+    scene.visit_path("/guestbook/")
+    yield
+    program.kill()
+    yield
+    Program(scene.victim)
+
+
+@Fault("app_degraded", "risk", "apps")
+def a_published_app_fails_on_one_pi(scene: Scene) -> Steps:
+    start_published(scene)
+    yield
+    firewall(scene.victim, "tcp dport 8000 reject with tcp reset")
+    yield
+    firewall(scene.victim)
+
+
+@Fault("app_rejected", "risk", "apps", delay=3)
+def an_app_does_not_start_with_its_new_env(scene: Scene) -> Steps:
+    start_published(scene)
+    yield
+    scene.configure("app.guestbook.env", {"PYTHONHOME": "/nowhere"})
+    yield
+    scene.configure("app.guestbook.env", {"LANG": "C"})
+
+
+@Fault("visit_failed", "outage", "logs", visitors=500)
+def an_app_passes_its_check_but_answers_500(scene: Scene) -> Steps:
+    Program(scene.victim)
+    scene.start(SETTINGS)
+    yield
+    scene.configure("app.guestbook.path", "/broken")
+    scene.visit_path("/broken/")
+    yield
+    scene.configure("app.guestbook.path", "/guestbook")
+    scene.visit_path("/guestbook/")

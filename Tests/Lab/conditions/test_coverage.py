@@ -1,0 +1,42 @@
+"""The tables and the unit tests cover the catalog of conditions."""
+
+import re
+from pathlib import Path
+
+import pytest
+from conditions.tables import FAULTS, WORKING
+from node import PROJECT
+
+pytestmark = pytest.mark.short
+
+
+def cases(source: str) -> dict[str, str]:
+    """The name of each case of a Swift enum, by its raw value."""
+    lists = ",".join(re.findall(r"^\s*case ((?:.*,\n)*[^/\n]*)", source, re.MULTILINE))
+    return {raw or name: name for name, raw in re.findall(r'(\w+)(?: = "(\w+)")?', lists)}
+
+
+CODES = cases(Path(PROJECT, "Sources/Alerting/Conditions/ConditionCode.swift").read_text())
+WITH_ROW = {row.code for row in FAULTS.values()} | {row.advice for row in WORKING.values() if row.advice}
+UNIT_TESTS = ("BrambleDaemonTests/Conditions", "DNSSimulationTests")
+
+
+def test_each_code_has_a_row_or_a_unit_test():
+    files = [path for folder in UNIT_TESTS for path in Path(PROJECT, "Tests", folder).rglob("*.swift")]
+    mentioned = {name for path in files for name in re.findall(r"(?:Code|(?<![\w)\]?\\]))\.(\w+)", path.read_text())}
+    assert [code for code, name in CODES.items() if code not in WITH_ROW and name not in mentioned] == []
+
+
+def test_each_row_has_a_code_of_the_catalog():
+    assert WITH_ROW <= CODES.keys()
+
+
+def test_each_row_is_in_a_table():
+    source = "".join(path.read_text() for path in Path(__file__).parent.glob("*.py"))
+    assert len(re.findall(r"^@Fault\(", source, re.MULTILINE)) == len(FAULTS) >= 40
+    assert len(re.findall(r"^@Working\(", source, re.MULTILINE)) == len(WORKING) >= 15
+
+
+def test_each_form_of_case_is_found():
+    source = '// In case of x.\ncase a // y\n  case bC = "b_c", d,\n  e\nstatic let f = a'
+    assert cases(source) == {"a": "a", "b_c": "bC", "d": "d", "e": "e"}
