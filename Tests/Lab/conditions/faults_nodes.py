@@ -129,8 +129,19 @@ def a_pi_is_left_drained(scene: Scene) -> Steps:
 
 
 @Fault("network_fault", "risk", "nodes", nodes=3)
-def datagrams_pass_in_one_direction_only(scene: Scene) -> Steps:
-    scene.start()
+def a_pi_does_not_hear_another_backup(scene: Scene) -> Steps:
+    yield from second_node_is_not_heard(scene, leader=0)
+
+
+@Fault("network_fault", "risk", "nodes", nodes=3)
+def a_pi_does_not_hear_the_leader(scene: Scene) -> Steps:
+    yield from second_node_is_not_heard(scene, leader=1)
+
+
+def second_node_is_not_heard(scene: Scene, leader: int) -> Steps:
+    scene.home.nodes[leader].configuration["floating"]["priority"] = 200
+    scene.start(floating={"preempt": True})
+    scene.wait_equal(scene.home.holders, [scene.home.nodes[leader]], "the leader")
     yield
     peer = scene.home.nodes[1]
     firewall(scene.victim, f"ip saddr {peer.address} udp dport 7373 drop", "meta nfproto ipv6 udp dport 7373 drop")
