@@ -18,7 +18,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -294,6 +294,9 @@ bench-publish: setup-bench $(MEASURED) ## a new site on all nodes, beside rsync,
 
 bench-settings: setup-bench $(MEASURED) ## a changed setting on ten nodes, beside nginx, a minute (NODES=3 RUNS=10)
 	@exec $(BENCH) -m bench.settings $(if $(NODES),--nodes $(NODES)) $(if $(RUNS),--runs $(RUNS))
+
+bench-alerts: setup-bench $(MEASURED) ## the time from an outage to its alert, half an hour (RUNS=1 ONLY="app tunnel")
+	@exec $(BENCH) -m bench.alerts $(if $(RUNS),--runs $(RUNS)) $(if $(ONLY),--only $(ONLY))
 
 bench-mirror: setup-bench $(MEASURED) ## a first and a one-file sync to a bucket, beside rclone, a minute (FILES=1500 RUNS=3)
 	@.ci/setup-tools garage
