@@ -11,10 +11,10 @@ struct ExitStatusTests {
     @Test(
         "the conditions decide",
         arguments: [
-            ([Condition.Code](), Int32(0)), ([.nameTaken], 0), ([.releaseBehind, .joinRequest], 3),
+            ([Condition.Code](), 0), ([.nameTaken], 0), ([.releaseBehind, .joinRequest], 3),
             ([.releaseBehind, .heat], 1), ([.tunnelDown], 1),
         ])
-    func conditions(codes: [Condition.Code], expected: Int32) {
+    func conditions(codes: [Condition.Code], expected: Int) {
         var report = SampleReports.healthy
         report.conditions = codes.map { Condition($0, message: "") }
         #expect(report.exitStatus == expected)

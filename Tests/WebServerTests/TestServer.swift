@@ -146,7 +146,7 @@ final class Client: Sendable {
     init(linkedTo server: RunningServer) throws {
         var sockets: [Int32] = [-1, -1]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &sockets) == 0 else { throw Unexpected() }
-        server.serveLinkedHome(on: sockets[0])
+        server.serve(sockets[0], isLinkedHome: true)
         socket = sockets[1]
     }
 

@@ -4,6 +4,7 @@ internal import Logging
 internal import Releases
 internal import ServiceLifecycle
 internal import WebServer
+internal import Wire
 
 /// Warns when the settings name a page that no site has. A typo under `[[protect]]` would leave the intended page
 /// public.
