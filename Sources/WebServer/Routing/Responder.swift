@@ -167,14 +167,14 @@ struct Responder: Sendable {
         }
         if let hostSite = virtualHostSite(for: head, in: bytes) {
             if let reason = site.hostSuspensionReason(forPeer: client.isRelayingPeer) {
-                return fallBack(because: reason, head, in: bytes, for: client)
+                return fallBack(because: reason, head, in: bytes, at: path, for: client)
             }
             var responder = self
             (responder.site, responder.mainSite) = (hostSite, site)
             return responder.serveSite(head, in: bytes, at: path, for: client)
         }
         switch site.effectiveState {
-        case .unavailable(let reason): return fallBack(because: reason, head, in: bytes, for: client)
+        case .unavailable(let reason): return fallBack(because: reason, head, in: bytes, at: path, for: client)
         case .active(let content):
             // The closure below copies everything that it captures, so skip it if there are no private areas.
             guard privatePages.hasAreas else {
@@ -193,12 +193,16 @@ struct Responder: Sendable {
 
     /// Holds or relays a request while `site` is unavailable, or else refuses it.
     private func fallBack(
-        because reason: String, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo
+        because reason: String, _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for client: ClientInfo
     ) -> Response {
         let host = (mainSite ?? site).canonicalHost(of: RuleRequest.host(of: bytes.text(head.host ?? 0..<0)))
         let response = SiteFallback(relay: apps.siteRelay, client: client).response(
             for: host.map { .host($0) } ?? .main, unavailable: site, isNodeOutOfService: mainSite == nil)
-        if let response { return response }
+        if let response {
+            // The peer may not have heard of a private area yet.
+            return response.isAwaitingSite
+                ? response : withAccessControl(path ?? "/", head, in: bytes, for: client) { response }
+        }
         guard head.method == .get || head.method == .head || site.hasProxyRules else {
             return optionsOrMethodNotAllowed(head)
         }

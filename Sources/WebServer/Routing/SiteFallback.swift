@@ -4,7 +4,7 @@ internal import Wire
 
 /// The alternatives to a 503 when this node can't serve a site: waiting for it, or relaying the request to a peer.
 ///
-/// The peer checks passwords, because only it has the release's rules, and its settings may be newer.
+/// The peer checks passwords too, because only it has the release's rules, and its settings may be newer.
 struct SiteFallback {
     let relay: SiteRelay
     let client: ClientInfo
