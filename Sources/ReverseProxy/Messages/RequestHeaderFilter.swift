@@ -90,6 +90,7 @@ struct RequestHeaderFilter {
             case 10: bytes.matchesIgnoringCase(name, "connection") || bytes.matchesIgnoringCase(name, "keep-alive")
             case 14:
                 bytes.matchesIgnoringCase(name, "content-length") || bytes.matchesIgnoringCase(name, "http2-settings")
+            case 15: bytes.matchesIgnoringCase(name, "x-bramble-check")
             case 16: bytes.matchesIgnoringCase(name, "proxy-connection")
             case 17: bytes.matchesIgnoringCase(name, "transfer-encoding")
             default: false
