@@ -103,7 +103,8 @@ actor PublicChecker {
         if !written.isEmpty, written != history.written.addresses { history.written = (written, now) }
         // Resolvers may still have the previous record.
         let isPropagating =
-            !written.contains { $0 == target?.ip.description }
+            report?.conditions?.contains { $0.code == .dnsProvider } != true
+            && !written.contains { $0 == target?.ip.description }
             && history.written.since.duration(to: now) < names.configuration.dns.ttl + .seconds(15)
         return verdict.problem != nil && isPropagating ? .unknown : verdict
     }
