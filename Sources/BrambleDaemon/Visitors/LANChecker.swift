@@ -32,15 +32,17 @@ final class LANChecker: Sendable {
     }
 
     /// Runs one round, and returns whether all requests have succeeded.
-    func check() async -> Bool {
+    /// - Parameter isRetry: Whether to repeat only the requests that have failed.
+    func check(isRetry: Bool) async -> Bool {
         let failed = Set(latest.withLock { $0 }.filter { $0.failure != nil }.map(\.visit.request))
-        let visits = plan()
+        let kept = isRetry ? latest.withLock { $0 }.filter { $0.failure == nil } : []
+        let visits = plan().filter { !isRetry || failed.contains($0.request) }
         let results = await Array(visits.indices).concurrentMap { index -> Result? in
             // Spread over a second, to stay below the server's limit of connections per client.
             guard await sleepUnlessCancelled(.seconds(1) * index / visits.count) else { return nil }
             return await self.check(visits[index], hasFailed: failed.contains(visits[index].request))
         }.compactMap { $0 }
-        if !Task.isCancelled { latest.withLock { $0 = results } }
+        if !Task.isCancelled { latest.withLock { $0 = kept + results } }
         return results.allSatisfy { $0.failure == nil }
     }
 

@@ -29,11 +29,20 @@ final class VisitorJob: Job {
     func stateKeys(in configuration: Configuration) -> [String] { [Self.stateKey] }
 
     func run() async {
-        async let local: Void = Self.repeatRounds { await self.lan.check() }
+        async let local: Void = checkLAN()
         let checker = PublicChecker(context)
         var previous: [HostName: PublicEvidence.Verdict] = [:]
         await Self.repeatRounds { await checkPublicNames(with: checker, &previous) }
         await local
+    }
+
+    private func checkLAN() async {
+        var nextFullRound = ContinuousClock.now
+        await Self.repeatRounds {
+            let isRetry = ContinuousClock.now < nextFullRound
+            if !isRetry { nextFullRound = .now + Self.interval - Self.retryInterval }
+            return await lan.check(isRetry: isRetry)
+        }
     }
 
     /// Calls `round`, which returns false to run again soon, until the task is cancelled.
