@@ -41,6 +41,13 @@ enum AddressReporting {
                 isAlone
                 ? "this node doesn't take it. If that device is one of your nodes, let this node join its cluster. "
                     + "Otherwise, give" : "no node takes it. Give"
+            // Nodes that don't hear each other take each other for strangers.
+            let isOneWay = node.problems.contains {
+                if case .pathFault = $0.problem { true } else { $0.problem == .unanswered }
+            }
+            if isOneWay {
+                return Condition(.networkFault, message: "Two devices claim \(ip). The other one is \(owner).")
+            }
             return Condition(
                 .addressConflict, ip,
                 message: "Another device on this network (\(owner)) is using \(ip), so \(effect) the cluster or that "
