@@ -65,7 +65,8 @@ public struct ConditionTracker: Hashable, Sendable {
                 cause.severity = min(cause.severity, each.severity)
                 cause.delayFactor = min(cause.delayFactor, each.delayFactor)
             }
-            if !serious.isEmpty { cause.append("Also: " + serious.map { $0.title + "." }.joined(separator: " ")) }
+            let effects = serious.map { $0.subject == cause.subject && !$0.subject.isEmpty ? $0.text : $0.title + "." }
+            if !effects.isEmpty { cause.append("Also: " + effects.joined(separator: " ")) }
             list.shown.append(cause)
             list.hidden += hidden
         }
