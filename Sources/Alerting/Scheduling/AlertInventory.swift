@@ -12,6 +12,8 @@ public struct AlertInventory: Sendable {
     }
 
     private var entries: [ConditionDefinition.SubjectKind: [Entry]] = [:]
+    /// Whether another home reports this one as gone while it is offline.
+    private var isWatched = false
 
     /// Creates an empty inventory.
     public init() {}
@@ -35,6 +37,7 @@ public struct AlertInventory: Sendable {
     /// target gets one message.
     /// - Parameter homes: All homes, in an order on which they agree.
     public mutating func add(_ homes: [ObservedHome]) {
+        isWatched = homes.contains { !$0.isOwn && $0.sendsAlerts }
         entries[.home] = homes.filter { !$0.isOwn }.map { home in
             let reporter = homes.first { $0.id != home.id && ($0.isOwn || $0.isReachable && $0.sendsAlerts) }
             return Entry(id: home.id, name: home.name, isReportedElsewhere: reporter?.isOwn == false)
@@ -62,7 +65,9 @@ public struct AlertInventory: Sendable {
             current.append(AlertObservation(subject, name: entry?.name ?? "", state))
         }
         for index in current.indices {
-            current[index].isReportedElsewhere = entry(for: current[index].subject)?.isReportedElsewhere == true
+            current[index].isReportedElsewhere =
+                current[index].subject.kind == .offline
+                ? isWatched : entry(for: current[index].subject)?.isReportedElsewhere == true
         }
         return current
     }
