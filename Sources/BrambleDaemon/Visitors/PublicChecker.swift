@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ControlAPI
 internal import HomeLink
 internal import Homes
