@@ -14,10 +14,8 @@ struct LocalConditions {
     var all: [Condition] { serving + system + keys + web }
 
     private var serving: [Condition] {
-        var found = node.health.reasons.map { node.condition(.notServing, StatusBuilder.sentence($0.text)) }
-        if let problem = snapshot.siteProblem {
-            found.append(node.condition(.notServing, StatusBuilder.sentence(problem)))
-        }
+        let reasons = node.health.reasons.map(\.text) + [snapshot.siteProblem].compactMap { $0 }
+        var found = reasons.map { node.condition(.notServing, StatusBuilder.notServing(because: $0)) }
         if let message = node.siteAccess.unavailableMessage {
             let code: Condition.Code =
                 switch node.siteAccess {

@@ -1,3 +1,4 @@
+import Alerting
 import Testing
 
 @testable import BrambleDaemon
@@ -8,7 +9,9 @@ import Testing
 struct StatusBuilderTests {
     @Test("a daemon that can't start reports why")
     func waiting() {
-        let expected = SampleReports.startupBlocked
+        var expected = SampleReports.startupBlocked
+        let message = "It is not serving: \(expected.health.reasons[0])."
+        expected.conditions = [Condition(.notServing, name: "pi-oak", message: message)]
         #expect(StatusBuilder.notRunningReport(expected.health.reasons, Configuration(nodeName: "pi-oak")) == expected)
     }
 }

@@ -81,7 +81,7 @@ enum StatusBuilder {
             health: HealthStatus(serving: false, reasons: problems), drops: DroppedDatagramStatus([:]),
             http: WebServerStatus(port: configuration.http.port, requests: 0, openConnections: 0),
             lights: LightStatus(output: configuration.lights.output.rawValue), realTime: false, warnings: [])
-        let message = problems.map(withPeriod).joined(separator: " ")
+        let message = notServing(because: problems.joined(separator: "; "))
         report.conditions = [Condition(.notServing, name: configuration.node.name, message: message)]
         return report
     }
@@ -178,6 +178,8 @@ enum StatusBuilder {
         let reasons = node.health.reasons.map(\.text) + [node.siteAccess.unavailableReason].compactMap { $0 } + drained
         return HealthStatus(serving: reasons.isEmpty, reasons: reasons)
     }
+
+    static func notServing(because reason: String) -> String { "It is not serving: \(withPeriod(reason))" }
 
     /// Capitalizes a log message and adds a period.
     static func sentence(_ text: String) -> String {
