@@ -37,7 +37,9 @@ final class ForwardingAdviceJob: Job {
         configuration.internet.forwardsPorts ? Self.ports.map(Self.key) : []
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] { Self.advice(snapshot) }
+
+    static func advice(_ snapshot: DaemonState.Snapshot) -> [Condition] {
         guard let forwarding = snapshot.internet.forwarding else { return [] }
         let isForwardedByHand = Self.ports.contains {
             !forwarding.ports.contains($0) && snapshot.node?.records.jobState(Self.key($0)) == [1]
