@@ -58,6 +58,8 @@ public struct SourceScheduler: Sendable {
     /// Whether the last fetch failed. A listing that works then says nothing about the next fetch.
     private var isFetchFailing = false
     private var outdatedBuilds = 0
+    /// How many downloads in a row have met a change.
+    private var changedBuilds = 0
     /// The last release of the source, while this home doesn't have it.
     private var missing: (release: ReleaseID, since: Instant)?
 
@@ -144,6 +146,11 @@ public struct SourceScheduler: Sendable {
         }
         let isOwnAttempt = state.attempt?.revision.id == build.head.id
         if isOwnAttempt { state.attempt?.isRunning = false }
+        if case .failed(let failure) = outcome, failure.kind == .changed {
+            changedBuilds += 1
+        } else {
+            changedBuilds = 0
+        }
         switch outcome {
         case .published(let revision, let release):
             recordPublication(.init(revision: revision, recipe: settings.recipe, release: release, time: time))
@@ -157,7 +164,7 @@ public struct SourceScheduler: Sendable {
             if let revision = failure.revision, revision.id == build.head.id { state.attempt?.revision = revision }
             recordBuildProblem(failure.message, remedy: failure.remedy)
             earliestRetry = now.advanced(by: min(settings.interval, .seconds(60)) * (count > 1 ? 4 : 1))
-        case .failed(let failure) where failure.kind != .changed:
+        case .failed(let failure) where failure.kind != .changed || changedBuilds > Self.toleratedChanges:
             if isOwnAttempt { refundAttempt() }
             isFetchFailing = true
             return backOff(after: failure, at: now)
@@ -268,7 +275,7 @@ public struct SourceScheduler: Sendable {
         let delay = min(min(settings.interval, .seconds(10)) * (1 << (failures - 1)), maxBackoff)
         nextPoll = max(earliestPoll, now.advanced(by: delay))
         let isAwaited = state.finishedRequest < state.startedRequest
-        guard failure.kind != .changed || failures > Self.toleratedChanges,
+        guard failure.kind != .changed || changedBuilds > Self.toleratedChanges,
             failure.kind != .transient || failures > Self.toleratedFailures || isAwaited
         else { return }
         state.finishedRequest = state.startedRequest

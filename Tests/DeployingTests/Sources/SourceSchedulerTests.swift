@@ -157,11 +157,11 @@ struct SourceSchedulerTests {
     @Test("a bucket that changes during each download is read again after a pause, and reported in the end")
     mutating func changingBucket() {
         world.push("")
-        expectBuilds(10, .failed(SourceFailure(.changed, "It has changed.")))
-        #expect(world.state.fetchProblem == nil)
-        expectBuilds(20, .failed(SourceFailure(.changed, "It has changed.")))
+        expectBuilds(30, .failed(SourceFailure(.changed, "It has changed.")))
         #expect(world.now >= Instant.zero.advanced(by: .seconds(29 * 20)))
         #expect(world.state.fetchProblem != nil && world.state.buildProblem == nil)
+        expectBuilds(1)
+        #expect(world.state.fetchProblem == nil)
     }
 
     @Test("a rollback or another site stays until the next commit, whoever works", arguments: [false, true])
