@@ -151,6 +151,18 @@ struct NodeDefenceTests {
         #expect(bench.state == .active)
     }
 
+    @Test("is none if a second holder reports it, which doesn't hear this node")
+    func reportedBySecondHolder() throws {
+        var bench = try leader()
+        for _ in 0..<150 {
+            try bench.advertise(50)
+            bench.run(for: .milliseconds(20))
+        }
+        try bench.say([0x24, 4, 10, 0, 0, 250, 17] + Array(Self.stranger.utf8))
+        #expect(bench.state == .active)
+        #expect(bench.node.conflictedAddresses.isEmpty)
+    }
+
     @Test(
         "is not believed in by a report that makes no sense",
         arguments: [

@@ -84,9 +84,11 @@ extension Node {
         guard let report = try? AddressConflictReport(decoding: payload) else {
             return ignored.increment("malformed report of a stranger")
         }
-        guard routers.contains(where: { $0.contains(report.ip) }) else {
+        guard let router = routers.first(where: { $0.contains(report.ip) }) else {
             return ignored.increment("report of a stranger with an address that is not configured here")
         }
+        // The other Active node doesn't receive this one's advertisements, and reports this node as the foreign host.
+        guard !router.isSplitBrain else { return ignored.increment("report of a stranger from a second holder") }
         recordConflict(for: report.ip, macAddress: report.macAddress, at: now, into: &actions)
     }
 }

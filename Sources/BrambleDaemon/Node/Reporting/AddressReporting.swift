@@ -43,7 +43,11 @@ enum AddressReporting {
                     + "Otherwise, give" : "no node takes it. Give"
             // Nodes that don't hear each other take each other for strangers.
             let isOneWay = node.problems.contains {
-                if case .pathFault = $0.problem { true } else { $0.problem == .unanswered }
+                switch $0.problem {
+                case .pathFault(_, let fault): fault != .mtuTooSmall
+                case .unanswered, .udpBlocked: true
+                default: false
+                }
             }
             if isOneWay {
                 return Condition(.networkFault, message: "Two devices claim \(ip). The other one is \(owner).")
