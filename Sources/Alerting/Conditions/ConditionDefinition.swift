@@ -42,7 +42,7 @@ public struct ConditionDefinition: Sendable {
     let action: Fix.Action
     let subjectKind: SubjectKind?
     /// The conditions that hide this one.
-    let causes: [Condition.Code]
+    public let causes: [Condition.Code]
     /// The conditions that hide this one if they have the same subject.
     let ownCauses: [Condition.Code]
     /// In these templates, % stands for the subject's name.

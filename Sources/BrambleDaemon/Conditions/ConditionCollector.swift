@@ -15,9 +15,7 @@ struct ConditionCollector {
     private(set) var tracker: ConditionTracker
 
     init(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, at now: Instant) {
-        let peers = node.members.filter(\.state.isPresent).flatMap {
-            snapshot.conditionGossip.conditions(of: $0.id, named: TerminalText.escape($0.info.name))
-        }
+        let peers = snapshot.peerConditions
         let features = Self.features(snapshot, node, at: now)
         let members = MemberConditions(node, others: features + peers, at: now).all
         tracker = snapshot.conditionTracker
@@ -57,4 +55,13 @@ extension NodeSnapshot {
 extension Condition {
     /// A copy that adds nothing to the status's `warnings`, for what another field of the status says.
     var withoutWarning: Self { with(\.warnings, []) }
+}
+
+extension DaemonState.Snapshot {
+    /// What the present peers report.
+    var peerConditions: [Condition] {
+        (node?.members ?? []).filter(\.state.isPresent).flatMap {
+            conditionGossip.conditions(of: $0.id, named: TerminalText.escape($0.info.name))
+        }
+    }
 }

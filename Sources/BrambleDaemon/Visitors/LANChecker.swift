@@ -94,7 +94,9 @@ final class LANChecker: Sendable {
             // A firewall may block this request, too.
             return isFloating || daemonState.snapshot.configuration.http.addresses.isEmpty
         }
-        return (isFloating || LANVisitPlan.listens(on: address.ip, given: addresses.compactMap { IPAddress($0) }))
+        var http = daemonState.snapshot.configuration.http
+        http.addresses = addresses.compactMap { IPAddress($0) }
+        return (isFloating || http.listens(at: address.ip))
             && (!visit.request.isSecure || settings.httpsPort == address.port)
     }
 }

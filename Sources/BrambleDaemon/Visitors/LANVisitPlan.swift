@@ -66,12 +66,8 @@ struct LANVisitPlan {
     /// The floating addresses that are meant for the web server. `[http] addresses` can leave some to other programs.
     static func webAddresses(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) -> [NodeSnapshot.AddressStatus] {
         let all = node.floatingAddresses.filter { !$0.address.ip.isLinkLocal }
-        let served = all.filter { listens(on: $0.address.ip, given: snapshot.configuration.http.addresses) }
+        let served = all.filter { snapshot.configuration.http.listens(at: $0.address.ip) }
         return served.isEmpty ? all : served
-    }
-
-    static func listens(on ip: IPAddress, given addresses: [IPAddress]) -> Bool {
-        addresses.isEmpty || addresses.contains(ip) || addresses.contains(ip.isIPv4 ? .v4(0) : .v6(0, 0))
     }
 
     private func getsVisitors(_ member: Member) -> Bool {

@@ -20,10 +20,7 @@ final class OfflineJob: Job {
     private let addresses = Mutex<[String: IPAddress]>([:])
 
     /// The conditions that a dead connection causes.
-    private static let symptoms: Set<Condition.Code> = [
-        .tunnelDown, .homeGone, .publicAddress, .dnsProvider, .publicDown, .source, .mirror, .backup, .updateFeed,
-        .alertDelivery, .heartbeat, .certificate,
-    ]
+    private static let symptoms = Set(Condition.Code.allCases.filter { $0.definition.causes.contains(.offline) })
 
     init(_ context: JobContext) { daemonState = context.daemonState }
 

@@ -107,12 +107,3 @@ final class VisitorJob: Job {
             + builder.tunnels(report.tunnels ?? []) + builder.homes(report.homes ?? [])
     }
 }
-
-extension DaemonState.Snapshot {
-    /// What the present peers report.
-    var peerConditions: [Condition] {
-        (node?.members ?? []).filter(\.state.isPresent).flatMap {
-            conditionGossip.conditions(of: $0.id, named: TerminalText.escape($0.info.name))
-        }
-    }
-}
