@@ -13,13 +13,20 @@ final class LANChecker: Sendable {
     /// A request, and its condition if it has failed.
     typealias Result = (visit: LANVisit, failure: Condition?)
 
-    private let daemonState: DaemonState
+    private let context: JobContext
     private let latest = Mutex<[Result]>([])
+    /// The ports at which any request has succeeded.
+    private let workingPorts = Mutex<Set<UInt16>>([])
 
+    /// The job state that is `[1]` while the holder answers at the floating address, but not at its own. The firewalls
+    /// then admit only the floating address.
+    static let firewallKey = "own-address-closed"
     /// With the interval and the default delay of alerts, an alert arrives within a minute.
     private static let timeout = Duration.seconds(8)
 
-    init(daemonState: DaemonState) { self.daemonState = daemonState }
+    init(_ context: JobContext) { self.context = context }
+
+    private var daemonState: DaemonState { context.daemonState }
 
     /// The last results. A failure only counts while its request is in the plan, so it ends with a takeover or a drain.
     func results(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Result] {
@@ -55,40 +62,48 @@ final class LANChecker: Sendable {
     private func check(_ visit: LANVisit, hasFailed: Bool) async -> Result? {
         guard let key = daemonState.snapshot.node?.keyRing.newest.key else { return nil }
         var outcome = await visit.request.send(key: key, timeout: Self.timeout)
-        if visit.condition(for: outcome) == nil { return (visit, nil) }
+        if visit.condition(for: outcome) == nil {
+            workingPorts.withLock { _ = $0.insert(visit.request.address.port) }
+            return (visit, nil)
+        }
+        if outcome.isClosed, mayBeClosed(visit) { return nil }
         guard await isListening(visit) else { return nil }
-        let isClosed = outcome == .refused || outcome == .unreachable
-        async let isIntended = isClosed ? await isClosedElsewhere(visit) : false
         if !hasFailed, outcome != .timedOut, await sleepUnlessCancelled(.seconds(1)) {
             outcome = await visit.request.send(key: key, timeout: Self.timeout)
         }
-        if await isIntended { return nil }
+        if outcome.isClosed, mayBeClosed(visit) { return nil }
         // A takeover or a deployment may have happened meanwhile.
         let current = plan().first { $0.request == visit.request && $0.node == visit.node }
         return current.map { ($0, $0.condition(for: outcome)) }
     }
 
-    /// Whether another peer's own address is closed too. The firewalls then admit only the floating address.
-    private func isClosedElsewhere(_ visit: LANVisit) async -> Bool {
+    /// Whether a closed port is the owner's intention.
+    private func mayBeClosed(_ visit: LANVisit) -> Bool {
         let address = visit.request.address
-        guard let node = daemonState.snapshot.node, !node.floatingAddresses.isEmpty,
-            !node.floatingAddresses.contains(where: { $0.address.ip == address.ip })
-        else { return false }
-        let peers = node.members.filter { $0.state == .alive && $0.id != node.session.node && $0.id != visit.node }
-        // If the holders are open, a closed port elsewhere is a fault, however many nodes have it.
-        let holders = peers.filter { peer in node.floatingAddresses.contains { $0.holder == peer.id } }
-        guard let ip = (holders + peers).first?.address?.ip, !ip.isLinkLocal else { return false }
-        let request = VisitRequest(
-            address: SocketAddress(ip: ip, port: address.port), host: nil, path: "/.bramble/health",
-            isSecure: visit.request.isSecure)
-        return [.refused, .unreachable].contains(await request.send(key: node.keyRing.newest.key, timeout: .seconds(1)))
+        if visit.isOptional, !workingPorts.withLock({ $0.contains(address.port) }) { return true }
+        guard let node = daemonState.snapshot.node, !node.floatingAddresses.isEmpty else { return false }
+        return !node.isFloating(address.ip) && context.state(Self.firewallKey) == [1]
+    }
+
+    /// Updates the state under `firewallKey`. The holder can't test its own firewall.
+    func testHolderAddress() async {
+        let snapshot = daemonState.snapshot
+        guard let node = snapshot.node,
+            let holder = LANVisitPlan(snapshot, node, at: MonotonicClock.now()).holderAddresses
+        else { return }
+        let isFiltered = await VisitRequest.connect(to: holder.own).isClosed
+        guard isFiltered != (context.state(Self.firewallKey) == [1]),
+            await !VisitRequest.connect(to: holder.floating).isClosed,
+            daemonState.snapshot.node?.floatingAddresses.map(\.holder) == node.floatingAddresses.map(\.holder)
+        else { return }
+        await context.setState([isFiltered ? 1 : 0], for: Self.firewallKey)
     }
 
     /// Whether a peer's own settings have the address and the port.
     private func isListening(_ visit: LANVisit) async -> Bool {
         guard let node = daemonState.snapshot.node, visit.node != node.session.node else { return true }
         let address = visit.request.address
-        let isFloating = node.floatingAddresses.contains { $0.address.ip == address.ip }
+        let isFloating = node.isFloating(address.ip)
         let reply = await daemonState.nodeRPC.send(.update(UpdateRequest(.local)), to: visit.node, timeout: .seconds(1))
         guard let settings = (try? reply.get())?.update, let addresses = settings.webAddresses else {
             // A firewall may block this request, too.

@@ -24,6 +24,8 @@ struct LANVisit: Hashable, Sendable {
     var releases: Set<String> = []
     /// Whether the certificate must be valid for the host.
     var checksCertificate = false
+    /// Whether no setting sends visitors to this port, so that a firewall may never have opened it.
+    var isOptional = false
 
     /// Returns the condition for an outcome; nil if a visitor would get what the owner has set up.
     func condition(for outcome: VisitRequest.Outcome) -> Condition? {

@@ -58,9 +58,23 @@ struct LANVisitPlan {
         if next.id == ownID, !configuration.floating.hasAddresses {
             return visits(pages, at: .v4(0x7F00_0001), of: next)
         }
-        let ip = node.sharing?.plan?.members.first { $0.node == next.id }?.address.ipv4 ?? next.address?.ip
-        guard let ip, !ip.isLinkLocal, next.id != ownID, !covered.contains(next.id) else { return found }
+        guard let ip = ownAddress(of: next), next.id != ownID, !covered.contains(next.id) else { return found }
         return found + visits(pages, at: ip, of: next)
+    }
+
+    /// Both addresses of the first holder's web server, on the one node that compares them.
+    var holderAddresses: (floating: SocketAddress, own: SocketAddress)? {
+        guard let floating = Self.webAddresses(snapshot, node).first,
+            let holder = serving.first(where: { $0.id == floating.holder }), let own = ownAddress(of: holder),
+            serving.first(where: { $0.id != holder.id })?.id == ownID
+        else { return nil }
+        let port = holder.info.httpPort
+        return (SocketAddress(ip: floating.address.ip, port: port), SocketAddress(ip: own, port: port))
+    }
+
+    private func ownAddress(of member: Member) -> IPAddress? {
+        let ip = node.sharing?.plan?.members.first { $0.node == member.id }?.address.ipv4 ?? member.address?.ip
+        return ip?.isLinkLocal == false ? ip : nil
     }
 
     /// The floating addresses that are meant for the web server. `[http] addresses` can leave some to other programs.
@@ -77,7 +91,7 @@ struct LANVisitPlan {
     }
 
     private func visits(_ pages: [Page], at ip: IPAddress, of member: Member) -> [LANVisit] {
-        let isSpread = !ip.isIPv4 && node.floatingAddresses.contains { $0.address.ip == ip }
+        let isSpread = !ip.isIPv4 && node.isFloating(ip)
         let name = isSpread ? "one of the Pis" : TerminalText.escape(member.info.name)
         return pages.map { page in
             let address = SocketAddress(ip: ip, port: page.isSecure ? configuration.https.port : member.info.httpPort)
@@ -85,7 +99,8 @@ struct LANVisitPlan {
                 subject: page.subject,
                 request: VisitRequest(address: address, host: page.host, path: page.path, isSecure: page.isSecure),
                 node: member.id, nodeName: name, releases: releases(of: page.subject),
-                checksCertificate: page.isSecure && page.host.map(names.needsCertificate) == true)
+                checksCertificate: page.isSecure && page.host.map(names.needsCertificate) == true,
+                isOptional: page.isSecure && !names.usesHTTPS(page.host) && !names.hasOwnCertificate)
         }
     }
 
@@ -128,4 +143,9 @@ struct LANVisitPlan {
         let gossiped = serving.map { String(String($0.info.release >> 32 | 1 << 32, radix: 16).dropFirst()) }
         return Set(editions.compactMap { $0?.release.short } + gossiped)
     }
+}
+
+extension NodeSnapshot {
+    /// Whether an address belongs to the cluster rather than to one node.
+    func isFloating(_ ip: IPAddress) -> Bool { floatingAddresses.contains { $0.address.ip == ip } }
 }

@@ -24,16 +24,21 @@ final class VisitorJob: Job {
     /// The state has the public names that work, separated by spaces.
     private static let stateKey = "working-names"
 
-    init(_ context: JobContext) { (self.context, lan) = (context, LANChecker(daemonState: context.daemonState)) }
+    init(_ context: JobContext) { (self.context, lan) = (context, LANChecker(context)) }
 
-    func stateKeys(in configuration: Configuration) -> [String] { [Self.stateKey] }
+    func stateKeys(in configuration: Configuration) -> [String] { [Self.stateKey, LANChecker.firewallKey] }
 
     func run() async {
         async let local: Void = checkLAN()
+        // It starts earlier, because the checks depend on its result.
+        async let firewall: Void = Self.repeatRounds(after: Self.interval / 2) {
+            await self.lan.testHolderAddress()
+            return true
+        }
         let checker = PublicChecker(context)
         var previous: [HostName: PublicEvidence.Verdict] = [:]
         await Self.repeatRounds { await checkPublicNames(with: checker, &previous) }
-        await local
+        _ = await (local, firewall)
     }
 
     private func checkLAN() async {
@@ -46,8 +51,8 @@ final class VisitorJob: Job {
     }
 
     /// Calls `round`, which returns false to run again soon, until the task is cancelled.
-    private static func repeatRounds(_ round: () async -> Bool) async {
-        var delay = interval
+    private static func repeatRounds(after firstDelay: Duration = interval, _ round: () async -> Bool) async {
+        var delay = firstDelay
         while await sleepUnlessCancelled(max(delay, .milliseconds(500))) {
             let start = ContinuousClock.now
             delay = (await round() ? interval : retryInterval) - start.duration(to: .now)

@@ -22,6 +22,9 @@ public struct VisitRequest: Hashable, Sendable {
         case broken
         /// There was a connection, but no response in time.
         case timedOut
+
+        /// Whether there was no connection.
+        public var isClosed: Bool { self == .refused || self == .unreachable }
     }
 
     /// The address to connect to.
@@ -66,10 +69,15 @@ public struct VisitRequest: Hashable, Sendable {
 
     /// Whether a host accepts or refuses a TCP connection. No data is sent.
     public static func isReachable(_ address: Wire.SocketAddress) async -> Bool {
+        await connect(to: address) != .unreachable
+    }
+
+    /// Opens a TCP connection and closes it again. The outcome is `broken` if that works.
+    public static func connect(to address: Wire.SocketAddress) async -> Outcome {
         await connect(to: address) { channel, report in
             report(.broken)
             channel.close(promise: nil)
-        } != .unreachable
+        }
     }
 
     /// Sends the request. Follows no redirect. `timeout` starts when the connection is open.

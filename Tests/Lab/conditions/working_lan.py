@@ -100,7 +100,14 @@ def the_floating_address_is_ipv6_only(scene: Scene) -> None:
     scene.visit = lambda: scene.home.http(address="fd77::250").status
 
 
-@Working(nodes=3)
+@Working(nodes=2)
+def a_firewall_keeps_the_https_port_closed(scene: Scene) -> None:
+    for node in scene.home.nodes:
+        firewall(node, 'iifname "eth0" tcp dport 443 drop')
+    scene.start()
+
+
+@Working(nodes=2)
 def a_firewall_lets_visitors_in_at_the_floating_address_only(scene: Scene) -> None:
     for node in scene.home.nodes:
         firewall(node, f'iifname "eth0" ip daddr {node.address} tcp dport {{ 80, 443 }} drop')
