@@ -43,11 +43,11 @@ struct VisitorAddressBuilder {
         return [named] + entries
     }
 
-    func publicNames(working: [String]) -> [VisitorAddress] {
+    func publicNames(working: [HostName]) -> [VisitorAddress] {
         let names = VisitorNames(snapshot, node)
         let doubt = "Bramble can't tell from inside your network. Try it on a phone without Wi-Fi."
         return names.publicNames.map { host in
-            let (name, works) = ("\(host)", working.contains("\(host)"))
+            let (name, works) = ("\(host)", working.contains(host))
             // Another home may serve the name while this one is offline.
             let isAlone = StoredHomes(node.settings.values).linked?.others.isEmpty != false
             let cause = (isAlone ? problem(.offline) : nil) ?? (works ? nil : problem(.visitFailed))

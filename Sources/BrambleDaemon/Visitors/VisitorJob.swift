@@ -14,6 +14,7 @@ internal import Wire
 final class VisitorJob: Job {
     private let context: JobContext
     private let lan: LANChecker
+    private let tunnelNames: TunnelNames
     /// Why public names are down. Only the worker has entries.
     private let publicProblems = Mutex<[HostName: String]>([:])
 
@@ -21,12 +22,16 @@ final class VisitorJob: Job {
     static let interval = Duration.seconds(10)
     /// The same after a failure.
     private static let retryInterval = Duration.seconds(3)
-    /// The state has the public names that work, separated by spaces.
+    /// The state has the public names that work.
     private static let stateKey = "working-names"
 
-    init(_ context: JobContext) { (self.context, lan) = (context, LANChecker(context)) }
+    init(_ context: JobContext) {
+        (self.context, lan, tunnelNames) = (context, LANChecker(context), TunnelNames(context))
+    }
 
-    func stateKeys(in configuration: Configuration) -> [String] { [Self.stateKey, LANChecker.firewallKey] }
+    func stateKeys(in configuration: Configuration) -> [String] {
+        [Self.stateKey, LANChecker.firewallKey, TunnelNames.stateKey]
+    }
 
     func run() async {
         async let local: Void = checkLAN()
@@ -63,6 +68,7 @@ final class VisitorJob: Job {
     private func checkPublicNames(with checker: PublicChecker, _ previous: inout [HostName: PublicEvidence.Verdict])
         async -> Bool
     {
+        if context.daemonState.worker.value.runsJobs { await tunnelNames.refresh() }
         let snapshot = context.daemonState.snapshot
         guard let node = snapshot.node, context.daemonState.worker.value.runsJobs else {
             previous = [:]
@@ -77,15 +83,10 @@ final class VisitorJob: Job {
             problems = problems.filter { pending.contains($0.key) }
             for (name, verdict) in verdicts where !pending.contains(name) { problems[name] = verdict.problem }
         }
-        let old = Self.workingNames(node)
-        let working = verdicts.filter { pending.contains($0) ? old.contains("\($0)") : $1 == .works }.keys.sorted()
-            .map(\.description)
-        if working != old { await context.setState(Array(working.joined(separator: " ").utf8), for: Self.stateKey) }
+        let old = node.records.names(for: Self.stateKey)
+        let working = verdicts.filter { pending.contains($0) ? old.contains($0) : $1 == .works }.keys.sorted()
+        await context.setNames(working, for: Self.stateKey)
         return pending.isEmpty
-    }
-
-    private static func workingNames(_ node: NodeSnapshot) -> [String] {
-        String(decoding: node.records.jobState(stateKey) ?? [], as: UTF8.self).split(separator: " ").map(String.init)
     }
 
     func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
@@ -108,7 +109,7 @@ final class VisitorJob: Job {
         let conditions = conditions(snapshot, at: now) + snapshot.peerConditions + (report.conditions ?? [])
         let builder = VisitorAddressBuilder(snapshot: snapshot, node: node, conditions: conditions)
         report.addresses =
-            builder.lan(answering: answering) + builder.publicNames(working: Self.workingNames(node))
+            builder.lan(answering: answering) + builder.publicNames(working: node.records.names(for: Self.stateKey))
             + builder.tunnels(report.tunnels ?? []) + builder.homes(report.homes ?? [])
     }
 }

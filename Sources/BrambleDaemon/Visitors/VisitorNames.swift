@@ -1,3 +1,4 @@
+internal import Deploying
 internal import Certificates
 internal import ClusterState
 internal import ControlAPI
@@ -14,9 +15,11 @@ struct VisitorNames: Sendable {
     /// The names in the owner's certificate, or in the one from ACME.
     var certified: [String] = []
     var hasOwnCertificate = false
+    /// The result of ``TunnelNames``.
+    var tunneled: [HostName] = []
 
     /// The max number of names that are checked from outside.
-    private static let maxPublicCount = 16
+    static let maxPublicCount = 16
 
     /// All names, without wildcards.
     var all: [HostName] {
@@ -32,7 +35,8 @@ struct VisitorNames: Sendable {
         let isPublic =
             configuration.dns.hasProvider || !configuration.https.names.isEmpty || !configuration.tunnels.isEmpty
             || configuration.internet.forwardsPorts
-        let names = all + configuration.http.statusNames.filter { !all.contains($0) }
+        var seen = Set<HostName>()
+        let names = (all + tunneled + configuration.http.statusNames).filter { seen.insert($0).inserted }
         return isPublic ? Array(names.filter(\.isPublic).prefix(Self.maxPublicCount)) : []
     }
 
@@ -66,11 +70,27 @@ extension VisitorNames {
     init(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) {
         configuration = snapshot.configuration
         sites = node.site.hosts.filter { $0.current != nil }.compactMap(\.site).filter { AppSite.app(of: $0) == nil }
+        tunneled = node.records.names(for: TunnelNames.stateKey)
         if let own = snapshot.ownCertificates {
             hasOwnCertificate = own.primary != nil
             certified = [own.primary, own.named].flatMap { $0?.summary?.names ?? [] }
         } else if !configuration.https.names.isEmpty {
             certified = node.records.issuance.issued?.names.filter(configuration.https.names.contains) ?? []
         }
+    }
+}
+
+extension SharedRecords {
+    /// The host names in a job state, where spaces separate them.
+    func names(for key: String) -> [HostName] {
+        String(decoding: jobState(key) ?? [], as: UTF8.self).split(separator: " ").compactMap { HostName(String($0)) }
+    }
+}
+
+extension JobContext {
+    /// Stores host names as a job state, unless it has them.
+    func setNames(_ names: [HostName], for key: String) async {
+        guard names != records.records.names(for: key) else { return }
+        await setState(Array(names.map(\.description).joined(separator: " ").utf8), for: key)
     }
 }

@@ -74,8 +74,7 @@ def the_router_forgets_its_port_forwards(scene: Scene) -> Steps:
 
 @Fault("public_down", "outage", "outside", visitors=502)
 def the_tunnel_leads_to_a_wrong_port(scene: Scene) -> Steps:
-    # Without a name in any setting, the tunnel's state is "unknown".
-    scene.start(http={"status_names": [tunnels.SITE]})
+    scene.start()
     yield from misroute_tunnel(scene)
 
 

@@ -69,6 +69,7 @@ class Connector:
         self.token, self.grace_period = token, grace_period
         self.control: asyncio.StreamWriter | None = None
         self.is_stopping = False
+        self.rules: list[dict] = []
         self.requests: set[asyncio.Task] = set()
 
     async def run(self, metrics: str) -> None:
@@ -99,6 +100,8 @@ class Connector:
                     raise ValueError(order["error"])
                 self.control = writer
                 writer.write(b"unregister\n" if self.is_stopping else b"alive\n")
+                if "rule" in order:
+                    self.rules = [order["rule"] | {"path": None}]
                 if "request" in order:
                     task = asyncio.create_task(self.proxy(order["request"], order["service"]))
                     self.requests.add(task)
@@ -120,12 +123,15 @@ class Connector:
         await splice(edge, origin)
 
     async def answer_metrics(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        """/ready says whether the edge is connected, and nothing about the service."""
+        """/ready says whether the edge is connected, and nothing about the service. /config has the routes."""
         with contextlib.closing(writer), contextlib.suppress(OSError, EOFError):
             path = (await reader.readuntil(b"\r\n\r\n")).split()[1]
             count = 4 if self.control and not self.is_stopping else 0
             status = 404 if path != b"/ready" else 200 if count else 503
             body = json.dumps({"status": status, "readyConnections": count})
+            if path == b"/config":
+                ingress = [*self.rules, {"hostname": "", "path": None, "service": "http_status:404"}]
+                status, body = 200, json.dumps({"version": 1 if self.rules else -1, "config": {"ingress": ingress}})
             writer.write(f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
 
     def terminate(self) -> None:

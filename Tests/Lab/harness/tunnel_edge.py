@@ -129,7 +129,8 @@ class Server:
         await asyncio.start_server(self.accept_visitor, "0.0.0.0", 80)
         while True:
             for control in self.connectors:
-                control.write(b"{}\n")
+                rule = {key: self.dashboard()[key] for key in ("hostname", "service")}
+                control.write(json.dumps({"rule": rule}).encode() + b"\n")
             await asyncio.sleep(0.5)
 
 

@@ -64,7 +64,8 @@ class Cloudflare:
     def configure(self, service: str = "http://localhost:7390", secrets: tuple[str, ...] = ("first secret",)) -> None:
         """Changes the tunnel in the dashboard. Connectors that are registered stay."""
         new = self.folder / "dashboard.new"
-        new.write_text(json.dumps({"service": service, "secrets": list(map(encoded, secrets))}), encoding="ascii")
+        tunnel = {"hostname": SITE, "service": service, "secrets": list(map(encoded, secrets))}
+        new.write_text(json.dumps(tunnel), encoding="ascii")
         new.rename(self.folder / "dashboard.json")
 
     def program(self, processor: str = OWN) -> Path:

@@ -1,0 +1,57 @@
+internal import ControlAPI
+internal import Outside
+internal import Settings
+internal import Wire
+
+/// Reads the public host names of Cloudflare tunnels from `cloudflared`, and shares them with the other nodes.
+///
+/// The owner enters them in Cloudflare's dashboard, so they may be in no setting.
+struct TunnelNames {
+    /// The response to `/config` at the connector's metrics port.
+    private struct ConnectorConfig: Decodable {
+        struct Rule: Decodable {
+            let hostname: String?
+            let path: String?
+            let service: String
+        }
+
+        struct Body: Decodable {
+            let ingress: [Rule]
+        }
+
+        /// Negative until the connector has received its configuration.
+        let version: Int
+        let config: Body
+    }
+
+    private let context: JobContext
+    private let client = OutsideHTTPClient()
+
+    static let stateKey = "tunnel-names"
+
+    init(_ context: JobContext) { self.context = context }
+
+    /// Updates the job state. It stays as it is while a connector doesn't answer.
+    func refresh() async {
+        var names: [HostName] = []
+        for port in context.daemonState.snapshot.configuration.tunnels.compactMap(\.readinessPort) {
+            let request = OutsideHTTPRequest(url: "http://127.0.0.1:\(port)/config", timeout: .seconds(1))
+            guard let response = try? await client.send(request), let found = Self.parse(response.body) else { return }
+            names += found
+        }
+        await context.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: Self.stateKey)
+    }
+
+    /// Returns the names that are routed to the node itself, or else those of all web servers; nil if they aren't known.
+    static func parse(_ json: [UInt8]) -> [HostName]? {
+        guard let connector = try? JSONCoding.decode(ConnectorConfig.self, from: json), connector.version >= 0 else {
+            return nil
+        }
+        let routes = connector.config.ingress.compactMap { rule -> (name: HostName, origin: WebOrigin)? in
+            guard rule.path?.isEmpty != false, let name = HostName(rule.hostname ?? "") else { return nil }
+            return WebOrigin(rule.service).map { (name, $0) }
+        }
+        let local = routes.filter { ["localhost", "127.0.0.1", "::1"].contains($0.origin.host) }
+        return (local.isEmpty ? routes : local).map(\.name)
+    }
+}
