@@ -82,6 +82,8 @@ enum DNSReporting {
             entry.problem = name.problem
             if status.isStale, name.home != nil {
                 entry.why += ". This may be out of date, because the last request to the provider failed"
+            } else if status.isStale, name.problem == nil {
+                entry.why = "the last request to the provider failed"
             } else if inputs.homes?.own.isRemoved == true, name.home == settings.own, name.name != settings.ownName {
                 entry.why += ". This may be out of date: if a formerly linked home takes it, that shows within 5 min"
             }
