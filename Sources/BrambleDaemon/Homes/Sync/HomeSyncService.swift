@@ -80,6 +80,11 @@ struct HomeSyncService: Service {
                 sent = state
             } catch .tooLarge {
                 logger.error("this home has too many settings to send them to the home \"\(home.name)\"")
+                // The other home reports the problem.
+                var summary = state
+                (summary.entries, summary.problem) = (nil, "It has too many settings to send them. Remove some.")
+                try? await session.send(summary.encoded, on: .state)
+                sent = state
             } catch {
                 return
             }
