@@ -13,14 +13,13 @@ internal import Wire
 actor PublicChecker {
     /// What earlier rounds have shown about a name.
     private struct History {
-        var hasWorked = false
-        /// Whether a request from this node has arrived.
-        var hasArrived = false
-        var failingSince: Instant?
+        /// The port at which the last request has arrived.
+        var port: UInt16?
         /// The addresses that the DNS provider has, and since when.
         var written = (addresses: [String](), since: MonotonicClock.now())
     }
 
+    private let context: JobContext
     private let daemonState: DaemonState
     private let monitor: PublicAddressMonitor
     private var histories: [HostName: History] = [:]
@@ -28,13 +27,19 @@ actor PublicChecker {
     private var lookup: (own: [IPAddress], targets: Set<IPAddress>, at: Instant)?
     /// The last results from a linked home.
     private var remote: (results: [SocketAddress: ProbeResult], at: Instant)?
+    /// Since when this node knows that each name is down.
+    private var downSince: [HostName: Instant] = [:]
 
+    /// The job state with the names that have ever worked.
+    static let knownKey = "known-names"
+    /// The job state with the names at which a node's own request has arrived, so that it should again.
+    static let hairpinKey = "hairpin-names"
     private static let lookupLifetime = Duration.seconds(300)
     /// It leaves some of `ProbePolicy.maxRequestsPerMinute` to commands.
     private static let remoteLifetime = Duration.seconds(9)
 
     init(_ context: JobContext) {
-        daemonState = context.daemonState
+        (self.context, daemonState) = (context, context.daemonState)
         monitor = PublicAddressMonitor(daemonState: context.daemonState, logger: context.logger)
     }
 
@@ -70,7 +75,22 @@ actor PublicChecker {
             }
             verdicts[host] = judge(host, evidence, names, node)
         }
+        let working = hosts.filter { verdicts[$0] == .works }
+        let arrived = zip(hosts, found).filter { working.contains($0) && $1.hasArrived }.map(\.0)
+        for (key, new) in [(Self.knownKey, working), (Self.hairpinKey, arrived)] {
+            await context.setNames(hosts.filter((context.names(for: key) + new).contains), for: key)
+        }
         return verdicts
+    }
+
+    /// If visitors arrive while a name is reported as down, the router has only lost its hairpin NAT. Any node may get them.
+    func reviewHairpin(down: [HostName], _ names: VisitorNames) async {
+        downSince = Dictionary(down.map { ($0, downSince[$0] ?? MonotonicClock.now()) }) { first, _ in first }
+        let visited = downSince.filter { host, since in
+            [true, names.usesHTTPS(host)].contains { daemonState.arrivals.hasArrived(isSecure: $0, after: since) }
+        }
+        guard !visited.isEmpty else { return }
+        await context.setNames(context.names(for: Self.hairpinKey).filter { visited[$0] == nil }, for: Self.hairpinKey)
     }
 
     private func judge(_ host: HostName, _ found: PublicEvidence, _ names: VisitorNames, _ node: NodeSnapshot)
@@ -78,25 +98,22 @@ actor PublicChecker {
     {
         var (evidence, history, now) = (found, histories[host] ?? History(), MonotonicClock.now())
         defer { histories[host] = history }
+        let hasWorked = context.names(for: Self.knownKey).contains(host)
         var target: SocketAddress?
         if case .address(let address, let isOwn) = evidence.route {
             target = address
-            // Visitors still arrive, so the router has only lost its hairpin NAT.
-            if isOwn == true, let since = history.failingSince,
-                daemonState.arrivals.hasArrived(isSecure: address.port == 443, after: since)
-            {
-                history.hasArrived = false
-            }
+            // A name that only the tunnel has may now be meant for another program.
+            evidence.hasArrivedBefore =
+                names.configured.contains(host)
+                && (isOwn == false ? hasWorked : context.names(for: Self.hairpinKey).contains(host))
         }
+        history.port = evidence.hasArrived ? target?.port : nil
         // A home that is linked at another port has its visitors there, too.
         let ports = daemonState.homeLinks.homes?.own.addresses.map(\.port) ?? []
         evidence.isExpected =
-            history.hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
-        (evidence.hasArrivedBefore, evidence.hasProxy) = (history.hasArrived, names.hasProxy)
+            hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
+        evidence.hasProxy = names.hasProxy
         let verdict = evidence.verdict
-        history.hasArrived = history.hasArrived || evidence.hasArrived
-        history.hasWorked = history.hasWorked || verdict == .works
-        history.failingSince = verdict.problem == nil ? nil : history.failingSince ?? now
         if verdict == .works { daemonState.arrivals.record(isSecure: target?.port == 443) }
 
         let report = DNSReporting.report(names.configuration, node)
@@ -123,7 +140,7 @@ actor PublicChecker {
             return PublicEvidence(route: records.isEmpty ? .nowhere : .unknown)
         }
         let homes = daemonState.homeLinks.homes?.others.map(\.name) ?? []
-        let ports: [UInt16] = names.usesHTTPS(host) ? [443] : [80, 443]
+        let ports: [UInt16] = names.usesHTTPS(host) ? [443] : histories[host]?.port.map { [$0] } ?? [80, 443]
         let results = await ports.concurrentMap { port -> (rank: Int, evidence: PublicEvidence) in
             let address = SocketAddress(ip: ip, port: port)
             let request = VisitRequest(address: address, host: host, path: "/.bramble/health", isSecure: port == 443)

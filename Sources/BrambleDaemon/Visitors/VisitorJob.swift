@@ -30,7 +30,7 @@ final class VisitorJob: Job {
     }
 
     func stateKeys(in configuration: Configuration) -> [String] {
-        [Self.stateKey, LANChecker.firewallKey, TunnelNames.stateKey]
+        [Self.stateKey, LANChecker.firewallKey, TunnelNames.stateKey, PublicChecker.knownKey, PublicChecker.hairpinKey]
     }
 
     func run() async {
@@ -70,12 +70,16 @@ final class VisitorJob: Job {
     {
         if context.daemonState.worker.value.runsJobs { await tunnelNames.refresh() }
         let snapshot = context.daemonState.snapshot
-        guard let node = snapshot.node, context.daemonState.worker.value.runsJobs else {
+        guard let node = snapshot.node else { return true }
+        let names = VisitorNames(snapshot, node)
+        let reported = snapshot.peerConditions.filter { $0.code == .publicDown }.compactMap { HostName($0.subject) }
+        await checker.reviewHairpin(down: reported + publicProblems.withLock { Array($0.keys) }, names)
+        guard context.daemonState.worker.value.runsJobs else {
             previous = [:]
             publicProblems.withLock { $0 = [:] }
             return true
         }
-        let verdicts = await checker.check(VisitorNames(snapshot, node), on: node)
+        let verdicts = await checker.check(names, on: node)
         guard !Task.isCancelled else { return true }
         let pending = Set(verdicts.filter { $1 != .works && $1.state != previous[$0]?.state }.keys)
         previous = verdicts

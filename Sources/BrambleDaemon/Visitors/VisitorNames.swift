@@ -30,13 +30,16 @@ struct VisitorNames: Sendable {
             .filter { seen.insert($0).inserted }
     }
 
+    /// The names that any setting or site has.
+    var configured: [HostName] { all + configuration.http.statusNames }
+
     /// The names to check from outside; empty unless a setting puts the cluster on the Internet.
     var publicNames: [HostName] {
         let isPublic =
             configuration.dns.hasProvider || !configuration.https.names.isEmpty || !configuration.tunnels.isEmpty
             || configuration.internet.forwardsPorts
         var seen = Set<HostName>()
-        let names = (all + tunneled + configuration.http.statusNames).filter { seen.insert($0).inserted }
+        let names = (configured + tunneled).filter { seen.insert($0).inserted }
         return isPublic ? Array(names.filter(\.isPublic).prefix(Self.maxPublicCount)) : []
     }
 
@@ -88,9 +91,11 @@ extension SharedRecords {
 }
 
 extension JobContext {
+    func names(for key: String) -> [HostName] { records.records.names(for: key) }
+
     /// Stores host names as a job state, unless it has them.
     func setNames(_ names: [HostName], for key: String) async {
-        guard names != records.records.names(for: key) else { return }
+        guard names != self.names(for: key) else { return }
         await setState(Array(names.map(\.description).joined(separator: " ").utf8), for: key)
     }
 }

@@ -72,6 +72,19 @@ def the_router_forgets_its_port_forwards(scene: Scene) -> Steps:
     scene.home.router.forward(80, 443, hairpin=True)
 
 
+@Fault("public_down", "outage", "outside", visitors=NO_ANSWER, nodes=1, delay=6)
+def the_router_forgets_its_port_forwards_while_all_is_off(scene: Scene) -> Steps:
+    scene.home.router.forward(80, 443, hairpin=True)
+    scene.start_public(at_knot(scene.internet, names=[NAME]))
+    wait_works(scene, "public")
+    yield
+    scene.victim.stop()
+    scene.home.router.forward()
+    scene.boot(scene.victim)
+    yield
+    scene.home.router.forward(80, 443, hairpin=True)
+
+
 @Fault("public_down", "outage", "outside", visitors=502)
 def the_tunnel_leads_to_a_wrong_port(scene: Scene) -> Steps:
     scene.start()
