@@ -137,7 +137,8 @@ actor PublicChecker {
         let usable = records.filter { $0.isPublic && ($0.isIPv4 || hasIPv6) }
         let own = daemonState.homeLinks.publicAddresses.value
         guard let ip = usable.first(where: { $0.isIPv4 && own.contains($0) }) ?? usable.first else {
-            return PublicEvidence(route: records.isEmpty ? .nowhere : .unknown)
+            let exists = records.isEmpty ? await dns.hasAuthoritativeAddress(host) : true
+            return PublicEvidence(route: exists ? .unknown : .nowhere)
         }
         let homes = daemonState.homeLinks.homes?.others.map(\.name) ?? []
         let ports: [UInt16] = names.usesHTTPS(host) ? [443] : histories[host]?.port.map { [$0] } ?? [80, 443]
@@ -181,6 +182,13 @@ actor PublicChecker {
 }
 
 extension DNSClient {
+    /// Whether the zone itself has an address for `host`. A router's rebind protection strips those in the home's prefix.
+    fileprivate func hasAuthoritativeAddress(_ host: HostName) async -> Bool {
+        guard let server = try? await zone(of: "\(host)").servers.first?.first else { return false }
+        return await (try? DNSClient(resolvers: [server], timeout: .seconds(1)).addresses(of: "\(host)"))?.isEmpty
+            == false
+    }
+
     /// Whether the resolver gets an answer from the top-level domain of `host`, for a name that it can't have cached.
     func reachesInternet(above host: HostName?) async -> Bool {
         let domain = host?.description.split(separator: ".").last ?? "com"

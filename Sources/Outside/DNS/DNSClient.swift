@@ -47,7 +47,13 @@ public struct DNSClient: Sendable {
     public func addresses(of name: String) async throws(DNSQueryError) -> [IPAddress] {
         var addresses: [IPAddress] = []
         for kind in [DNSRecord.Kind.a, .aaaa] {
-            for record in try await resolve(name, kind: kind).records(named: name, kind: kind) {
+            let response: DNSMessage
+            do { response = try await resolve(name, kind: kind) } catch {
+                // Some routers drop AAAA queries.
+                if addresses.isEmpty { throw error }
+                break
+            }
+            for record in response.records(named: name, kind: kind) {
                 if case .address(let address) = record.content { addresses.append(address) }
             }
         }
