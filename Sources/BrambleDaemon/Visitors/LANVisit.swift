@@ -49,7 +49,8 @@ struct LANVisit: Hashable, Sendable {
 
     private func problem(status: Int, release: String?, certificateNames: [String]) -> String? {
         if checksCertificate, let host = request.host, !host.isCovered(by: certificateNames) {
-            return "has a certificate for another name"
+            return certificateNames.isEmpty
+                ? "has an expired or invalid certificate" : "has a certificate for another name"
         }
         guard subject != .server else { return nil }
         // 501 comes from apps that only take other methods.

@@ -60,7 +60,8 @@ struct PublicEvidence: Sendable {
 
     private func otherVerdict(_ address: SocketAddress, isForeign: Bool) -> Verdict {
         if hasArrived {
-            return hasWrongCertificate ? .down("The certificate at \(address) is for another name.") : .works
+            return hasWrongCertificate
+                ? .down("The certificate at \(address) is for another name, or has expired.") : .works
         }
         let isSuspect = hasArrivedBefore || isExpected && isForeign
         let advice = "Check the name's DNS record, and your router, proxy or tunnel."

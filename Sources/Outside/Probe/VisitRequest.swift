@@ -12,7 +12,7 @@ public import Wire
 public struct VisitRequest: Hashable, Sendable {
     /// The result of a request.
     public enum Outcome: Hashable, Sendable {
-        /// A web server answered. `certificateNames` is empty without TLS.
+        /// A web server answered. `certificateNames` is empty without TLS, and if the certificate has expired.
         case answered(VisitorProbe.Answer, release: String? = nil, certificateNames: [String] = [])
         /// The connection was refused.
         case refused
@@ -111,7 +111,8 @@ public struct VisitRequest: Hashable, Sendable {
             let tls = try NIOSSLClientHandler(
                 context: context, serverHostname: host?.description,
                 customVerificationCallback: { chain, promise in
-                    let names = chain.first?._subjectAlternativeNames().filter { $0.nameType == .dnsName } ?? []
+                    let valid = chain.prefix(1).first { $0.notValidAfter >= time(nil) }
+                    let names = valid?._subjectAlternativeNames().filter { $0.nameType == .dnsName } ?? []
                     reader.certificateNames = names.map { String(decoding: $0.contents, as: UTF8.self) }
                     promise.succeed(.certificateVerified)
                 })
