@@ -40,7 +40,7 @@ extension Condition.Code {
         case .appDegraded:
             .init(
                 .risk, .apps, "The app % fails on some nodes", of: .app, delay: 10, traits: .noLight,
-                recovery: "The app % no longer fails on any node")
+                ownCauses: [.appDown], recovery: "The app % no longer fails on any node")
         case .appRejected: .init(.risk, .apps, "A change of the app % has failed", of: .app, ownCauses: [.appDown])
         case .appMissing:
             .init(.outage, .apps, "Some Pis lack the app %", of: .app, causes: [.settingsBehind, .settingsDamaged])
@@ -109,8 +109,10 @@ extension Condition.Code {
         case .publicDown:
             .init(
                 .outage, .outside, "% is off the Internet", traits: .local,
-                causes: [.offline, .isolated, .noNodeServes, .addressDown, .tunnelDown, .dnsProvider, .portForwarding],
-                ownCauses: [.dnsName, .visitFailed])
+                causes: [
+                    .offline, .isolated, .noNodeServes, .noLease, .addressDown, .tunnelDown, .dnsProvider,
+                    .portForwarding,
+                ], ownCauses: [.dnsName, .visitFailed])
         case .homeSync:
             .init(.risk, .homes, "The homes don't have the same sites", traits: .confidential, causes: [.offline])
         case .homeCertificate:
@@ -129,7 +131,9 @@ extension Condition.Code {
                 .risk, .backups, "The nightly backup has failed", of: .backup, delay: 10, causes: [.offline],
                 recovery: "The nightly backup works again")
         case .backupKey:
-            .init(.risk, .backups, "Save the recovery key", of: .backup, fix: .saveKey, delay: 20, traits: .noLight)
+            .init(
+                .risk, .backups, "Save the recovery key", of: .backup, fix: .saveKey, delay: 20, traits: .noLight,
+                causes: [.backup])
         case .restoreFailed: .init(.risk, .restore, "The apps' data isn't restored")
         case .update:
             .init(.risk, .updates, "The update to version % has failed", recovery: "Updates need no more attention")

@@ -65,3 +65,13 @@ public struct ConditionDefinition: Sendable {
     /// Returns the line that says that the problem has ended, without a period.
     public func recovery(for name: String) -> String { (recovery ?? "Solved: " + title).replacing("%", with: name) }
 }
+
+extension Condition {
+    /// Whether the catalog has this condition as a cause of another.
+    func explains(_ other: AlertSubject) -> Bool {
+        // Without a subject, the failure is the whole web server's.
+        let isSameSubject = AlertSubject(other.kind, subject) == other || code == .visitFailed && subject.isEmpty
+        return other.kind.definition.causes.contains(code)
+            || other.kind.definition.ownCauses.contains(code) && isSameSubject
+    }
+}

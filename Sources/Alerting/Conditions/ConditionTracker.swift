@@ -8,6 +8,7 @@ public struct ConditionTracker: Hashable, Sendable {
 
     /// The min delay factors of a consequence that outlasts its cause. Its next retry may be minutes away.
     private static let aftermathFactors = (outage: 2, other: 10)
+    private static let maxDetectionTime = Duration.seconds(300)
 
     /// Creates a tracker that has seen nothing.
     public init() {}
@@ -75,16 +76,15 @@ public struct ConditionTracker: Hashable, Sendable {
 
     /// The recursion ends, because the catalog's causes have no cycle.
     private func rootCause(of condition: Condition, among all: [Condition], delay: Duration) -> AlertSubject {
-        let definition = condition.code.definition
         let cause = all.first { cause in
             let lead = (startTimes[cause.id] ?? .zero).duration(to: startTimes[condition.id] ?? .zero)
             // The owner knows of an old risk, but not that it now affects visitors. Being offline implies that.
             let isEscalation =
                 condition.severity == .outage && cause.severity == .risk && ![.offline, .isolated].contains(cause.code)
                 && lead > delay * cause.delayFactor + .seconds(2)
-            guard !isEscalation else { return false }
-            return definition.causes.contains(cause.code)
-                || definition.ownCauses.contains(cause.code) && cause.subject == condition.subject
+            // These may affect only some visitors, so a much later failure is another one.
+            let isUnrelated = [.webPort, .tunnelDown].contains(cause.code) && lead > Self.maxDetectionTime
+            return !isEscalation && !isUnrelated && cause.explains(condition.id)
         }
         return cause.map { rootCause(of: $0, among: all, delay: delay) } ?? condition.id
     }

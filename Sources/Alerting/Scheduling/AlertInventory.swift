@@ -61,7 +61,9 @@ public struct AlertInventory: Sendable {
             }
             let entry = entry(for: subject)
             guard entry != nil || subject.kind.definition.subjectKind == nil else { continue }
-            let state: AlertObservation.State = entry?.isVisible == false ? .unknown : .ok
+            // A problem that has turned into a worse one isn't solved.
+            let isSuperseded = (alerting + list.hidden).contains { $0.severity != .advice && $0.explains(subject) }
+            let state: AlertObservation.State = entry?.isVisible == false || isSuperseded ? .unknown : .ok
             current.append(AlertObservation(subject, name: entry?.name ?? "", state))
         }
         for index in current.indices {

@@ -96,10 +96,7 @@ final class VisitorJob: Job {
     func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
         let failures = lan.results(snapshot, at: now).compactMap(\.failure)
         let problems = publicProblems.withLock { $0 }
-        // A web server that fails in the LAN explains all names.
-        guard !problems.isEmpty, let node = snapshot.node,
-            !(failures + snapshot.peerConditions).contains(where: { $0.code == .visitFailed && $0.subject.isEmpty })
-        else { return failures }
+        guard !problems.isEmpty, let node = snapshot.node else { return failures }
         return failures
             + VisitorNames(snapshot, node).publicNames.compactMap { name in
                 problems[name].map { Condition(.publicDown, "\(name)", message: $0) }

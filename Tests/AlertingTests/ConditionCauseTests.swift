@@ -1,0 +1,28 @@
+import Testing
+import Wire
+
+@testable import Alerting
+
+@Suite("Causes over time")
+struct ConditionCauseTests {
+    @Test("a problem that turns into a worse one isn't solved until that one is")
+    func superseded() {
+        var (tracker, inventory) = (ConditionTracker(), AlertInventory())
+        inventory.add(.app, ["shop", "wiki"])
+        let degraded = AlertSubject(.appDegraded, "shop")
+        let states = ["shop", "wiki"].map { app in
+            let list = tracker.update(own: [Condition(.appDown, app, message: "")], delay: .seconds(30), at: .zero)
+            return inventory.observations(of: list, earlier: [degraded]).first { $0.subject == degraded }?.state
+        }
+        #expect(states == [.unknown, .ok])
+    }
+
+    @Test("a spare tunnel that has long been down hides no new outage", arguments: [(60, 1), (3600, 2)])
+    func oldCause(seconds: Int, count: Int) {
+        var tracker = ConditionTracker()
+        let all = [Condition(.tunnelDown, "spare", message: ""), Condition(.publicDown, "example.org", message: "")]
+        _ = tracker.update(own: [all[0]], delay: .seconds(30), at: .zero)
+        let list = tracker.update(own: all, delay: .seconds(30), at: Instant.zero.advanced(by: .seconds(seconds)))
+        #expect(list.shown.count == count)
+    }
+}
