@@ -4,6 +4,10 @@ extension Condition.Code {
         switch self {
         case .offline: .init(.risk, .outside, "This home is offline", traits: .local)
         case .isolated: .init(.risk, .nodes, "% is cut off from the network", of: .node, traits: .noLight)
+        case .nodeOffline:
+            .init(
+                .risk, .nodes, "% can't reach the Internet", of: .node, fix: .identify, traits: .local,
+                causes: [.offline])
         case .homeGone:
             .init(
                 .risk, .homes, "The home % can't be reached", of: .home, delay: 4, causes: [.offline, .isolated],
@@ -94,8 +98,8 @@ extension Condition.Code {
             .init(.outage, .tunnels, "The tunnel % is down", of: .tunnel, causes: [.offline, .isolated, .noNodeServes])
         case .tunnelDegraded:
             .init(
-                .risk, .tunnels, "The tunnel % fails on some Pis", of: .tunnel, traits: .noLight, causes: [.offline],
-                ownCauses: [.tunnelDown])
+                .risk, .tunnels, "The tunnel % fails on some Pis", of: .tunnel, traits: .noLight,
+                causes: [.offline, .nodeOffline], ownCauses: [.tunnelDown])
         case .publicAddress:
             .init(
                 .risk, .outside, "The public address isn't known", delay: 4, traits: .local,

@@ -61,6 +61,7 @@ extension Condition {
         case dnsProvider = "dns_provider"
         case dnsName = "dns_name"
         case dnsFailover = "dns_failover"
+        case nodeOffline = "node_offline"
         case publicDown = "public_down"
         case homeSync = "home_sync"
         case homeCertificate = "home_certificate"

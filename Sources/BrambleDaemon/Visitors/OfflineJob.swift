@@ -11,9 +11,11 @@ internal import Wire
 /// Finds out on the worker whether the home's Internet connection is down.
 ///
 /// While all is well, it only resolves the name of one ``OutsideServer`` per interval. After a failure, the home is
-/// offline if the resolver and all those servers are silent, so one dead server isn't enough.
+/// offline if the resolver and all those servers are silent, so one dead server isn't enough. A peer that does get
+/// answers takes over the worker's role.
 final class OfflineJob: Job {
     private let daemonState: DaemonState
+    private let mailbox: Mailbox
     private let isOffline = Atomic(false)
     private let dns = DNSClient(timeout: .seconds(2))
     /// The last known address of each server, so that it can be asked while the resolver is down.
@@ -21,11 +23,18 @@ final class OfflineJob: Job {
 
     /// The conditions that a dead connection causes.
     private static let symptoms = Set(Condition.Code.allCases.filter { $0.definition.causes.contains(.offline) })
+    /// How long a peer must be online while the worker isn't. The worker needs less to notice that the line is back.
+    private static let takeoverDelay = Duration.seconds(15)
 
-    init(_ context: JobContext) { daemonState = context.daemonState }
+    init(_ context: JobContext) { (daemonState, mailbox) = (context.daemonState, context.mailbox) }
 
     func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
         guard isOffline.load(ordering: .relaxed), let node = snapshot.node else { return [] }
+        guard daemonState.worker.value.runsJobs else {
+            return [
+                node.condition(.nodeOffline, "The other Pis can. Check its gateway, and your router's rules for it.")
+            ]
+        }
         let message =
             "Nothing on the Internet answers. Your own network still gets the site. Check your router and its line."
         let names = VisitorNames(snapshot, node)
@@ -36,6 +45,7 @@ final class OfflineJob: Job {
     func run() async {
         var (hasHadRouter, round) = (false, 0)
         var last: (servers: [OutsideServer], symptoms: [Condition.Code], at: Instant)?
+        var onlineSince: Instant?
         while await sleepUnlessCancelled(.seconds(2)) {
             let (snapshot, now) = (daemonState.snapshot, MonotonicClock.now())
             let homes = daemonState.homeLinks.homes?.others ?? []
@@ -43,8 +53,12 @@ final class OfflineJob: Job {
             let hasWork = !servers.isEmpty || !homes.isEmpty || !snapshot.configuration.tunnels.isEmpty
             // The route ends with the DHCP lease.
             hasHadRouter = hasWork && (hasHadRouter || !DefaultGateway.all().isEmpty)
-            guard hasHadRouter, daemonState.worker.value.runsJobs, let node = snapshot.node else {
+            guard hasHadRouter, let node = snapshot.node else {
                 isOffline.store(false, ordering: .relaxed)
+                continue
+            }
+            guard daemonState.worker.value.runsJobs else {
+                await checkAsPeer(node, servers, onlineSince: &onlineSince)
                 continue
             }
             let codes = ConditionCollector(snapshot, node, at: now).list.own.map(\.code)
@@ -64,6 +78,22 @@ final class OfflineJob: Job {
             if isSilent { isSilent = await areSilent(servers, hasLostPeer: hasLostPeer) }
             isOffline.store(isSilent && !Task.isCancelled, ordering: .relaxed)
         }
+    }
+
+    /// Tests this node's connection while the worker is offline, or since this node was offline as the worker.
+    private func checkAsPeer(_ node: NodeSnapshot, _ servers: [OutsideServer], onlineSince: inout Instant?) async {
+        let isWorkerOffline = daemonState.snapshot.peerConditions.contains { $0.code == .offline }
+        guard isWorkerOffline || isOffline.load(ordering: .relaxed), await !areSilent(servers, hasLostPeer: true)
+        else { return onlineSince = nil }
+        isOffline.store(false, ordering: .relaxed)
+        let now = MonotonicClock.now()
+        onlineSince = onlineSince ?? now
+        guard let since = onlineSince, since.duration(to: now) >= Self.takeoverDelay, node.health.isServing else {
+            return
+        }
+        onlineSince = nil
+        let claim = WorkerClaim(node.session.node)
+        mailbox.post(.updateRecords { $0.write(claim, to: WorkerClaim.key) })
     }
 
     /// Whether the answers show a dead connection. `servers` tells for each server whether it has answered.

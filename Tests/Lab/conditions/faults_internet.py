@@ -61,6 +61,19 @@ def one_unplugged_router_is_one_message(scene: Scene) -> Steps:
     ip("link", "set", "router", "up", inside=scene.home.switch)
 
 
+@Fault("node_offline", "risk", "identify", delay=30, timeout=120)
+def only_the_worker_loses_the_internet(scene: Scene) -> Steps:
+    scene.start_public(at_knot(scene.internet, names=[NAME]))
+    link_parents(scene)
+    scene.visit_path("/")
+    yield
+    name = next(each["worker"] for each in scene.observer.status().report["homes"] if each.get("worker"))
+    worker = next(node for node in scene.home.nodes if node.name == name)
+    firewall(worker, "ip saddr != { 10.77.0.0/24, 127.0.0.0/8 } drop", "udp sport 53 drop")
+    yield
+    firewall(worker)
+
+
 @Fault("public_down", "outage", "outside", visitors=NO_ANSWER)
 def the_router_forgets_its_port_forwards(scene: Scene) -> Steps:
     scene.home.router.forward(80, 443, hairpin=True)
