@@ -59,7 +59,9 @@ enum DNSReporting {
                 [Condition(configuration.dns.provider == .off ? .settingUnused : .dnsProvider, "dns", message: $0)]
             } ?? []
         }
-        return report.conditions?.map { Condition($0.code, $0.subject, message: $0.details) }
+        return report.conditions?.map {
+            Condition($0.code, $0.subject, message: $0.details).with(\.severity, $0.severity)
+        }
             ?? report.warnings.map { Condition(.unknown, "dns", message: $0).with(\.delayFactor, 10) }
     }
 

@@ -114,14 +114,18 @@ final class DNSWorker: Sendable {
     private func publishReports() async {
         var last: (report: DNSReport, at: Instant)?
         var noStandbySince: Instant?
+        var hasHadStandby = false
         while await sleepUnlessCancelled(Self.reportInterval) {
             var report = DNSReporting.report(
                 machine.withLock { $0.status }, settings, inputs, aliases: calls.aliases.value)
             let now = MonotonicClock.now()
+            hasHadStandby = hasHadStandby || report.names.contains { !$0.standby.isEmpty }
             let standbyWarning = DNSReporting.standbyWarning(report, settings)
             noStandbySince = standbyWarning == nil ? nil : noStandbySince ?? now
             if let standbyWarning, let noStandbySince, noStandbySince.duration(to: now) >= Self.standbyGracePeriod {
-                report.add(Condition(.dnsFailover, message: standbyWarning))
+                // A home that was never reachable may be meant only as a copy.
+                report.add(
+                    Condition(.dnsFailover, message: standbyWarning).with(\.severity, hasHadStandby ? .risk : .advice))
             }
             if let last, last.report == report, last.at.duration(to: now) < Self.reportCheckInterval { continue }
             for warning in report.warnings where last?.report.warnings.contains(warning) != true {
