@@ -24,7 +24,7 @@ struct MemberConditions {
 
     private var presence: [Condition] {
         let presentCount = known.count { $0.state.isPresent }
-        return known.flatMap { member in
+        return known.filter { !hasBeenAdmittedElsewhere($0) }.flatMap { member in
             let diagnosis = node.problems.filter { $0.problem.node == member.id }.map {
                 StatusBuilder.sentence($0.text)
             }
@@ -73,6 +73,12 @@ struct MemberConditions {
         // Anybody can send these, so they must not alert.
         case .unreadable: return Condition(.foreignTraffic, message: message)
         }
+    }
+
+    /// A provisional group has nothing to lose, and its members leave it one by one.
+    private func hasBeenAdmittedElsewhere(_ member: KnownNode) -> Bool {
+        node.pairing?.isWaitingForAdmission == true
+            && node.problems.contains { $0.problem == .keyMismatch(member.id, isDropped: false) }
     }
 
     private func isAway(_ id: NodeID?) -> Bool { known.contains { $0.id == id && !$0.state.isPresent } }

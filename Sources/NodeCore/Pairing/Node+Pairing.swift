@@ -195,7 +195,7 @@ extension Node {
             keyChanges.lastLoggedActiveKey = offer.key
             applyKeyChange(replacing: before, at: now, into: &actions)
             resetLease(for: offer.key, at: now, into: &actions)
-            if offer.isAdmission, hasCluster {
+            if offer.isAdmission {
                 startup.storedPeerNames = [:]
                 perform(membership.removeAllPeers(at: now), at: now, into: &actions)
             }
