@@ -60,8 +60,10 @@ public final class SiteRelay: Sendable {
         state.withLock { $0.routes.values.first { $0.app.route.name == name }?.app }
     }
 
-    /// Whether an address belongs to the cluster rather than to this node.
-    package func isFloating(_ address: IPAddress) -> Bool { state.withLock { $0.floatingAddresses.contains(address) } }
+    /// Whether visitors use an address for the whole cluster. Without a floating address, any node's is one.
+    package func isClusterAddress(_ address: IPAddress) -> Bool {
+        state.withLock { $0.floatingAddresses.isEmpty || $0.floatingAddresses.contains(address) }
+    }
 
     private static func makeApp(_ site: Site, _ peers: [Peer]) -> ProxiedApp {
         // Any port but 0, which would mark an external server.

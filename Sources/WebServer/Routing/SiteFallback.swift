@@ -19,7 +19,7 @@ struct SiteFallback {
             response.isAwaitingSite = true
             return response
         }
-        let isForCluster = client.connector != nil || client.localAddress.map(relay.isFloating) == true
+        let isForCluster = client.connector != nil || client.localAddress.map(relay.isClusterAddress) == true
         // One hop at most, so that nodes with different views form no loop.
         guard !client.isRelayingPeer, isForCluster || !isNodeOutOfService, let app = relay.app(for: site) else {
             return nil
