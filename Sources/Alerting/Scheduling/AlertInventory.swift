@@ -62,7 +62,14 @@ public struct AlertInventory: Sendable {
             let entry = entry(for: subject)
             guard entry != nil || subject.kind.definition.subjectKind == nil else { continue }
             // A problem that has turned into a worse one isn't solved.
-            let isSuperseded = (alerting + list.hidden).contains { $0.severity != .advice && $0.explains(subject) }
+            let isSuperseded = (alerting + list.hidden).contains { cause in
+                let definition = subject.kind.definition
+                // Other causes of an outage can outlast it, and its next alert would be lost.
+                let isWorse =
+                    definition.severity == .outage
+                    ? cause.severity == .outage && definition.ownCauses.contains(cause.code) : cause.severity != .advice
+                return isWorse && cause.explains(subject)
+            }
             let state: AlertObservation.State = entry?.isVisible == false || isSuperseded ? .unknown : .ok
             current.append(AlertObservation(subject, name: entry?.name ?? "", state))
         }
