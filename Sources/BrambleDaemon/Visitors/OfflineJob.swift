@@ -88,7 +88,7 @@ final class OfflineJob: Job {
         isOffline.store(false, ordering: .relaxed)
         let now = MonotonicClock.now()
         onlineSince = onlineSince ?? now
-        guard let since = onlineSince, since.duration(to: now) >= Self.takeoverDelay, node.health.isServing else {
+        guard let since = onlineSince, since.duration(to: now) >= Self.takeoverDelay, node.isServing else {
             return
         }
         onlineSince = nil
