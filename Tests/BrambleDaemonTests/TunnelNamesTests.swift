@@ -8,13 +8,14 @@ struct TunnelNamesTests {
     private func names(version: Int = 3, _ rules: (host: String, path: String, service: String)...) -> [String]? {
         let ingress = rules.map { #"{"hostname":"\#($0.host)","path":\#($0.path),"service":"\#($0.service)"}"# }
         let json = #"{"version":\#(version),"config":{"ingress":[\#(ingress.joined(separator: ","))]}}"#
-        return TunnelNames.parse(Array(json.utf8))?.map(\.description)
+        return TunnelNames.parse(Array(json.utf8), port: 7390)?.map(\.description)
     }
 
-    @Test("leave out other machines, other protocols, paths and wildcards")
+    @Test("leave out other machines, programs and protocols, paths and wildcards")
     func selection() {
         let found = names(
-            ("example.org", "null", "http://localhost:7390"), ("www.example.org", "null", "https://127.0.0.1:7399"),
+            ("example.org", "null", "http://localhost:7390"), ("www.example.org", "null", "https://127.0.0.1:7390"),
+            ("charts.example.org", "null", "http://localhost:3000"),
             ("nas.example.org", "null", "http://192.168.1.9:5000"), ("ssh.example.org", "null", "ssh://localhost:22"),
             ("api.example.org", #""^/v1""#, "http://localhost:7390"),
             ("*.example.org", "null", "http://localhost:7390"),
@@ -30,6 +31,6 @@ struct TunnelNamesTests {
     @Test("are unknown before the first configuration, and for another response")
     func unknown() {
         #expect(names(version: -1, ("", "null", "http_status:503")) == nil)
-        #expect(TunnelNames.parse(Array("404 page not found".utf8)) == nil)
+        #expect(TunnelNames.parse(Array("404 page not found".utf8), port: 7390) == nil)
     }
 }

@@ -114,7 +114,10 @@ actor PublicChecker {
             hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
         evidence.hasProxy = names.hasProxy
         let verdict = evidence.verdict
-        if verdict == .works { daemonState.arrivals.record(isSecure: target?.port == 443) }
+        // A tunnel says nothing about the router.
+        if verdict == .works, !names.tunneled.contains(host) {
+            daemonState.arrivals.record(isSecure: target?.port == 443)
+        }
 
         let report = DNSReporting.report(names.configuration, node)
         guard let written = report?.names.first(where: { $0.name == "\(host)" })?.addresses else { return verdict }

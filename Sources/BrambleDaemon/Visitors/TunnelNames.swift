@@ -34,16 +34,20 @@ struct TunnelNames {
     /// Updates the job state. It stays as it is while a connector doesn't answer.
     func refresh() async {
         var names: [HostName] = []
-        for port in context.daemonState.snapshot.configuration.tunnels.compactMap(\.readinessPort) {
+        for tunnel in context.daemonState.snapshot.configuration.tunnels {
+            guard let port = tunnel.readinessPort else { continue }
             let request = OutsideHTTPRequest(url: "http://127.0.0.1:\(port)/config", timeout: .seconds(1))
-            guard let response = try? await client.send(request), let found = Self.parse(response.body) else { return }
+            guard let response = try? await client.send(request),
+                let found = Self.parse(response.body, port: tunnel.port)
+            else { return }
             names += found
         }
         await context.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: Self.stateKey)
     }
 
-    /// Returns the names that are routed to the node itself, or else those of all web servers; nil if they aren't known.
-    static func parse(_ json: [UInt8]) -> [HostName]? {
+    /// Returns the names that are routed to the tunnel's port; nil if they aren't known. If there are none, a route is wrong
+    /// or uses another port of the web server, so the closest ones count.
+    static func parse(_ json: [UInt8], port: UInt16) -> [HostName]? {
         guard let connector = try? JSONCoding.decode(ConnectorConfig.self, from: json), connector.version >= 0 else {
             return nil
         }
@@ -52,6 +56,6 @@ struct TunnelNames {
             return WebOrigin(rule.service).map { (name, $0) }
         }
         let local = routes.filter { ["localhost", "127.0.0.1", "::1"].contains($0.origin.host) }
-        return (local.isEmpty ? routes : local).map(\.name)
+        return ([local.filter { $0.origin.port == port }, local].first { !$0.isEmpty } ?? routes).map(\.name)
     }
 }
