@@ -83,7 +83,7 @@ public struct VisitRequest: Hashable, Sendable {
     /// Sends the request. Follows no redirect. `timeout` starts when the connection is open.
     public func send(key: ClusterKey, timeout: Duration) async -> Outcome {
         let headers: HTTPHeaders = [
-            "Host": authority, "User-Agent": "bramble-check", "Accept": "*/*", "Range": "bytes=0-0",
+            "Host": authority, "User-Agent": "bramble-check", "Accept": "*/*", "Range": "bytes=0-4095",
             "Connection": "close", "X-Bramble-Check": Self.token(for: path, key: key),
         ]
         return await Self.connect(to: address) { channel, report in
@@ -150,6 +150,7 @@ private final class ResponseReader: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
 
     var certificateNames: [String] = []
+    private var outcome: VisitRequest.Outcome?
     private var remainingBytes = 256 << 10
     private let report: (VisitRequest.Outcome) -> Void
 
@@ -161,11 +162,15 @@ private final class ResponseReader: ChannelInboundHandler {
             func field(_ name: String) -> String? { head.headers.first(name: name).map { RemoteText.sanitized($0) } }
             let answer = VisitorProbe.Answer(
                 status: Int(head.status.code), node: field("x-served-by"), home: field("x-served-from"))
-            report(.answered(answer, release: field("x-release"), certificateNames: certificateNames))
+            outcome = .answered(answer, release: field("x-release"), certificateNames: certificateNames)
+            // A site's range must arrive too, because it needs full-sized packets. An app's body may be a stream.
+            if head.status != .partialContent || field("x-release") == nil { outcome.map(report) }
         case .body(let bytes):
             remainingBytes -= bytes.readableBytes
             if remainingBytes < 0 { context.close(promise: nil) }
-        case .end: context.close(promise: nil)
+        case .end:
+            outcome.map(report)
+            context.close(promise: nil)
         }
     }
 

@@ -134,3 +134,15 @@ def a_firewall_blocks_visitors(scene: Scene) -> Steps:
     yield
     for node in scene.home.nodes:
         firewall(node)
+
+
+@Fault("visit_failed", "outage", "logs", visitors=NO_ANSWER)
+def large_packets_to_visitors_are_lost(scene: Scene) -> Steps:
+    scene.start()
+    scene.publish({"index.html": "home " * 12_000})
+    yield
+    for node in scene.home.nodes:
+        firewall(node, f"ip saddr {FLOATING} tcp sport 80 meta length > 1200 drop")
+    yield
+    for node in scene.home.nodes:
+        firewall(node)
