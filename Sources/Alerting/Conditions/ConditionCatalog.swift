@@ -18,7 +18,7 @@ extension Condition.Code {
         case .notServing:
             .init(
                 .risk, .nodes, "% can't serve your site", of: .node, fix: .logs, traits: [.local, .noLight],
-                ownCauses: [.cardReadOnly, .cardFailing])
+                ownCauses: [.isolated, .cardReadOnly, .cardFailing])
         case .noNodeServes:
             .init(.outage, .nodes, "No Pi serves your site", traits: .noLight, causes: [.notServing, .settingsDamaged])
         case .networkFault:
@@ -35,7 +35,8 @@ extension Condition.Code {
         case .hookFailed: .init(.risk, .settings, "A hook has failed on %", of: .node, fix: .logs, traits: .local)
         case .noLease: .init(.outage, .settings, "The cluster has no address", traits: .noLight, causes: [.isolated])
         case .addressConflict: .init(.outage, .settings, "Another device uses %", traits: [.local, .noLight])
-        case .addressUnusable: .init(.risk, .settings, "A Pi can't take over %", traits: [.local, .noLight])
+        case .addressUnusable:
+            .init(.risk, .settings, "A Pi can't take over %", traits: [.local, .noLight], causes: [.isolated])
         case .addressDown:
             .init(
                 .outage, .nodes, "No Pi answers at %", traits: .noLight, causes: [.noNodeServes],

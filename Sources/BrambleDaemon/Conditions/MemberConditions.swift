@@ -19,7 +19,16 @@ struct MemberConditions {
     }
 
     var all: [Condition] {
-        presence + serving + joinRequests + node.problems.filter { !isAway($0.problem.node) }.compactMap(network)
+        isolation + presence + serving + joinRequests
+            + node.problems.filter { !isAway($0.problem.node) }.compactMap(network)
+    }
+
+    /// The diagnosis is silent while the link is down.
+    private var isolation: [Condition] {
+        guard known.count > 1, node.health.reasons.contains(where: \.isLinkDown),
+            known.count(where: \.state.isPresent) == 1
+        else { return [] }
+        return [node.condition(.isolated, "Check its cable, its switch port or its Wi-Fi.").withoutWarning]
     }
 
     private var presence: [Condition] {
