@@ -25,7 +25,7 @@ struct VisitorCheckTests {
         for status in [200, 206, 301, 401, 404, 416, 501] {
             #expect(visit(.app("shop")).condition(for: answer(status)) == nil)
         }
-        #expect(visit(.app("shop")).condition(for: answer(502))?.title == "Visitors don't get the app shop")
+        #expect(visit(.app("shop")).condition(for: answer(502))?.title == "The app shop fails for visitors")
         #expect(visit(.server).condition(for: answer(503)) == nil)
     }
 

@@ -72,8 +72,11 @@ extension Condition.Code {
         case .visitFailed:
             .init(
                 .outage, .sites, "Visitors don't get %", fix: .logs, traits: .local,
-                causes: [.isolated, .noNodeServes, .addressDown, .addressConflict, .webPort],
-                ownCauses: [.appDown, .appMissing])
+                causes: [.isolated, .noNodeServes, .addressDown, .addressConflict, .webPort])
+        case .appVisitFailed:
+            .init(
+                .outage, .apps, "The app % fails for visitors", of: .app, traits: .local,
+                causes: [.isolated, .noNodeServes], ownCauses: [.appDown, .appMissing])
         case .settingsFile:
             .init(.risk, .settings, "bramble.toml on % has a mistake", of: .node, traits: [.local, .confidential])
         case .editRefused:

@@ -43,6 +43,7 @@ extension Condition {
         case accessLog = "access_log"
         case certificate
         case visitFailed = "visit_failed"
+        case appVisitFailed = "app_visit_failed"
 
         // Settings.
         case settingsFile = "settings_file"

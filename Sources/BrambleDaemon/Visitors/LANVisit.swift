@@ -63,7 +63,7 @@ struct LANVisit: Hashable, Sendable {
         switch subject {
         case .server, .anyServer, .site(nil): Condition(.visitFailed, name: "your site", message: message)
         case .site(let host?): Condition(.visitFailed, "\(host)", message: message)
-        case .app(let name): Condition(.visitFailed, name, name: "the app \(name)", message: message)
+        case .app(let name): Condition(.appVisitFailed, name, message: message)
         }
     }
 }

@@ -60,7 +60,7 @@ def an_app_does_not_start_with_its_new_env(scene: Scene) -> Steps:
     scene.configure("app.guestbook.env", {"LANG": "C"})
 
 
-@Fault("visit_failed", "outage", "logs", visitors=500)
+@Fault("app_visit_failed", "outage", "apps", visitors=500)
 def an_app_passes_its_check_but_answers_500(scene: Scene) -> Steps:
     Program(scene.victim)
     scene.start(SETTINGS)

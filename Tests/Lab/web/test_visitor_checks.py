@@ -41,7 +41,7 @@ def test_firewalls_that_admit_only_the_floating_address_are_no_problem(lab):
 
 def test_an_app_that_only_passes_its_check_is_reported(single):
     with running(single, SETTINGS.replace("/guestbook", "/broken")):
-        wait_problems(single, ("visit_failed", "guestbook"))
+        wait_problems(single, ("app_visit_failed", "guestbook"))
         assert single.http("/broken/").status == 500
 
 
