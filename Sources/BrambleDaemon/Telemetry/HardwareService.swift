@@ -50,6 +50,9 @@ final class HardwareService: Sendable {
             var monitor = state.monitor ?? HardwareMonitor(continuing: recorded.all)
             let before = monitor.problems
             monitor.update(sensors.board.read(), disk: disk, isDiskReadable: isDiskReadable, at: now)
+            if node.health.cannotWrite, disk?.freeBytes ?? .max < StoreProbe.minFreeBytes {
+                monitor.markCardFull(at: now)
+            }
             state = State(monitor: monitor, sensors: sensors)
             return (before, monitor)
         }

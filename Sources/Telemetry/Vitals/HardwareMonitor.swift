@@ -73,6 +73,12 @@ public struct HardwareMonitor: Sendable {
         hasCardErrors = errors > (disk.isCard ? 0 : initialCardErrors ?? 0)
     }
 
+    /// Raises `cardFull` without the delay, because the node has already stopped writing.
+    public mutating func markCardFull(at now: Instant) {
+        cardFull.isOn = true
+        cardFull.update(isBad: true, isGood: false, at: now)
+    }
+
     private mutating func updateBoard(_ board: BoardReading, at now: Instant) {
         state.temperatureTenths = board.millidegrees.map { Int16(clamping: $0 / 100) }
         // A PC's processor may run at 95 °C by design.
