@@ -6,8 +6,7 @@ extension Condition.Code {
         case .isolated: .init(.risk, .nodes, "% is cut off from the network", of: .node, traits: .noLight)
         case .nodeOffline:
             .init(
-                .risk, .nodes, "% can't reach the Internet", of: .node, fix: .identify, traits: .local,
-                causes: [.offline])
+                .risk, .nodes, "% can't reach the Internet", of: .node, fix: .drain, traits: .local, causes: [.offline])
         case .homeGone:
             .init(
                 .risk, .homes, "The home % can't be reached", of: .home, delay: 4, causes: [.offline, .isolated],
@@ -113,12 +112,12 @@ extension Condition.Code {
         case .dnsFailover:
             .init(
                 .risk, .outside, "The homes can't replace each other", delay: 4,
-                causes: [.offline, .homeGone, .dnsProvider])
+                causes: [.offline, .nodeOffline, .homeGone, .dnsProvider])
         case .publicDown:
             .init(
                 .outage, .outside, "% is off the Internet", traits: .local,
                 causes: [
-                    .offline, .isolated, .noNodeServes, .noLease, .addressDown, .tunnelDown, .dnsProvider,
+                    .offline, .nodeOffline, .isolated, .noNodeServes, .noLease, .addressDown, .tunnelDown, .dnsProvider,
                     .portForwarding,
                 ], ownCauses: [.dnsName, .visitFailed])
         case .homeSync:

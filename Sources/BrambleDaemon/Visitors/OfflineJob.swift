@@ -32,7 +32,8 @@ final class OfflineJob: Job {
         guard isOffline.load(ordering: .relaxed), let node = snapshot.node else { return [] }
         guard daemonState.worker.value.runsJobs else {
             return [
-                node.condition(.nodeOffline, "The other Pis can. Check its gateway, and your router's rules for it.")
+                node.condition(
+                    .nodeOffline, "Only this Pi is offline. Check its gateway, and your router's rules for it.")
             ]
         }
         let message =

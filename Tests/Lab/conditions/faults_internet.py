@@ -61,7 +61,7 @@ def one_unplugged_router_is_one_message(scene: Scene) -> Steps:
     ip("link", "set", "router", "up", inside=scene.home.switch)
 
 
-@Fault("node_offline", "risk", "identify", delay=30, timeout=120)
+@Fault("node_offline", "risk", "drain", delay=30, timeout=120)
 def only_the_worker_loses_the_internet(scene: Scene) -> Steps:
     scene.start_public(at_knot(scene.internet, names=[NAME]))
     link_parents(scene)
@@ -69,7 +69,8 @@ def only_the_worker_loses_the_internet(scene: Scene) -> Steps:
     yield
     name = next(each["worker"] for each in scene.observer.status().report["homes"] if each.get("worker"))
     worker = next(node for node in scene.home.nodes if node.name == name)
-    firewall(worker, "ip saddr != { 10.77.0.0/24, 127.0.0.0/8 } drop", "udp sport 53 drop")
+    outgoing = 'oifname "eth0" ip daddr != { 10.77.0.0/24, 224.0.0.0/3 } th sport != { 80, 443 } drop'
+    firewall(worker, outgoing, "udp dport 53 drop")
     yield
     firewall(worker)
 
