@@ -55,7 +55,7 @@ public struct KnownNode: Sendable {
         guard !isDrained else { return drained.map { $0.with(\.warnings, diagnosis) } }
         let remaining = presentCount == 1 ? "Only one node is left." : "\(presentCount) nodes are left."
         let sentences =
-            [remaining, "Check its power and its cable."] + diagnosis + ["Forget it if it's gone for good."]
+            [remaining, "Check the power and the cable of \(name)."] + diagnosis + ["Forget it if it's gone for good."]
         var gone = condition(.nodeGone, sentences.joined(separator: " "))
         gone.warnings = diagnosis.isEmpty ? [gone.text] : diagnosis
         if state == .left { gone.delayFactor = Self.restartFactor }
