@@ -128,6 +128,16 @@ extension Node {
             into: &actions)
     }
 
+    /// Counts the connections that are worth waiting for, given their clients by floating address.
+    ///
+    /// Those of a successor can't finish, because its packets to the address stay on its own machine.
+    public func countLiveConnections(_ clients: [IPAddress: [SocketAddress]]) -> [IPAddress: Int] {
+        clients.reduce(into: [:]) { counts, entry in
+            let successor = routers.first { $0.contains(entry.key) }?.lastSuccessor?.ip
+            counts[entry.key] = entry.value.count { $0.ip != successor }
+        }
+    }
+
     /// Reports that this node no longer answers for a relinquished address.
     ///
     /// Notifies the successor so that it announces the address again. Works even after the node has stopped.

@@ -3,6 +3,7 @@
 import json
 import re
 import signal
+import socket
 import subprocess
 import time
 
@@ -13,7 +14,7 @@ from harness.downloads import Download, downloads_from_all, large_file
 from harness.floating import FLOATING6, RATE, active, moved, rules
 from harness.sharing import SHARED, answering, takers, wait_answering, wait_shared
 from lab import FLOATING, Lab
-from namespace import ip
+from namespace import ip, socket_in
 
 
 @pytest.fixture
@@ -79,6 +80,18 @@ def test_what_others_send_goes_on_when_the_holder_stops(shared):
     assert downloads.pop(leader.name).finish() == content
     assert leader.stop() == 0
     assert all(download.finish() == content for download in downloads.values()), lab.describe()
+
+
+def test_a_stop_does_not_wait_for_the_successors_own_connection():
+    """A visitor check may be under way. It can't end once its node has the address."""
+    with Lab(2, SHARED) as lab:
+        lab.start()
+        leader = wait_shared(lab)
+        with socket_in(lab.backups(leader)[0].namespace, socket.AF_INET, socket.SOCK_STREAM) as wire:
+            wire.connect((FLOATING, 80))
+            wire.sendall(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+            assert wire.recv(12) == b"HTTP/1.1 200"
+            assert leader.stop(timeout=45) == 0
 
 
 def test_a_node_that_stops_soon_after_its_start_finishes_its_downloads(shared):

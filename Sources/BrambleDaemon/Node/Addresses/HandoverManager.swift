@@ -174,16 +174,16 @@ private final class HandoverWorker {
     private func countConnections(at now: Instant) {
         nextCountAt = nil
         guard !suppressed.isEmpty else { return }
-        var counts: [IPAddress: Int] = [:]
+        var clients: [IPAddress: [SocketAddress]] = [:]
         do {
             let connections = try SocketDiagnostics.activeConnections(to: suppressed)
-            for ip in suppressed { counts[ip] = connections[ip]?.count ?? 0 }
+            for ip in suppressed { clients[ip] = connections[ip] ?? [] }
         } catch {
             logCountFailure(error)
         }
         let end = MonotonicClock.now()
         nextCountAt = end.advanced(by: max(Self.minCountInterval, now.duration(to: end) * Self.countIntervalFactor))
-        mailbox.post(.lingeringConnectionCounts(counts))
+        mailbox.post(.lingeringConnections(clients))
     }
 
     private func logCountFailure(_ error: SystemError) {

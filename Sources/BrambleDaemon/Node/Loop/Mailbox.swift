@@ -29,16 +29,16 @@ final class Mailbox: Sendable {
         case adopted(IPAddress)
         /// Suppressing ARP and NDP replies for the address has succeeded (true) or failed.
         case arpSuppressed(IPAddress, Bool)
-        /// The number of open connections to each suppressed address. An address is missing if its count is unknown.
-        case lingeringConnectionCounts([IPAddress: Int])
+        /// The clients of the open connections to each suppressed address. An address is missing if they are unknown.
+        case lingeringConnections([IPAddress: [SocketAddress]])
         /// The configured services, and the ports of those that are available on this node.
         case services([Configuration.Service], localPorts: [UInt16])
         /// The kernel's support for load sharing has been checked: nil if it is supported, or else the reason.
         case sharingSupportChecked(String?)
         /// `ShareRuleManager` has applied this plan; nil if the node isn't sharing.
         case sharePlanApplied(SharePlan?)
-        /// The number of open connections to each shared address, while they are being counted; nil if unknown.
-        case sharedConnectionCounts([IPAddress: Int]?)
+        /// The clients of the open connections to each shared address, while they are being counted; nil if unknown.
+        case sharedConnections([IPAddress: [SocketAddress]]?)
         /// This node's long-lived client connections have changed.
         case connectionPages([ConnectionPage])
         /// The kernel has added a floating address for which the node wanted confirmation.

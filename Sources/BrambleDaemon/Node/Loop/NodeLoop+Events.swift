@@ -24,7 +24,8 @@ extension NodeLoop {
         case .identityRenewed(let identity): restartNode(identity, at: now)
         case .adopted(let ip): handover.handleAdopted(ip, at: now)
         case .arpSuppressed(let ip, let isSuppressed): handover.handleARPSuppressed(ip, isSuppressed)
-        case .lingeringConnectionCounts(let counts): handover.updateConnectionCounts(counts, at: now)
+        case .lingeringConnections(let clients):
+            handover.updateConnectionCounts(driver.node.countLiveConnections(clients), at: now)
         case .services(let services, let localPorts):
             sharing.updateServices(services, localPorts: localPorts, at: now)
             connections.setServicePorts(localPorts)
@@ -33,7 +34,8 @@ extension NodeLoop {
         case .sharePlanApplied(let plan):
             driver.perform(driver.node.didApplySharePlan(plan, at: now))
             handover.handleSharePlanApplied()
-        case .sharedConnectionCounts(let counts):
+        case .sharedConnections(let clients):
+            let counts = clients.map { driver.node.countLiveConnections($0) }
             sharing.handleConnectionCounts(counts, at: now)
             drain.handleConnectionCount(counts?.values.reduce(0, +), at: now)
         case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)

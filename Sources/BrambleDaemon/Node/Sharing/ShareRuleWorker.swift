@@ -224,7 +224,7 @@ final class ShareRuleWorker {
     private func countConnections(at now: Instant) {
         let connections = try? SocketDiagnostics.activeConnections(
             to: Set(current?.addresses ?? []), ports: Set(current?.webPorts ?? []))
-        mailbox.post(.sharedConnectionCounts(connections?.mapValues(\.count)))
+        mailbox.post(.sharedConnections(connections))
         let end = MonotonicClock.now()
         lastCount = (end, now.duration(to: end))
     }
