@@ -48,7 +48,8 @@ extension Condition.Code {
         case .appRejected: .init(.risk, .apps, "A change of the app % has failed", of: .app, ownCauses: [.appDown])
         case .appMissing:
             .init(.outage, .apps, "Some Pis lack the app %", of: .app, causes: [.settingsBehind, .settingsDamaged])
-        case .serviceDown: .init(.outage, .settings, "No Pi has the service at port %", causes: [.noNodeServes])
+        case .serviceDown:
+            .init(.outage, .settings, "No Pi has the service at port %", traits: .lateLight, causes: [.noNodeServes])
         case .releaseBehind:
             .init(
                 .risk, .sites, "% lacks the newest release", of: .node, delay: 10, traits: .replication,

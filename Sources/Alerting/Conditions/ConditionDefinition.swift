@@ -30,6 +30,8 @@ public struct ConditionDefinition: Sendable {
         public static let light = Self(rawValue: 16)
         /// Its details may quote settings, so alerts leave them out.
         public static let confidential = Self(rawValue: 32)
+        /// It is usual after a start, so the attention light waits for 30 seconds.
+        public static let lateLight = Self(rawValue: 64)
     }
 
     /// The default severity.

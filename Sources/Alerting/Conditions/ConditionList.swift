@@ -23,6 +23,7 @@ public struct ConditionList: Sendable {
             let definition = condition.code.definition
             let isSerious = condition.severity != .advice || definition.traits.contains(.light)
             return isSerious && !condition.isDismissed && !definition.traits.contains(.noLight)
+                && (!definition.traits.contains(.lateLight) || condition.sinceSeconds >= 30)
                 && (definition.subjectKind != .node || condition.subject == "\(node)")
         }
     }
