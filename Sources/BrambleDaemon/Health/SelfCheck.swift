@@ -150,8 +150,8 @@ struct SelfCheck: Sendable {
         return .failed("\(message()): \(describe(code))")
     }
 
-    /// Describes an error code. `EAGAIN` means a socket timeout, which the system's own text doesn't convey.
+    /// Describes an error code. `EAGAIN` and `EINPROGRESS` mean a timeout, which the system's own text doesn't convey.
     private func describe(_ code: Int32) -> String {
-        code == EAGAIN ? "no answer for \(timeout)" : SystemError(operation: "", code: code).reason
+        code == EAGAIN || code == EINPROGRESS ? "no answer for \(timeout)" : SystemError(operation: "", code: code).reason
     }
 }
