@@ -28,8 +28,8 @@ def wait_unlinked(one: BaseHome, other: BaseHome) -> None:
 
 
 def connections(home: BaseHome, port: int = 443) -> list[str]:
-    """The local addresses of the TCP connections that a home's nodes have opened to a port."""
-    command = ["ss", "-Htn", "state", "established", f"dport = :{port}"]
+    """The local addresses of the TCP connections that a home's nodes have opened to a port outside."""
+    command = ["ss", "-Htn", "state", "established", f"dport = :{port} and not dst 10.77.0.0/24"]
     found = []
     for node in home.running:
         inside = ["nsenter", f"--net=/run/netns/{node.namespace}", "--", *command]
