@@ -93,7 +93,8 @@ struct Update: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let status = try send(UpdateRequest(.status), options)
+            let early = wait ? UpdateMonitor(options: options).pollStatus(timeout: .seconds(15)) : nil
+            let status = try early ?? send(UpdateRequest(.status), options)
             if wait { try UpdateMonitor(options: options).follow(from: status) } else { try show(status, options) }
         }
     }

@@ -41,14 +41,20 @@ struct UpdateMonitor {
     }
 
     /// Polls until the daemon answers. One that is starting may also refuse.
-    private func nextStatus(onSilence: () -> Void) throws -> UpdateStatus {
+    func pollStatus(timeout: Duration, onSilence: () -> Void = {}) -> UpdateStatus? {
         let client = ControlClient(path: options.daemon.controlPath, timeout: Update.timeout)
-        let deadline = ContinuousClock.now + Self.maxSilence
+        let deadline = ContinuousClock.now + timeout
         repeat {
-            usleep(Self.pollMicroseconds)
             if let status = (try? client.send(.update(UpdateRequest(.status))))?.update?.status { return status }
             onSilence()
+            usleep(Self.pollMicroseconds)
         } while ContinuousClock.now < deadline
+        return nil
+    }
+
+    private func nextStatus(onSilence: () -> Void) throws -> UpdateStatus {
+        usleep(Self.pollMicroseconds)
+        if let status = pollStatus(timeout: Self.maxSilence, onSilence: onSilence) { return status }
         let text = "this node hasn't answered for 30 minutes. Run `sudo bramble update status` on another node."
         throw Output.report(ValidationError(text), code: 2)
     }
