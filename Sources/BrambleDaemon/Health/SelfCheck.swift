@@ -152,6 +152,7 @@ struct SelfCheck: Sendable {
 
     /// Describes an error code. `EAGAIN` and `EINPROGRESS` mean a timeout, which the system's own text doesn't convey.
     private func describe(_ code: Int32) -> String {
-        code == EAGAIN || code == EINPROGRESS ? "no answer for \(timeout)" : SystemError(operation: "", code: code).reason
+        code == EAGAIN || code == EINPROGRESS
+            ? "no answer for \(timeout)" : SystemError(operation: "", code: code).reason
     }
 }
