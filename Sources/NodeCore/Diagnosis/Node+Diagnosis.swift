@@ -109,7 +109,9 @@ extension Node {
     private func problem(indicatedBy source: DropCounts.Source) -> ClusterProblem? {
         if source.node.map(isKnownNode) == true { return nil }
         return switch source.reason {
-        case .unverified: source.isPersistent ? .unanswered : nil
+        // Share probes come from a floating address, where no challenge reaches their sender.
+        case .unverified:
+            source.isPersistent && !routers.contains(where: { $0.contains(source.ip) }) ? .unanswered : nil
         case .otherCluster: isAwaitingAdmission(source.ip) ? nil : .unreadable(.otherKey)
         case .droppedKey: source.isPersistent ? .unreadable(.droppedKey) : nil
         // A single datagram may be stray or corrupted.
