@@ -130,7 +130,7 @@ def one_pi_loses_the_tunnel(scene: Scene) -> Steps:
     firewall(scene.victim)
 
 
-@Fault("dns_name", "risk", "dns")
+@Fault("dns_name", "outage", "dns", delay=30)
 def a_new_name_has_the_old_hosters_addresses(scene: Scene) -> Steps:
     scene.start_public(at_knot(scene.internet, names=[NAME]))
     yield
