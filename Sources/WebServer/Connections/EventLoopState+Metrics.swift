@@ -7,7 +7,7 @@ extension EventLoopState {
     /// Whether a node of this cluster has sent the request to check what visitors get. It has a `Range`, unless a CDN has
     /// removed that from the health request.
     func isClusterCheck(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
-        guard head.range.map({ bytes.matches($0, "bytes=0-0") }) ?? bytes.matches(head.path, "/.bramble/health"),
+        guard head.range.map({ bytes.matches($0, "bytes=0-4095") }) ?? bytes.matches(head.path, "/.bramble/health"),
             head.method == .get, head.query.isEmpty,
             let token = HeaderLookup(head).value(of: "x-bramble-check", in: bytes),
             HeaderLookup(head).value(of: "authorization", in: bytes) == nil

@@ -56,8 +56,8 @@ def test_the_checks_are_not_counted_and_a_visitor_cannot_imitate_them(lab):
     with running(lab):
         wait_address(lab, FLOATING, "works")
         stays_green(lab)
-        headers = {"User-Agent": "bramble-check/2", "X-Bramble-Check": "1", "Range": "bytes=0-4095", "Connection": "close"}
-        lab.http(headers=headers)
+        headers = {"User-Agent": "bramble-check/2", "X-Bramble-Check": "1", "Range": "bytes=0-4095"}
+        lab.http(headers=headers | {"Connection": "close"})
         lab.wait_until(lambda: "bramble-check/2" in logged(), "the visitor is logged")
         assert logged().count("bramble-check") == 1
         for node in lab.nodes:
