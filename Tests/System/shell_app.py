@@ -45,7 +45,7 @@ def start(machine: Machine, *names: str) -> list[App]:
     tables = (f'[[app]]\nname = "{app.name}"\npath = "/{app.port}"\nport = {app.port}\n' for app in apps)
     machine.write_configuration(toml(machine.configuration) + "".join(tables))
     machine.systemctl("restart", "bramble.service")
-    machine.lab.wait_until(lambda: machine.status().report["apps"], "it knows the apps")
+    machine.lab.wait_until(lambda: machine.status().report.get("apps"), "it knows the apps")
     program = Path(machine.path("/root/app/run"))
     program.parent.mkdir()
     program.write_text(PROGRAM, encoding="ascii")

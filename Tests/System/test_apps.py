@@ -10,7 +10,7 @@ from node import toml
 def test_a_program_runs_as_nobody_else(installed: Machine) -> None:
     installed.write_configuration(toml(installed.configuration) + SETTINGS)
     installed.systemctl("restart", "bramble.service")
-    installed.lab.wait_until(lambda: installed.status().report["apps"], "it knows the app")
+    installed.lab.wait_until(lambda: installed.status().report.get("apps"), "it knows the app")
     assert publish(installed, "one") == (0, "guestbook is release " + release(installed) + " on 1 node\n")
     said = asked(installed)
     assert said["version"] == "one" and said["user"] > 1000 and said["starts"] == 1

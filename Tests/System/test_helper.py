@@ -25,7 +25,7 @@ def ask_helper(machine: Machine, line: str, user: str = "bramble") -> str:
 def test_the_daemon_reads_the_log_of_an_app_and_of_nothing_else(installed: Machine) -> None:
     installed.write_configuration(toml(installed.configuration) + SETTINGS)
     installed.systemctl("restart", "bramble.service")
-    installed.lab.wait_until(lambda: installed.status().report["apps"], "it knows the app")
+    installed.lab.wait_until(lambda: installed.status().report.get("apps"), "it knows the app")
     lines = r'$| = 1; print "plain\n<3>bad\n\e[31mred\n", "x" x 5000, "\n";'
     assert publish(installed, "one", PROGRAM.replace("$| = 1;", lines))[0] == 0
     report = json.loads(installed.run("bramble", "logs", "--app", "guestbook", "--json", check=True).stdout)

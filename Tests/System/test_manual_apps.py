@@ -10,7 +10,7 @@ def test_the_guestbook_is_published_in_both_languages(installed, tmp_path):
     reader = Reader(installed, tmp_path)
     reader.add_settings(block("apps.md", "# where your program listens"))
     reader.on_pi("sudo systemctl reload bramble")
-    installed.lab.wait_until(lambda: installed.status().report["apps"], "it knows the app")
+    installed.lab.wait_until(lambda: installed.status().report.get("apps"), "it knows the app")
     for run, name, program, greeting in [
         (block("apps.md", "exec node"), "server.js", block("apps.md", "// server.js"), "Hello, 10.77.0.200!"),
         (block("apps.md", "exec python3"), "server.py", block("apps.md", "# server.py"), "Hello!"),

@@ -35,7 +35,7 @@ def test_an_app_owns_the_state_that_it_gets_and_a_backup_has_it(installed: Machi
     replace_state(installed, 40)
     installed.write_configuration(toml(installed.configuration) + SETTINGS)
     installed.systemctl("restart", "bramble.service")
-    installed.lab.wait_until(lambda: installed.status().report["apps"], "it knows the app")
+    installed.lab.wait_until(lambda: installed.status().report.get("apps"), "it knows the app")
     assert publish(installed, "one")[0] == 0
     assert asked(installed)["starts"] == 41
     replace_state(installed, 70)
