@@ -32,7 +32,7 @@ actor PublicChecker {
 
     /// The job state with the names that have ever worked.
     static let knownKey = "known-names"
-    /// The job state with the names at which a node's own request has arrived, so that it should again.
+    /// The job state with the names that were reachable from inside the LAN.
     static let hairpinKey = "hairpin-names"
     private static let lookupLifetime = Duration.seconds(300)
     /// It leaves some of `ProbePolicy.maxRequestsPerMinute` to commands.
@@ -83,11 +83,12 @@ actor PublicChecker {
         return verdicts
     }
 
-    /// If visitors arrive while a name is reported as down, the router has only lost its hairpin NAT. Any node may get them.
+    /// Stops expecting hairpin NAT for names that are reported as down although visitors arrive. Runs on every node.
     func reviewHairpin(down: [HostName], _ names: VisitorNames) async {
         downSince = Dictionary(down.map { ($0, downSince[$0] ?? MonotonicClock.now()) }) { first, _ in first }
         let visited = downSince.filter { host, since in
-            [true, names.usesHTTPS(host)].contains { daemonState.arrivals.hasArrived(isSecure: $0, after: since) }
+            daemonState.arrivals.hasArrived(isSecure: true, after: since)
+                || !names.usesHTTPS(host) && daemonState.arrivals.hasArrived(isSecure: false, after: since)
         }
         guard !visited.isEmpty else { return }
         await context.setNames(context.names(for: Self.hairpinKey).filter { visited[$0] == nil }, for: Self.hairpinKey)

@@ -45,8 +45,8 @@ struct TunnelNames {
         await context.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: Self.stateKey)
     }
 
-    /// Returns the names that are routed to the tunnel's port; nil if they aren't known. If there are none, a route is wrong
-    /// or uses another port of the web server, so the closest ones count.
+    /// Returns the names that are routed to the tunnel's port; nil if they aren't known. Without such a rule, falls
+    /// back to the loopback rules, then to all HTTP rules.
     static func parse(_ json: [UInt8], port: UInt16) -> [HostName]? {
         guard let connector = try? JSONCoding.decode(ConnectorConfig.self, from: json), connector.version >= 0 else {
             return nil
