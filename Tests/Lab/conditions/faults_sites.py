@@ -128,21 +128,20 @@ def the_access_logs_folder_is_missing(scene: Scene) -> Steps:
 @Fault("visit_failed", "outage", "logs", visitors=NO_ANSWER)
 def a_firewall_blocks_visitors(scene: Scene) -> Steps:
     scene.start()
-    yield
-    for node in scene.home.nodes:
-        firewall(node, f'iifname "eth0" ip daddr {FLOATING} tcp dport {{ 80, 443 }} drop')
-    yield
-    for node in scene.home.nodes:
-        firewall(node)
+    yield from filter_on_all_nodes(scene, f'iifname "eth0" ip daddr {FLOATING} tcp dport {{ 80, 443 }} drop')
 
 
 @Fault("visit_failed", "outage", "logs", visitors=NO_ANSWER)
 def large_packets_to_visitors_are_lost(scene: Scene) -> Steps:
     scene.start()
     scene.publish({"index.html": "home " * 12_000})
+    yield from filter_on_all_nodes(scene, f"ip saddr {FLOATING} tcp sport 80 meta length > 1200 drop")
+
+
+def filter_on_all_nodes(scene: Scene, rule: str) -> Steps:
     yield
     for node in scene.home.nodes:
-        firewall(node, f"ip saddr {FLOATING} tcp sport 80 meta length > 1200 drop")
+        firewall(node, rule)
     yield
     for node in scene.home.nodes:
         firewall(node)
