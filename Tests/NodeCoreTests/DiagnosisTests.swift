@@ -271,6 +271,18 @@ struct DiagnosisTests {
         #expect(bench.signal == .oneWay)
     }
 
+    @Test("copies of a member's datagrams from another address are no fault")
+    func copies() throws {
+        var bench = together([1])
+        let elsewhere = Bench(peers: [7]).peers[0].address
+        for _ in 0..<10 {
+            let datagram = try bench.peers[0].link.seal([0x16, 1, 0, 0])
+            bench.deliver(datagram, from: elsewhere)
+            bench.run(for: .milliseconds(600))
+        }
+        #expect(bench.snapshot.problems.isEmpty)
+    }
+
     @Test("without a link, that is all that is wrong: nobody can be heard")
     func unplugged() {
         var bench = Bench(peers: [50])

@@ -57,11 +57,14 @@ public struct DropCounts: Hashable, Sendable, Sequence {
         DropReason.allCases.lazy.map { Element(reason: $0, count: self[$0]) }.makeIterator()
     }
 
+    /// Counts a drop whose source is of no interest.
+    mutating func record(_ reason: DropReason) { counts[reason, default: 0] &+= 1 }
+
     /// Counts a drop and tracks its source. `header` is the cleartext header of a datagram whose key we lack.
     mutating func record(
         _ reason: DropReason, from source: SocketAddress, header: DatagramHeader? = nil, at now: Instant
     ) {
-        counts[reason, default: 0] &+= 1
+        record(reason)
         guard Self.trackedReasons.contains(reason) else { return }
         trackedSources.removeAll { $0.lastSeen.advanced(by: Self.sourceRetention) < now }
         if let index = trackedSources.firstIndex(where: { $0.reason == reason && $0.ip == source.ip }) {

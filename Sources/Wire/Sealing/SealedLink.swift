@@ -185,7 +185,12 @@ public struct SealedLink: Sendable {
         guard let datagram = try? cipher.seal(message, under: opened.key) else {
             return .dropped(.unverified)
         }
-        drops.record(.unverified, from: source, at: now)
+        if peers.isActive(opened.session, now: now) {
+            // A copy from a repeater or a replay. The sender has a working path, so the source shows no fault.
+            drops.record(.unverified)
+        } else {
+            drops.record(.unverified, from: source, at: now)
+        }
         return .reply(datagram)
     }
 

@@ -81,6 +81,12 @@ struct VerifiedPeers: Sendable {
         nodes.peek(session.node)?.contains { $0.session == session && $0.addresses.contains(address) } ?? false
     }
 
+    /// Whether a datagram of this session was accepted within the last ten seconds, from any address.
+    func isActive(_ session: Session, now: Instant) -> Bool {
+        let peer = nodes.peek(session.node)?.first { $0.session == session }
+        return peer.map { $0.lastReceivedAt.duration(to: now) < .seconds(10) } ?? false
+    }
+
     private static func makePeer(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) -> Peer
     {
         Peer(session: session, window: ReplayWindow(startingAt: sequence), addresses: [address], lastReceivedAt: now)
