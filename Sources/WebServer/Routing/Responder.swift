@@ -196,8 +196,10 @@ struct Responder: Sendable {
         because reason: String, _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for client: ClientInfo
     ) -> Response {
         let host = (mainSite ?? site).canonicalHost(of: RuleRequest.host(of: bytes.text(head.host ?? 0..<0)))
+        // Only trusted clients see the reason, which may mention the node's folders, keys or addresses.
+        let isTrusted = endpoints.node.isTrustedClient(client.withUnverifiedHost(head, in: bytes))
         let response = SiteFallback(relay: apps.siteRelay, client: client).response(
-            for: host.map { .host($0) } ?? .main, unavailable: site, isNodeOutOfService: mainSite == nil)
+            for: host.map { .host($0) } ?? .main, unavailable: site, showsReason: mainSite == nil && isTrusted)
         if let response {
             // The peer may not have heard of a private area yet.
             return response.isAwaitingSite
@@ -206,8 +208,7 @@ struct Responder: Sendable {
         guard head.method == .get || head.method == .head || site.hasProxyRules else {
             return optionsOrMethodNotAllowed(head)
         }
-        // Only trusted clients see the reason, which may mention the node's folders, keys or addresses.
-        return unavailableResponse(reason, for: client.withUnverifiedHost(head, in: bytes))
+        return unavailableResponse(isTrusted ? reason : "This site isn't available right now.")
     }
 
     /// Responds from the draft that the client has opened, or else from `published`.
@@ -220,7 +221,7 @@ struct Responder: Sendable {
         }
         guard let content = draft.content else {
             return SiteFallback(relay: apps.siteRelay, client: client)
-                .response(for: .draft(key: draft.key), unavailable: nil, isNodeOutOfService: false)
+                .response(for: .draft(key: draft.key), unavailable: nil, showsReason: false)
                 ?? unavailableResponse("This node doesn't have all of the draft yet. Try again in a moment.")
         }
         var responder = self
@@ -257,10 +258,6 @@ extension Responder {
         {
             $0.add("Cache-Control", "no-store")
         }
-    }
-
-    private func unavailableResponse(_ reason: String, for client: ClientInfo) -> Response {
-        unavailableResponse(endpoints.node.isTrustedClient(client) ? reason : "This site isn't available right now.")
     }
 
     private func unavailableResponse(_ reason: String) -> Response {

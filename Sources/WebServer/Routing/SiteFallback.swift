@@ -12,8 +12,8 @@ struct SiteFallback {
     /// Returns a placeholder response; nil if there is no alternative.
     /// - Parameters:
     ///   - unavailable: The site whose state prevents a response.
-    ///   - isNodeOutOfService: Whether the node fails its health check. At its own address it then relays nothing.
-    func response(for site: SiteRelay.Site, unavailable: ServedSite?, isNodeOutOfService: Bool) -> Response? {
+    ///   - showsReason: Whether the client gets the 503 with its reason if it has asked for this very node.
+    func response(for site: SiteRelay.Site, unavailable: ServedSite?, showsReason: Bool) -> Response? {
         var response = Response(ResponseHead(.ok))
         if unavailable?.holdsRequests == true {
             response.isAwaitingSite = true
@@ -21,7 +21,7 @@ struct SiteFallback {
         }
         let isForCluster = client.connector != nil || client.localAddress.map(relay.isClusterAddress) == true
         // One hop at most, so that nodes with different views form no loop.
-        guard !client.isRelayingPeer, isForCluster || !isNodeOutOfService, let app = relay.app(for: site) else {
+        guard !client.isRelayingPeer, isForCluster || !showsReason, let app = relay.app(for: site) else {
             return nil
         }
         var target = ProxyTarget(app: app)

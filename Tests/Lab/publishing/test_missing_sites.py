@@ -16,6 +16,7 @@ from harness import https, uploads
 from harness.cluster_settings import PLUM, config
 from harness.commands import command
 from harness.floating import active, moved
+from harness.outside_client import put_client_outside
 from harness.releases import write
 from harness.sharing import SHARED, wait_answering, wait_shared
 from harness.small_disks import on_a_disk_of
@@ -143,6 +144,28 @@ def test_a_holder_that_cannot_write_does_not_block_publishing(fault):
                 assert ("no space" if fault == "full" else "can't be written") in publish(other, host, text)
                 assert seen(lab, host or FLOATING) == {text}
         lab.wait_until(lambda: lab.http("/").served_by == holder.name, "it takes visitors again", timeout=120)
+
+
+def test_a_lagging_node_shows_its_owner_the_reason_and_visitors_from_the_internet_the_page():
+    with Lab(2, SHARED) as lab:
+        start_with_small_holder(lab)
+        small, other = lab.nodes
+        publish(other, None, "new", megabytes=10)
+        lab.wait_until(lambda: seen(lab, small.address, small.address) == {503}, "it is out of service")
+        put_client_outside(lab)
+        assert seen(lab, small.address, small.address) == {"new"}
+        assert lab.http("/.bramble/health", small.address).status == 503
+
+
+def test_a_lagging_node_passes_all_requests_on_if_there_is_no_floating_address():
+    with Lab(2, {"floating": {"addresses": []}}) as lab:
+        small, other = lab.nodes
+        small.start(through=on_a_disk_of(small, "8m"))
+        other.start()
+        lab.wait_until(lambda: len(other.status().alive) == 2, "they have met")
+        publish(other, None, "new", megabytes=10)
+        lab.wait_until(lambda: lab.http("/.bramble/health", small.address).status == 503, "it is out of service")
+        assert seen(lab, small.address, small.address) == {"new"}
 
 
 def connect(lab: Lab, browser: http.client.HTTPConnection, address: str) -> None:
