@@ -197,9 +197,13 @@ final class DaemonState: Sendable {
 
     /// Logs that a part of the daemon has ended, and shows it in the status.
     func reportFault(_ message: String, to logger: Logger) {
+        guard !snapshot.faults.contains(message) else { return }
         logger.error("\(message)")
         update { $0.faults.append(message) }
     }
+
+    /// Removes the fault of a part that works again.
+    func clearFault(startingWith prefix: String) { update { $0.faults.removeAll { $0.hasPrefix(prefix) } } }
 
     /// Records the configuration file's problems, and whether the file was rejected.
     func recordConfiguration(problems: [ConfigurationProblem], isRejected: Bool) {

@@ -27,19 +27,22 @@ final class LinkWorker: Sendable {
     }
 
     private func listen(port: LatestValue<UInt16?>) async {
+        let fault = "other homes can't connect, because this node can't open a local port"
+        defer { context.daemonState.clearFault(startingWith: fault) }
         repeat {
             do {
                 let listener = try await LinkListener(as: id) { [links = context.links] in
                     Self.key($0, links.stored.value)
                 }
                 port.publish(listener.port)
+                context.daemonState.clearFault(startingWith: fault)
                 await withDiscardingTaskGroup { group in
                     for await connection in listener.connections { group.addTask { await self.accept(connection) } }
                     port.publish(nil)
                     listener.close()
                 }
             } catch {
-                context.logger.error("other homes can't connect, because this node can't open a local port: \(error)")
+                context.daemonState.reportFault("\(fault): \(error)", to: context.logger)
             }
         } while await sleepUnlessCancelled(.seconds(10))
     }

@@ -60,8 +60,8 @@ struct HomeSyncService: Service {
                     let peer = SyncPeers.Peer(state: state, channel: channel)
                     peers.connected.update { $0[home.id] = peer }
                 } catch {
-                    logger.warning("the home \"\(home.name)\" has sent settings or releases that can't be read")
-                    session.close()
+                    let state = SyncState(entries: nil, problem: SyncMessages.unreadableState)
+                    peers.connected.update { $0[home.id] = SyncPeers.Peer(state: state, channel: channel) }
                 }
                 // Each state may cause a write and a log message, which a follower must not repeat at will.
                 if home.followsOnly { _ = await sleepUnlessCancelled(.seconds(1)) }
