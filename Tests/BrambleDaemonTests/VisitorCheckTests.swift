@@ -47,6 +47,22 @@ struct VisitorCheckTests {
         #expect(site.condition(for: answer(200, release: "new", names: ["*.org", "example.org"])) != nil)
     }
 
+    @Test("a slow app gets more time and fewer requests, and a site doesn't")
+    func timing() {
+        var (app, site) = (VisitTiming(for: .app("shop")), VisitTiming(for: .site(nil)))
+        #expect(app.timeout == .seconds(25))
+        app.record(answer(200), latency: .milliseconds(10))
+        #expect(app.timeout == .seconds(8))
+        app.record(.timedOut, latency: .seconds(8))
+        #expect(app.timeout == .seconds(25))
+        app.record(answer(200), latency: .seconds(12))
+        #expect(app.pause == .seconds(48))
+        app.record(answer(200), latency: .milliseconds(10))
+        #expect(app.timeout == .seconds(25) && app.pause < .seconds(1))
+        site.record(answer(200), latency: .seconds(7))
+        #expect(site.timeout == .seconds(8) && site.pause == .zero)
+    }
+
     @Test("a site's name alone asks for no request to the Internet, and for no certificate")
     func names() throws {
         let host = try #require(HostName("www.example.org"))

@@ -13,16 +13,20 @@ final class LANChecker: Sendable {
     /// A request, and its condition if it has failed.
     typealias Result = (visit: LANVisit, failure: Condition?)
 
+    private struct Entry {
+        var timing: VisitTiming
+        var result: Result?
+        var isRunning = false
+    }
+
     private let context: JobContext
-    private let latest = Mutex<[Result]>([])
+    private let entries = Mutex<[LANVisit.ID: Entry]>([:])
     /// The ports at which any request has succeeded.
     private let workingPorts = Mutex<Set<UInt16>>([])
 
     /// The job state that is `[1]` while the holder answers at the floating address, but not at its own. The firewalls
     /// then admit only the floating address.
     static let firewallKey = "own-address-closed"
-    /// With the interval and the default delay of alerts, an alert arrives within a minute.
-    private static let timeout = Duration.seconds(8)
 
     init(_ context: JobContext) { self.context = context }
 
@@ -30,27 +34,62 @@ final class LANChecker: Sendable {
 
     /// The last results. A failure only counts while its request is in the plan, so it ends with a takeover or a drain.
     func results(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Result] {
-        let results = latest.withLock { $0 }
-        guard let node = snapshot.node, results.contains(where: { $0.failure != nil }) else { return results }
-        let planned = LANVisitPlan(snapshot, node, at: now).visits
-        return results.filter { result in
-            planned.contains { $0.request == result.visit.request && $0.node == result.visit.node }
+        let results = entries.withLock { $0.compactMapValues(\.result) }
+        guard let node = snapshot.node, results.values.contains(where: { $0.failure != nil }) else {
+            return Array(results.values)
+        }
+        return LANVisitPlan(snapshot, node, at: now).visits.compactMap { results[$0.id] }
+    }
+
+    /// Starts the planned requests once per interval. Each has its own task, so that a slow one delays no other.
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            while await sleepUnlessCancelled(VisitorJob.interval) {
+                let due = markRunning(plan())
+                for (index, visit) in due.enumerated() {
+                    // Spread over a second, to stay below the server's limit of connections per client.
+                    group.addTask { await self.retryUntilSuccess(visit, after: .seconds(1) * index / due.count) }
+                }
+            }
         }
     }
 
-    /// Runs one round, and returns whether all requests have succeeded.
-    /// - Parameter isRetry: Whether to repeat only the requests that have failed.
-    func check(isRetry: Bool) async -> Bool {
-        let failed = Set(latest.withLock { $0 }.filter { $0.failure != nil }.map(\.visit.request))
-        let kept = isRetry ? latest.withLock { $0 }.filter { $0.failure == nil } : []
-        let visits = plan().filter { !isRetry || failed.contains($0.request) }
-        let results = await Array(visits.indices).concurrentMap { index -> Result? in
-            // Spread over a second, to stay below the server's limit of connections per client.
-            guard await sleepUnlessCancelled(.seconds(1) * index / visits.count) else { return nil }
-            return await self.check(visits[index], hasFailed: failed.contains(visits[index].request))
-        }.compactMap { $0 }
-        if !Task.isCancelled { latest.withLock { $0 = kept + results } }
-        return results.allSatisfy { $0.failure == nil }
+    /// Returns the visits that had no task, and removes the entries that are no longer planned.
+    private func markRunning(_ visits: [LANVisit]) -> [LANVisit] {
+        let planned = Set(visits.map(\.id))
+        return entries.withLock { entries in
+            entries = entries.filter { $0.value.isRunning || planned.contains($0.key) }
+            var due: [LANVisit] = []
+            for visit in visits where entries[visit.id]?.isRunning != true {
+                entries[visit.id, default: Entry(timing: VisitTiming(for: visit.subject))].isRunning = true
+                due.append(visit)
+            }
+            return due
+        }
+    }
+
+    private func retryUntilSuccess(_ first: LANVisit, after firstDelay: Duration) async {
+        defer { entries.withLock { $0[first.id]?.isRunning = false } }
+        var (visit, delay, hasFailed) = (first, firstDelay, false)
+        while await sleepUnlessCancelled(delay) {
+            let start = ContinuousClock.now
+            let result = await check(visit, hasFailed: hasFailed)
+            guard !Task.isCancelled else { return }
+            entries.withLock { $0[first.id]?.result = result }
+            guard let result, result.failure != nil else { break }
+            (visit, hasFailed) = (result.visit, true)
+            delay = max(VisitorJob.retryInterval - start.duration(to: .now), .milliseconds(500))
+        }
+        let pause = entries.withLock { $0[first.id]?.timing.pause } ?? .zero
+        if pause > .seconds(1) { _ = await sleepUnlessCancelled(pause) }
+    }
+
+    private func send(_ visit: LANVisit, key: ClusterKey) async -> VisitRequest.Outcome {
+        let timing = entries.withLock { $0[visit.id]?.timing } ?? VisitTiming(for: visit.subject)
+        let start = ContinuousClock.now
+        let outcome = await visit.request.send(key: key, timeout: timing.timeout)
+        entries.withLock { $0[visit.id]?.timing.record(outcome, latency: start.duration(to: .now)) }
+        return outcome
     }
 
     private func plan() -> [LANVisit] {
@@ -61,7 +100,7 @@ final class LANChecker: Sendable {
     /// Returns nil if the outcome says nothing about visitors.
     private func check(_ visit: LANVisit, hasFailed: Bool) async -> Result? {
         guard let key = daemonState.snapshot.node?.keyRing.newest.key else { return nil }
-        var outcome = await visit.request.send(key: key, timeout: Self.timeout)
+        var outcome = await send(visit, key: key)
         if visit.condition(for: outcome) == nil {
             workingPorts.withLock { _ = $0.insert(visit.request.address.port) }
             return (visit, nil)
@@ -69,11 +108,11 @@ final class LANChecker: Sendable {
         if outcome.isClosed, mayBeClosed(visit) { return nil }
         guard await isListening(visit) else { return nil }
         if !hasFailed, outcome != .timedOut, await sleepUnlessCancelled(.seconds(1)) {
-            outcome = await visit.request.send(key: key, timeout: Self.timeout)
+            outcome = await send(visit, key: key)
         }
         if outcome.isClosed, mayBeClosed(visit) { return nil }
         // A takeover or a deployment may have happened meanwhile.
-        let current = plan().first { $0.request == visit.request && $0.node == visit.node }
+        let current = plan().first { $0.id == visit.id }
         return current.map { ($0, $0.condition(for: outcome)) }
     }
 

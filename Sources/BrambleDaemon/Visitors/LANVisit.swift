@@ -15,6 +15,13 @@ struct LANVisit: Hashable, Sendable {
         case app(String)
     }
 
+    /// What stays the same from one plan to the next.
+    struct ID: Hashable, Sendable {
+        let subject: Subject
+        let request: VisitRequest
+        let node: NodeID
+    }
+
     var subject: Subject
     var request: VisitRequest
     /// The node that has the address.
@@ -26,6 +33,8 @@ struct LANVisit: Hashable, Sendable {
     var checksCertificate = false
     /// Whether no setting sends visitors to this port, so that a firewall may never have opened it.
     var isOptional = false
+
+    var id: ID { ID(subject: subject, request: request, node: node) }
 
     /// Returns the condition for an outcome; nil if a visitor would get what the owner has set up.
     func condition(for outcome: VisitRequest.Outcome) -> Condition? {

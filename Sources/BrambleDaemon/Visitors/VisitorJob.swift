@@ -21,7 +21,7 @@ final class VisitorJob: Job {
     /// The time between the starts of two rounds, and before the first one.
     static let interval = Duration.seconds(10)
     /// The same after a failure.
-    private static let retryInterval = Duration.seconds(3)
+    static let retryInterval = Duration.seconds(3)
     /// The state has the public names that work.
     private static let stateKey = "working-names"
 
@@ -34,7 +34,7 @@ final class VisitorJob: Job {
     }
 
     func run() async {
-        async let local: Void = checkLAN()
+        async let local: Void = lan.run()
         // It starts earlier, because the checks depend on its result.
         async let firewall: Void = Self.repeatRounds(after: Self.interval / 2) {
             await self.lan.testHolderAddress()
@@ -44,15 +44,6 @@ final class VisitorJob: Job {
         var previous: [HostName: PublicEvidence.Verdict] = [:]
         await Self.repeatRounds { await checkPublicNames(with: checker, &previous) }
         _ = await (local, firewall)
-    }
-
-    private func checkLAN() async {
-        var nextFullRound = ContinuousClock.now
-        await Self.repeatRounds {
-            let isRetry = ContinuousClock.now < nextFullRound
-            if !isRetry { nextFullRound = .now + Self.interval - Self.retryInterval }
-            return await lan.check(isRetry: isRetry)
-        }
     }
 
     /// Calls `round`, which returns false to run again soon, until the task is cancelled.

@@ -70,3 +70,15 @@ def an_app_passes_its_check_but_answers_500(scene: Scene) -> Steps:
     yield
     scene.configure("app.guestbook.path", "/guestbook")
     scene.visit_path("/guestbook/")
+
+
+@Fault("app_visit_failed", "outage", "apps", visitors=NO_ANSWER)
+def an_app_passes_its_check_but_its_page_hangs(scene: Scene) -> Steps:
+    Program(scene.victim)
+    scene.start(SETTINGS)
+    yield
+    scene.configure("app.guestbook.path", "/stuck")
+    scene.visit_path("/stuck/")
+    yield
+    scene.configure("app.guestbook.path", "/guestbook")
+    scene.visit_path("/guestbook/")

@@ -119,3 +119,10 @@ def a_private_app_has_its_own_host(scene: Scene) -> None:
     scene.callback(Program(scene.victim).kill)
     scene.start(f'[[app]]\nname = "blog"\nnames = ["{BLOG}"]\nport = 8000\n{protection("/")}')
     scene.visit_path("/", BLOG)
+
+
+@Working(nodes=2)
+def an_apps_home_page_takes_twelve_seconds(scene: Scene) -> None:
+    scene.callback(Program(scene.victim).kill)
+    scene.start(SETTINGS.replace('"/guestbook"', '"/slow"'))
+    scene.visit_path("/slow/about")

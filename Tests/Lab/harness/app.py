@@ -72,7 +72,7 @@ class App(BaseHTTPRequestHandler):
         if last != "up":
             BUSY.add(self)
         busy = len(BUSY)
-        time.sleep(float(wanted.get("wait", 0)))
+        time.sleep(float(wanted.get("wait", {"/slow/": 12, "/stuck/": 600}.get(url.path, 0))))
         BUSY.discard(self)
         if "pieces" in wanted:
             return self.stream(int(wanted["pieces"]), float(wanted.get("pause", 0)))
