@@ -60,8 +60,8 @@ struct HomeSyncService: Service {
                     let peer = SyncPeers.Peer(state: state, channel: channel)
                     peers.connected.update { $0[home.id] = peer }
                 } catch {
-                    let state = SyncState(entries: nil, problem: SyncMessages.unreadableState)
-                    peers.connected.update { $0[home.id] = SyncPeers.Peer(state: state, channel: channel) }
+                    let peer = SyncPeers.Peer(state: SyncState(entries: nil), channel: channel, isUnreadable: true)
+                    peers.connected.update { $0[home.id] = peer }
                 }
                 // Each state may cause a write and a log message, which a follower must not repeat at will.
                 if home.followsOnly { _ = await sleepUnlessCancelled(.seconds(1)) }
@@ -98,8 +98,12 @@ final class SyncPeers: Sendable {
     struct Peer: Equatable, Sendable {
         let state: SyncState
         let channel: ObjectChannel
+        /// Whether its last message couldn't be decoded. `state` is then a placeholder.
+        var isUnreadable = false
 
-        static func == (left: Peer, right: Peer) -> Bool { left.channel === right.channel && left.state == right.state }
+        static func == (left: Peer, right: Peer) -> Bool {
+            left.channel === right.channel && left.state == right.state && left.isUnreadable == right.isUnreadable
+        }
     }
 
     let connected = LatestValue([HomeID: Peer]())

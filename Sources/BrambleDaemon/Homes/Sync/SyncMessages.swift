@@ -36,13 +36,13 @@ enum SyncMessages {
 
     /// Returns the warning for a problem that another home reports.
     static func problem(_ text: String, of home: Home) -> String {
-        if text == unreadableState { return "The home \"\(home.name)\" \(text)" }
-        return "The home \"\(home.name)\" reports: \"\(TerminalText.escape(text))\" `bramble status` there says more."
+        "The home \"\(home.name)\" reports: \"\(TerminalText.escape(text))\" `bramble status` there says more."
     }
 
-    /// The problem of a home whose state can't be decoded.
-    static let unreadableState =
-        "has sent settings or releases that can't be read. This home keeps what it has. Update both homes."
+    static func unreadableState(of home: Home) -> String {
+        "The home \"\(home.name)\" has sent settings or releases that can't be read. This home keeps what it has. "
+            + "Update both homes."
+    }
 
     /// Returns the log message for a path that is private again.
     static func restored(_ path: String, by home: Home) -> String {

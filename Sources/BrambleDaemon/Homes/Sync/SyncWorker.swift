@@ -75,7 +75,7 @@ actor SyncWorker {
         else { return true }
         if !hasCaughtUp { downloads.inherit(local.site.records[RunningDownloads.key]) }
         hasCaughtUp = true
-        let connected = peers.connected.value.filter { homes.other($0.key) != nil }
+        let connected = peers.connected.value.filter { homes.other($0.key) != nil && !$0.value.isUnreadable }
         let offers = homes.others.compactMap { home -> Offer? in
             guard !home.followsOnly, let peer = connected[home.id],
                 let entries = peer.state.keepingSettings(where: homes.own.shares).entries
@@ -145,7 +145,9 @@ actor SyncWorker {
                     last.label.isEmpty ? nil : HomeRelease(label: last.label), to: .release(of: other.id), in: local)
             }
         }
-        let isAdvice = summary.isEmpty && connected.values.allSatisfy(\.state.problem.isEmpty)
+        let unreadable = homes.others.filter { peers.connected.value[$0.id]?.isUnreadable == true }
+        problems += unreadable.map(SyncMessages.unreadableState)
+        let isAdvice = summary.isEmpty && unreadable.isEmpty && connected.values.allSatisfy(\.state.problem.isEmpty)
         stores.write(
             problems.isEmpty ? nil : SyncProblems(problems, isAdvice: isAdvice), to: SyncProblems.key, in: local)
         for problem in problems where !loggedProblems.contains(problem) { logger.warning("\(problem)") }
