@@ -54,7 +54,7 @@ struct VisitorCheckTests {
         app.record(answer(200), latency: .milliseconds(10))
         #expect(app.timeout == .seconds(8))
         app.record(.timedOut, latency: .seconds(8))
-        #expect(app.timeout == .seconds(25))
+        #expect(app.timeout == .seconds(24))
         app.record(answer(200), latency: .seconds(12))
         #expect(app.pause == .seconds(48))
         app.record(answer(200), latency: .milliseconds(10))

@@ -76,7 +76,8 @@ final class LANChecker: Sendable {
             let result = await check(visit, hasFailed: hasFailed)
             guard !Task.isCancelled else { return }
             entries.withLock { $0[first.id]?.result = result }
-            guard let result, result.failure != nil else { break }
+            guard let result else { return }
+            if result.failure == nil { break }
             (visit, hasFailed) = (result.visit, true)
             delay = max(VisitorJob.retryInterval - start.duration(to: .now), .milliseconds(500))
         }

@@ -3,9 +3,9 @@ internal import Outside
 /// Adapts the timeout and the rate of one repeated request to an app's latency.
 struct VisitTiming: Sendable {
     private let isApp: Bool
-    /// The highest recent latency; nil before the first response, and after a timeout.
+    /// The highest recent latency or timeout; nil before the first one.
     private var peakLatency: Duration?
-    /// The min idle time after the last response. It limits the checks to a fifth of a slow app's time.
+    /// The min idle time after a success. It limits the checks to a fifth of a slow app's time.
     private(set) var pause = Duration.zero
 
     /// With the interval and the default delay of alerts, an alert arrives within a minute.
@@ -21,9 +21,8 @@ struct VisitTiming: Sendable {
     }
 
     mutating func record(_ outcome: VisitRequest.Outcome, latency: Duration) {
-        if outcome == .timedOut { peakLatency = nil }
-        guard isApp, case .answered = outcome else { return }
-        // The peak decays slowly, because a cache may make only some responses fast.
-        (peakLatency, pause) = (max(latency, (peakLatency ?? .zero) * 0.99), latency * 4)
+        guard isApp, !outcome.isClosed else { return }
+        // The peak halves in about a day, because a cache may make most responses fast.
+        (peakLatency, pause) = (max(latency, (peakLatency ?? .zero) * 0.9999), latency * 4)
     }
 }
