@@ -122,7 +122,7 @@ struct LANVisitPlan {
         for app in configuration.apps where !down.contains(where: { $0.subject == app.name }) {
             let host = app.allRoutes.first?.host ?? hostForPath(of: app)
             let path = URLEncoding.encode(app.allRoutes.first?.path ?? app.path, keepingSlashes: true)
-            let isSecure = hasHTTPS && configuration.https.redirectsHTTP
+            let isSecure = hasHTTPS && names.usesHTTPS(host)
             pages.append((.app(app.name), host, path.hasSuffix("/") ? path : path + "/", isSecure))
         }
         return pages
