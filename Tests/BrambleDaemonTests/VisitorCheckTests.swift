@@ -103,6 +103,15 @@ struct VisitorCheckTests {
         #expect(PublicEvidence(route: .nowhere, isExpected: true).verdict.state == .down)
     }
 
+    @Test("a parked domain's redirect is down if Bramble writes the record")
+    func parkedDomain() {
+        var evidence = PublicEvidence(route: .address(address, isOwn: false), outcome: answer(302))
+        evidence.hasArrivedBefore = true
+        #expect(evidence.verdict == .unknown)
+        evidence.mustPointHome = true
+        #expect(evidence.verdict.state == .down)
+    }
+
     @Test("a home is offline only if the resolver and all others are silent")
     func offline() {
         #expect(OfflineJob.isOffline(resolverAnswers: false, servers: [false], hasLostPeer: false))

@@ -67,7 +67,10 @@ actor PublicChecker {
             await askOtherHome(about: ownTargets)
         }
         var verdicts: [HostName: PublicEvidence.Verdict] = [:]
+        // A single name of a tunnel without a record may be a leftover.
+        let hasNoAddress = found.allSatisfy { $0.route == .nowhere }
         for (host, var evidence) in zip(hosts, found) {
+            evidence.isExpected = hasNoAddress && names.tunneled.contains(host)
             if case .address(let address, _) = evidence.route {
                 evidence.route = .address(address, isOwn: isOwn(address.ip))
                 let secure = remote?.results[SocketAddress(ip: address.ip, port: 443)]
@@ -112,8 +115,11 @@ actor PublicChecker {
         // A home that is linked at another port has its visitors there, too.
         let ports = daemonState.homeLinks.homes?.own.addresses.map(\.port) ?? []
         evidence.isExpected =
-            hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
+            found.isExpected || hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
         evidence.hasProxy = names.hasProxy
+        // Cloudflare can put its proxy in front of any record.
+        let dns = names.configuration.dns
+        evidence.mustPointHome = dns.hasProvider && dns.provider != .cloudflare && names.mustBePublic(host)
         let verdict = evidence.verdict
         // A tunnel says nothing about the router.
         if verdict == .works, !names.tunneled.contains(host) {
@@ -156,6 +162,10 @@ actor PublicChecker {
                 node.members.contains { $0.info.name == answer.node } || homes.contains { $0 == answer.home }
             evidence.hasWrongCertificate =
                 names.hasProxy && names.needsCertificate(host) && !host.isCovered(by: certified)
+            // Browsers prefer HTTPS, which can fail at a proxy while HTTP works.
+            if names.hasProxy, host.isCovered(by: certified), evidence.hasArrived || answer.status >= 500 {
+                return (4, evidence)
+            }
             // Port 80 of a proxy may only redirect.
             return (evidence.hasArrived ? 3 : answer.status / 100 == 3 ? 1 : 2, evidence)
         }

@@ -39,6 +39,8 @@ struct PublicEvidence: Sendable {
     /// Whether a request from this node has arrived before, so that the router or the proxy is known to pass it.
     var hasArrivedBefore = false
     var hasProxy = false
+    /// Whether Bramble writes the name's record, and resolvers get what it writes.
+    var mustPointHome = false
 
     var verdict: Verdict {
         switch route {
@@ -68,15 +70,17 @@ struct PublicEvidence: Sendable {
         guard case .answered(let answer, _, _) = outcome else {
             return isSuspect ? .down("Nothing answers at \(address), where the name points. \(advice)") : .unknown
         }
+        let foreign = Verdict.down("Another server answers at \(address), where the name points. \(advice)")
         switch answer.status {
         // A proxy may ask for a sign-in, or refuse programs.
-        case 300..<400, 401, 403, 429: return .unknown
+        case 300..<400, 401, 403, 429:
+            return isForeign && hasArrivedBefore && mustPointHome && !hasProxy ? foreign : .unknown
         case 500... where isSuspect || hasProxy:
             return .down("The server at \(address) answers with error \(answer.status). \(advice)")
         // A proxy may hide `/.bramble/`.
         default:
             let isWrong = hasProxy ? hasArrivedBefore : isSuspect
-            return isWrong ? .down("Another server answers at \(address), where the name points. \(advice)") : .unknown
+            return isWrong ? foreign : .unknown
         }
     }
 }

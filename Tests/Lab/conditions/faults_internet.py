@@ -120,6 +120,21 @@ def misroute_tunnel(scene: Scene) -> Steps:
     cloudflare.configure()
 
 
+@Fault("public_down", "outage", "outside", visitors=NO_ANSWER, delay=15)
+def the_name_of_a_new_tunnel_has_no_record(scene: Scene) -> Steps:
+    scene.start()
+    cloudflare = tunnels.Cloudflare(scene.internet)
+    scene.enter_context(tunnels.systemd(scene.home))
+    yield
+    for kind in ("A", "AAAA"):
+        scene.internet.dns.set(tunnels.SITE, kind)
+    tunnels.add_cloudflare(scene.home)
+    scene.visit_url(f"http://{tunnels.SITE}/")
+    yield
+    scene.internet.dns.set(tunnels.SITE, "A", cloudflare.host.address)
+    scene.internet.dns.flush_cache()
+
+
 @Fault("tunnel_degraded", "risk", "tunnels")
 def one_pi_loses_the_tunnel(scene: Scene) -> Steps:
     scene.start()
