@@ -99,6 +99,16 @@ def an_update_cannot_be_installed(scene: Scene) -> Steps:
     scene.home.bramble("update", "cancel")
 
 
+@Fault("updating", "advice", "updates")
+def a_pi_takes_long_to_install_an_update(scene: Scene) -> Steps:
+    for card in start_cards(scene):
+        card.install_time = 45
+    yield
+    order(scene.observer, "2.0")
+    yield
+    scene.home.bramble("update", "cancel")
+
+
 @Fault("update_feed", "risk", "updates", alerts=("raised",))
 def the_feeds_bundle_has_a_wrong_signature(scene: Scene) -> Steps:
     start_cards(scene)

@@ -21,10 +21,20 @@ WITH_ROW = {row.code for row in FAULTS.values()} | {row.advice for row in WORKIN
 UNIT_TESTS = ("BrambleDaemonTests/Conditions", "DNSSimulationTests")
 
 
+def expected_cases(source: str) -> set[str]:
+    """The enum cases in the expectations and the arguments of Swift tests."""
+    statements = re.findall(r"^( *)((?:#expect|@Test)\(.*(?:\n\1 .*)*)", source, re.MULTILINE)
+    return {name for _, text in statements for name in re.findall(r"(?:Code|(?<![\w)\]?\\]))\.(\w+)", text)}
+
+
 def test_each_code_has_a_row_or_a_unit_test():
     files = [path for folder in UNIT_TESTS for path in Path(PROJECT, "Tests", folder).rglob("*.swift")]
-    mentioned = {name for path in files for name in re.findall(r"(?:Code|(?<![\w)\]?\\]))\.(\w+)", path.read_text())}
-    assert [code for code, name in CODES.items() if code not in WITH_ROW and name not in mentioned] == []
+    expected = {name for path in files for name in expected_cases(path.read_text())}
+    assert [code for code, name in CODES.items() if code not in WITH_ROW and name not in expected] == []
+
+
+def test_a_mention_is_no_unit_test():
+    assert expected_cases("  let a = make(.b)\n  #expect(\n    a.code == .c)\n  // .d") == {"c"}
 
 
 def test_each_row_has_a_code_of_the_catalog():
