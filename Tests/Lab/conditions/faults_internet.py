@@ -92,7 +92,7 @@ def the_router_forgets_its_port_forwards_while_all_is_off(scene: Scene) -> Steps
     scene.start_public(at_knot(scene.internet, names=[NAME]))
     wait_works(scene, "public")
     yield
-    scene.victim.stop()
+    scene.victim.kill()
     scene.home.router.forward()
     scene.boot(scene.victim)
     yield

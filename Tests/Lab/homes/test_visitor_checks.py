@@ -1,5 +1,7 @@
 """The cluster opens its public names, and tells a dead line from a dead server."""
 
+import subprocess
+
 from harness.dns_failover import NAME, at_knot, settings, wait_points_to
 from harness.visitor_checks import ROUND, problems, stays_green, wait_address, wait_problems
 
@@ -40,6 +42,15 @@ def test_a_certificate_for_another_name_is_reported(internet):
     home = start_home(internet, more={"https": {"certificate": certificate, "key": key}})
     wait_problems(home, ("visit_failed", ""))
     assert "certificate for another name" in home.nodes[0].status().report["conditions"][0]["details"]
+
+
+def test_an_expired_certificate_is_an_outage(internet):
+    certificate, key = internet.certificate(NAME)
+    expired = f"{certificate}.expired"
+    subprocess.run(["openssl", "x509", "-in", certificate, "-key", key, "-days", "0", "-out", expired], check=True)
+    home = start_home(internet, more={"https": {"certificate": expired, "key": key}})
+    home.wait_until(lambda: ("visit_failed", "") in problems(home.nodes[0]), "it is reported", 90)
+    assert "has an expired" in home.nodes[0].status().report["conditions"][0]["details"]
 
 
 def test_a_dead_line_is_one_problem_and_a_dead_server_is_not_offline(internet):
