@@ -37,6 +37,11 @@ def test_everything_is_still_there(single, name):
     assert certificate["names"] == [NAME]
     assert [NAME, *(entry["name"] for entry in certificate["failed_names"])] == known["settings"]["https"]["names"]
 
+    def dismissed() -> list[str]:
+        return [each["code"] for each in node.status().report["conditions"] if each["dismissed"]]
+
+    single.wait_until(lambda: dismissed() == known.get("dismissed", []), "the same advice is dismissed")
+
     if "change" in known:
         assert (status_at(node), status_at(node, login="ann:plum")) == (401, 404)
         assert get(node, "http.idle_timeout") == "32s"

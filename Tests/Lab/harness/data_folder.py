@@ -71,6 +71,11 @@ def fill(lab: Lab) -> dict:
         call(node, "DELETE", "/api/session", sign_in(node))
         known["passwords"] = {"admin": PASSWORD, "read": READ_ONLY_PASSWORD}
         known["scoped"] = {scope: scoped_token(node, scope) for scope in ("admin", "read", f"site:{HOST}")}
+    if "\n  dismiss " in node.run_command("--help").stdout:
+        command(node, "config", "set", "site.fallback", "missing.html")
+        dismiss = ("dismiss", "setting_unused", "--config", node.config_path)
+        lab.wait_until(lambda: node.run_command(*dismiss).returncode == 0, "the advice is dismissed")
+        known["dismissed"] = ["setting_unused"]
     node.stop()
     return known
 
