@@ -1,7 +1,11 @@
 """The cluster opens its public names, and tells a dead line from a dead server."""
 
-import subprocess
+import datetime
+from pathlib import Path
 
+import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
 from harness.dns_failover import NAME, at_knot, settings, wait_points_to
 from harness.visitor_checks import ROUND, problems, stays_green, wait_address, wait_problems
 
@@ -44,13 +48,28 @@ def test_a_certificate_for_another_name_is_reported(internet):
     assert "certificate for another name" in home.nodes[0].status().report["conditions"][0]["details"]
 
 
-def test_an_expired_certificate_is_an_outage(internet):
+def expire_after(seconds, certificate, key):
+    """Replaces a certificate with a self-signed copy that expires then."""
+    old = x509.load_pem_x509_certificate(Path(certificate).read_bytes())
+    private = serialization.load_pem_private_key(Path(key).read_bytes(), None)
+    end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=seconds)
+    builder = x509.CertificateBuilder(old.subject, old.subject, old.public_key(), 1, extensions=list(old.extensions))
+    builder = builder.not_valid_before(end - datetime.timedelta(days=90)).not_valid_after(end)
+    new = builder.sign(private, hashes.SHA256())
+    Path(certificate).write_bytes(new.public_bytes(serialization.Encoding.PEM))
+
+
+@pytest.mark.parametrize("seconds", [-60, 30], ids=["before the start", "while it is served"])
+def test_an_expired_certificate_is_an_outage(internet, seconds):
     certificate, key = internet.certificate(NAME)
-    expired = f"{certificate}.expired"
-    subprocess.run(["openssl", "x509", "-in", certificate, "-key", key, "-days", "0", "-out", expired], check=True)
-    home = start_home(internet, more={"https": {"certificate": expired, "key": key}})
-    home.wait_until(lambda: ("visit_failed", "") in problems(home.nodes[0]), "it is reported", 90)
-    assert "has an expired" in home.nodes[0].status().report["conditions"][0]["details"]
+    expire_after(seconds, certificate, key)
+    home = start_home(internet, more={"https": {"certificate": certificate, "key": key}})
+
+    def outages() -> list[dict]:
+        return [each for each in home.nodes[0].status().report["conditions"] if each["severity"] == "outage"]
+
+    (outage,) = home.wait_until(outages, "it is reported", 90)
+    assert "expired" in outage["details"]
 
 
 def test_a_dead_line_is_one_problem_and_a_dead_server_is_not_offline(internet):
