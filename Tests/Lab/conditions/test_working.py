@@ -12,10 +12,11 @@ QUIET = 30
 def test_a_set_up_that_works_stays_green(internet, row):
     with Scene(internet, row.nodes, **row.router) as scene:
         row.start(scene)
-        scene.wait_visitors(row.visitors)
+        # A visitor may end the advice.
         if row.advice:
             last = scene.home.nodes[-1]
             scene.home.wait_until(lambda: row.advice in [each["code"] for each in scene.conditions(last)], row.advice)
+        scene.wait_visitors(row.visitors)
         scene.wait_green()
         scene.enable_alerts(delay=2)
         scene.stays_equal(scene.problems, [], QUIET)
