@@ -138,7 +138,7 @@ def test_only_one_unused_stick_with_a_file_system_is_taken(helper, tmp_path):
         helper.unplug(card)
     with Stick(f"{tmp_path}/a") as one, Stick(f"{tmp_path}/b") as other:
         helper.plug(one)
-        with one.mounted():
+        with one.on_a_pc():
             assert "only a disk that is mounted" in status()
         helper.plug(other)
         assert "several USB sticks" in status()
@@ -155,7 +155,7 @@ def test_the_largest_partition_is_taken_unless_any_is_mounted(helper, tmp_path):
             subprocess.run(["mkfs.ext4", "-qF", f"{stick.device}p{number}"], check=True)
         helper.plug(stick)
         assert helper.ask(f"write {NAME} stick", bytes(8 << 20))[0] == "ok"
-        with stick.mounted(partition="p1"):
+        with stick.on_a_pc(partition="p1"):
             assert "only a disk that is mounted" in helper.ask("list - stick")[0]
         with stick.on_a_pc(partition="p2") as folder:
             assert f"{NAME}.partial" in os.listdir(folder)

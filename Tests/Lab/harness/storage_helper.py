@@ -53,11 +53,10 @@ class Stick:
             yield f"/proc/{holder.pid}/root{folder}"
 
     @contextlib.contextmanager
-    def mounted(self, folder: str = "", partition: str = "") -> Iterator[str]:
+    def mounted(self, folder: str) -> Iterator[str]:
         """Mounts the stick where the helper sees it, and yields the folder."""
-        folder = folder or self.path + ".mounted"
         os.makedirs(folder, exist_ok=True)
-        _run("mount", self.device + partition, folder)
+        _run("mount", self.device, folder)
         try:
             yield folder
         finally:
