@@ -100,7 +100,7 @@ struct ProgramDirectory: Sendable {
             try? remove(staging)
             throw error
         }
-        guard rename(staging, destination) == 0 else { throw Self.errnoFailure("rename \(staging)") }
+        try Self.attempt { () throws(SystemError) in try AtomicFile.move(staging, to: destination) }
     }
 
     /// Asks systemd to run this release.
@@ -154,24 +154,16 @@ struct ProgramDirectory: Sendable {
     }
 
     private func writeEnvironmentFile(_ text: String) throws(Failure) {
-        let temporaryPath = "\(appDirectory)/env.new"
-        let file = open(temporaryPath, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        guard file >= 0 else { throw Self.errnoFailure("write \(temporaryPath)") }
-        fchmod(file, 0o600)
-        let count = write(file, text, text.utf8.count)
-        let isSynced = fsync(file) == 0
-        close(file)
-        guard count == text.utf8.count, isSynced, rename(temporaryPath, environmentFile) == 0 else {
-            throw Self.errnoFailure("write \(environmentFile)")
+        try Self.attempt { () throws(SystemError) in
+            try AtomicFile.write(Array(text.utf8), to: environmentFile, temporary: "\(appDirectory)/env.new")
         }
     }
 
     private func updateSymlink(_ name: String, to release: ReleaseID) throws(Failure) {
         let (link, temporaryPath) = ("\(appDirectory)/\(name)", "\(appDirectory)/\(name).new")
         unlink(temporaryPath)
-        guard symlink("\(release)", temporaryPath) == 0, rename(temporaryPath, link) == 0 else {
-            throw Self.errnoFailure("make \(link)")
-        }
+        guard symlink("\(release)", temporaryPath) == 0 else { throw Self.errnoFailure("make \(link)") }
+        try Self.attempt { () throws(SystemError) in try AtomicFile.move(temporaryPath, to: link) }
     }
 
     private func makeDirectory(_ path: String, mode: mode_t = 0o755) throws(Failure) {
@@ -182,7 +174,11 @@ struct ProgramDirectory: Sendable {
     private func remove(_ path: String) throws(Failure) { try run("/usr/bin/rm", "-rf", "--", path) }
 
     private func run(_ arguments: String...) throws(Failure) {
-        do throws(SystemError) { try ChildProcess.run(arguments) } catch { throw Failure(description: "\(error)") }
+        try Self.attempt { () throws(SystemError) in try ChildProcess.run(arguments) }
+    }
+
+    private static func attempt(_ body: () throws(SystemError) -> Void) throws(Failure) {
+        do throws(SystemError) { try body() } catch { throw Failure(description: "\(error)") }
     }
 
     private static func errnoFailure(_ call: @autoclosure () -> String) -> Failure {

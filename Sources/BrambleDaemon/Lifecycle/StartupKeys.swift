@@ -33,7 +33,7 @@ struct StartupKeys {
                 warnings.append("\(error)")
             }
             let pairingFile = try files.loadOrCreatePairing(matching: storedRing)
-            guard let identity = pairingFile.identity else { throw .corruptPairing(files.directory + "/pairing") }
+            guard let identity = pairingFile.identity else { throw .lost(files.directory + "/pairing") }
             (sealingKeys, ring) = (
                 SealingKeys(pairingFile.record.key), storedRing?.isRotated == true ? storedRing : nil
             )

@@ -37,7 +37,6 @@ struct StartupSettings: Sendable {
     /// failure is not reported here: the node's first commit writes it again.
     func saveIfNew(in files: NodeFiles) {
         guard isNew else { return }
-        if store.isDamaged { files.keepDamagedSettings() }
         try? Directory.create(files.directory)
         try? files.save(settings: store.encoded)
     }

@@ -9,8 +9,7 @@ public import Wire
 /// A node's persistent state on the data partition: its ID, boot counter, known peers, DHCP lease, cluster keys and
 /// pairing state.
 ///
-/// A power cut leaves either the old or the new version of each file. On a full disk the identity file is overwritten
-/// in place.
+/// Each is a `StateFile`, apart from the event log, whose entries have their own checksums.
 public struct NodeFiles: Sendable {
     /// The data directory (`[node] data`).
     public let directory: String
@@ -20,27 +19,31 @@ public struct NodeFiles: Sendable {
         self.directory = directory
     }
 
-    private var identityFile: NodeFile { NodeFile("identity", in: directory) }
-    private var peersFile: NodeFile { NodeFile("peers", in: directory) }
-    private var leaseFile: NodeFile { NodeFile("lease", in: directory) }
-    private var keysFile: NodeFile { NodeFile("keys", in: directory) }
-    private var pairingFile: NodeFile { NodeFile("pairing", in: directory) }
-    private var sharedStateFile: NodeFile { NodeFile("shared", in: directory) }
-    private var settingsFile: NodeFile { NodeFile("settings", in: directory) }
-    private var fileBaselineFile: NodeFile { NodeFile("files.last", in: directory) }
-    private var sshKeysFile: NodeFile { NodeFile("ssh-keys", in: directory) }
-    private var configurationFile: NodeFile { NodeFile("bramble.toml.last", in: directory) }
-    private var cardPasswordFile: NodeFile { NodeFile("card-password", in: directory) }
-    private var drainingFile: NodeFile { NodeFile("draining", in: directory) }
-    private var drainedAppsFile: NodeFile { NodeFile("drained-apps", in: directory) }
-    private var eventsFile: NodeFile { NodeFile("events", in: directory) }
+    private var identityFile: StateFile { StateFile(.identity, in: directory) }
+    private var peersFile: StateFile { StateFile(.peers, in: directory) }
+    private var leaseFile: StateFile { StateFile(.lease, in: directory) }
+    private var keysFile: StateFile { StateFile(.keys, in: directory) }
+    private var pairingFile: StateFile { StateFile(.pairing, in: directory) }
+    private var sharedStateFile: StateFile { StateFile(.shared, in: directory) }
+    private var settingsFile: StateFile { StateFile(.settings, in: directory) }
+    private var fileBaselineFile: StateFile { StateFile(.fileBaseline, in: directory) }
+    private var sshKeysFile: StateFile { StateFile(.sshKeys, in: directory) }
+    private var configurationFile: StateFile { StateFile(.configuration, in: directory) }
+    private var cardPasswordFile: StateFile { StateFile(.cardPassword, in: directory) }
+    private var drainingFile: StateFile { StateFile(.draining, in: directory) }
+    private var drainedAppsFile: StateFile { StateFile(.drainedApps, in: directory) }
+    private var eventsPath: String { directory + "/events" }
 
     /// Loads the node ID, or creates one on first start, and durably increments the boot counter. No datagram may be
     /// sent before this returns.
-    public func startSession() throws(NodeFilesError) -> Session {
-        do throws(SystemError) { try Directory.create(directory) } catch { throw .system(error.operation, error.code) }
+    /// - Parameter hasCurrentCopies: Whether a ``StateRepair`` has just brought all copies up to date.
+    public func startSession(hasCurrentCopies: Bool = false) throws(NodeFilesError) -> Session {
+        do throws(SystemError) { try Directory.create(directory) } catch { throw NodeFilesError(error) }
         let stored = try readIdentity()
-        return try saveIdentity(stored?.node ?? randomNodeID(), boot: (stored?.boot ?? 0) + 1)
+        return try save(
+            IdentityFile(
+                node: stored?.node ?? randomNodeID(), boot: (stored?.boot ?? 0) + 1,
+                hasCurrentCopies: hasCurrentCopies || stored?.hasCurrentCopies == true))
     }
 
     /// Replaces the node ID after another running node was found to have the same one.
@@ -53,7 +56,9 @@ public struct NodeFiles: Sendable {
         if let stored = try? loadPairing() {
             try save(PairingFile(secret: generated.secret, record: stored.record))
         }
-        return RenewedIdentity(session: try saveIdentity(randomNodeID(), boot: 1), pairingSecret: generated.secret)
+        let hasCurrentCopies = (try? readIdentity())?.hasCurrentCopies == true
+        let identity = IdentityFile(node: randomNodeID(), boot: 1, hasCurrentCopies: hasCurrentCopies)
+        return RenewedIdentity(session: try save(identity), pairingSecret: generated.secret)
     }
 
     /// Loads the known peers. Malformed lines are skipped, because peers can be rediscovered.
@@ -68,7 +73,7 @@ public struct NodeFiles: Sendable {
     }
 
     /// The saved drain state: whether the node was out of service.
-    public var isDraining: Bool { drainingFile.exists }
+    public var isDraining: Bool { (try? drainingFile.read() != nil) ?? drainingFile.exists }
 
     /// Saves the drain state as a marker file that exists while the node is out of service.
     public func save(isDraining: Bool) throws(NodeFilesError) {
@@ -96,7 +101,7 @@ public struct NodeFiles: Sendable {
     /// Saves the text of a valid configuration, owner-only because it contains the cluster key.
     public func save(configuration text: String) throws(NodeFilesError) {
         guard text != loadLastConfiguration() else { return }
-        try configurationFile.write(text, mode: 0o600)
+        try configurationFile.write(text)
     }
 
     /// Whether a node has ever started with this directory.
@@ -108,26 +113,20 @@ public struct NodeFiles: Sendable {
     }
 
     /// Saves an encoded `SettingsStore`, owner-only because it contains secrets.
-    public func save(settings bytes: [UInt8]) throws(NodeFilesError) { try settingsFile.write(bytes, mode: 0o600) }
-
-    /// Keeps the settings file under a second name, because it can't be loaded and is about to be replaced.
-    public func keepDamagedSettings() {
-        unlink(settingsFile.path + ".damaged")
-        link(settingsFile.path, settingsFile.path + ".damaged")
-    }
+    public func save(settings bytes: [UInt8]) throws(NodeFilesError) { try settingsFile.write(bytes) }
 
     /// Loads the record of which certificate and SSH keys the node last read from its files; nil if there is none.
     public func loadFileBaseline() -> String? { try? fileBaselineFile.read() }
 
     /// Saves that record, owner-only, if it has changed.
     public func save(fileBaseline text: String) throws(NodeFilesError) {
-        if text != loadFileBaseline() { try fileBaselineFile.write(text, mode: 0o600) }
+        if text != loadFileBaseline() { try fileBaselineFile.write(text) }
     }
 
     /// Saves the SSH keys that sshd accepts on a card, owner-only, if they have changed. Nil removes the file.
     public func save(sshKeys text: String?) throws(NodeFilesError) {
         guard text != (try? sshKeysFile.read()) else { return }
-        if let text { return try sshKeysFile.write(text, mode: 0o600) }
+        if let text { return try sshKeysFile.write(text) }
         try sshKeysFile.remove()
     }
 
@@ -137,13 +136,13 @@ public struct NodeFiles: Sendable {
     /// Saves the password from the card, owner-only. Nil removes the file.
     public func save(cardPassword: CardPassword?) throws(NodeFilesError) {
         guard let cardPassword else { return try cardPasswordFile.remove() }
-        try cardPasswordFile.write(cardPassword.text, mode: 0o600)
+        try cardPasswordFile.write(cardPassword.text)
     }
 
     /// Loads the key ring saved by key rotation; nil if the keys were never rotated. Throws if the file is corrupt.
     public func loadKeyRing() throws(NodeFilesError) -> KeyRing? {
         guard let text = try keysFile.read() else { return nil }
-        guard let ring = KeyRing(text: text) else { throw .corruptKeys(keysFile.path) }
+        guard let ring = KeyRing(text: text) else { throw .lost(keysFile.path) }
         return ring
     }
 
@@ -158,17 +157,14 @@ public struct NodeFiles: Sendable {
     /// Saves the key ring, owner-only. Nil retires the saved keys, which belong to another cluster: their file is
     /// renamed to an unused `.set-aside` name.
     public func save(_ ring: KeyRing?) throws(NodeFilesError) {
-        if let ring { return try keysFile.write(ring.text, mode: 0o600) }
+        if let ring { return try keysFile.write(ring.text) }
         var backupPath = keysFile.path + ".set-aside"
         var number = 1
         while access(backupPath, F_OK) == 0 {
             number += 1
             backupPath = keysFile.path + ".set-aside.\(number)"
         }
-        guard rename(keysFile.path, backupPath) == 0 || errno == ENOENT else {
-            throw .fromErrno("rename \(keysFile.path)")
-        }
-        try keysFile.syncDirectory()
+        try keysFile.remove(keepingAs: backupPath)
     }
 
     /// Loads the pairing state, or durably creates it on first start. Throws if the file is corrupt.
@@ -180,7 +176,7 @@ public struct NodeFiles: Sendable {
         do throws(NodeFilesError) {
             stored = try loadPairing()
         } catch {
-            guard case .corruptPairing = error, ring?.isRotated == true else { throw error }
+            guard case .lost = error, ring?.isRotated == true else { throw error }
             stored = nil
         }
         var random = SystemRandomNumberGenerator()
@@ -195,19 +191,19 @@ public struct NodeFiles: Sendable {
     /// Loads the pairing state; nil if there is none. Throws if the file is corrupt.
     public func loadPairing() throws(NodeFilesError) -> PairingFile? {
         guard let text = try pairingFile.read() else { return nil }
-        guard let file = PairingFile(text: text) else { throw .corruptPairing(pairingFile.path) }
+        guard let file = PairingFile(text: text) else { throw .lost(pairingFile.path) }
         return file
     }
 
     /// Saves the pairing state, owner-only.
-    public func save(_ file: PairingFile) throws(NodeFilesError) { try pairingFile.write(file.text, mode: 0o600) }
+    public func save(_ file: PairingFile) throws(NodeFilesError) { try pairingFile.write(file.text) }
 
     /// Loads the encoded state that all nodes replicate; nil if there is none. The caller checks its integrity.
     public func loadSharedState() -> [UInt8]? { (try? sharedStateFile.readBytes()).flatMap { $0 } }
 
     /// Saves the encoded replicated state, owner-only.
     public func save(sharedState bytes: [UInt8]) throws(NodeFilesError) {
-        try sharedStateFile.write(bytes, mode: 0o600)
+        try sharedStateFile.write(bytes)
     }
 
     /// Loads the cluster's DHCP lease. A corrupt file counts as none, because a new lease can be requested.
@@ -220,11 +216,21 @@ public struct NodeFiles: Sendable {
     public func save(_ lease: LeaseRecord) throws(NodeFilesError) { try leaseFile.write(lease.text) }
 
     /// Loads at most `limit` bytes of the event log; empty if there is none.
-    public func loadEvents(limit: Int) -> [UInt8] { (try? WholeFile.read(eventsFile.path, limit: limit)) ?? [] }
+    public func loadEvents(limit: Int) -> [UInt8] { (try? WholeFile.read(eventsPath, limit: limit)) ?? [] }
 
     /// Replaces the event log, or appends to it. An append isn't synced: the kernel writes it within half a minute.
     public func save(events bytes: [UInt8], appending: Bool) throws(NodeFilesError) {
-        try appending ? eventsFile.append(bytes) : eventsFile.write(bytes, mode: 0o600)
+        guard appending else {
+            do throws(SystemError) { return try AtomicFile.write(bytes, to: eventsPath) } catch {
+                throw NodeFilesError(error)
+            }
+        }
+        let file = open(eventsPath, O_WRONLY | O_APPEND | O_CLOEXEC)
+        guard file >= 0 else { throw .fromErrno("write \(eventsPath)") }
+        defer { close(file) }
+        let written = write(file, bytes, bytes.count)
+        let code = written < 0 ? errno : ENOSPC
+        guard written == bytes.count else { throw .system("write \(eventsPath)", code) }
     }
 
     private func randomNodeID() -> NodeID {
@@ -232,29 +238,19 @@ public struct NodeFiles: Sendable {
         return NodeID(using: &random)
     }
 
-    private func saveIdentity(_ node: NodeID, boot: UInt64) throws(NodeFilesError) -> Session {
-        let text = "node \(node)\nboot \(boot)\n"
+    private func save(_ identity: IdentityFile) throws(NodeFilesError) -> Session {
+        let text = identity.text
         do throws(NodeFilesError) {
             try identityFile.write(text)
         } catch {
-            guard case .system(_, ENOSPC) = error, identityFile.exists else { throw error }
+            guard case .system(_, ENOSPC) = error else { throw error }
             try identityFile.overwrite(with: text)
         }
-        return Session(node: node, bootCounter: boot, salt: .random(in: .min ... .max))
+        return Session(node: identity.node, bootCounter: identity.boot, salt: .random(in: .min ... .max))
     }
 
-    private func readIdentity() throws(NodeFilesError) -> (node: NodeID, boot: UInt64)? {
-        guard let text = try identityFile.read() else { return nil }
-        var node: NodeID?
-        var boot: UInt64?
-        for line in text.split(separator: "\n") {
-            let fields = line.split(separator: " ")
-            guard fields.count == 2 else { continue }
-            if fields[0] == "node" { node = NodeID(fields[1]) }
-            if fields[0] == "boot" { boot = UInt64(fields[1]) }
-        }
-        guard let node, let boot, boot < .max else { throw .corruptIdentity(identityFile.path) }
-        return (node, boot)
+    private func readIdentity() throws(NodeFilesError) -> IdentityFile? {
+        try identityFile.read().flatMap(IdentityFile.init)
     }
 }
 

@@ -76,10 +76,7 @@ final class BundleWriter {
     /// Makes the file durable under the name of a complete bundle.
     func commit(as digest: ObjectID) throws(SystemError) {
         try sync()
-        guard rename(path, folder.path(of: digest)) == 0 else { throw .fromErrno("rename the bundle") }
-        let directory = try Descriptor(open(folder.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), "open its folder")
-        guard fsync(directory.rawValue) == 0 else { throw .fromErrno("sync its folder") }
-        _ = consume directory
+        try AtomicFile.move(path, to: folder.path(of: digest))
         progress(BundleProgress(bytes: size, total: size))
     }
 
