@@ -118,7 +118,7 @@ public enum ControlRequest: Hashable, Sendable {
         guard line.utf8.count <= Self.maxSettingsLineLength else {
             throw ParseError(description: "the request is longer than \(Self.maxSettingsLineLength >> 20) MiB")
         }
-        guard let payload = try? JSONCoding.decode(RequestPayload.self, from: line.utf8) else {
+        guard let payload = try? TypedInput.decode(RequestPayload.self, from: line.utf8) else {
             throw ParseError(description: "the request isn't a JSON object with a \"command\"")
         }
         guard payload.command == "config" || line.utf8.count <= Self.maxLineLength else {

@@ -5,15 +5,14 @@ internal import Wire
 
 /// Validates the token fields of a control request.
 enum TokenValidator {
-    /// Validates a token name, which must be printable on one line and have no surrounding whitespace.
+    /// Validates a token name, which must be printable on one line.
     static func validateName(_ name: String?) throws(ControlRequest.ParseError) -> String {
-        guard let name, (1...UploadToken.maxNameLength).contains(name.utf8.count), TerminalText.escape(name) == name,
-            name.first?.isWhitespace == false, name.last?.isWhitespace == false
+        guard let name, (1...UploadToken.maxNameLength).contains(name.utf8.count), TerminalText.escape(name) == name
         else {
             throw ControlRequest.ParseError(
                 description:
-                    "a token's name has 1 to \(UploadToken.maxNameLength) bytes, no control characters, and no blank "
-                    + "at its beginning or end. Choose another one, such as laptop")
+                    "a token's name has 1 to \(UploadToken.maxNameLength) bytes and no control characters. "
+                    + "Choose another one, such as laptop")
         }
         return name
     }

@@ -1,3 +1,5 @@
+internal import Wire
+
 /// Parses `_headers` in the format of Cloudflare Pages and Netlify: a path, followed by its header fields.
 struct HeaderParser {
     /// A path line and the header lines below it.
@@ -99,7 +101,7 @@ struct HeaderParser {
             reject(line, "This is neither a path nor a header. A header looks like this: Name: value")
             return
         }
-        let name = Self.trimmed(line.text[..<colon])
+        let name = line.text[..<colon].trimmed
         let value = Self.trimmed(line.text[line.text.index(after: colon)...])
         guard HeaderField.isValidName(name) else {
             reject(line, name.isEmpty ? "The header has no name." : "\(name) can't be the name of a header.")
@@ -127,7 +129,9 @@ struct HeaderParser {
     }
 
     private mutating func parseCredentials(_ value: String, _ line: RuleFile.Line) {
-        let pairs = value.split { $0 == " " || $0 == "\t" }.map(String.init)
+        let pairs = value.split { $0 == " " || $0 == "\t" }.map { pair in
+            pair.prefix { $0 != ":" }.foldingBlanks + String(pair.drop { $0 != ":" })
+        }
         let valid = pairs.filter { pair in
             let parts = pair.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
             // Reject quotes and separating commas, which would become part of the credentials and lock users out.

@@ -1,3 +1,5 @@
+internal import Wire
+
 /// Splits a rules file into lines and collects its problems. Handles byte order marks and all common line endings.
 struct RuleFile {
     struct Line {
@@ -83,7 +85,10 @@ struct RuleFile {
             reject(number, "There is a control character in the line. Delete it.", discarding: line)
             return
         }
-        lines.append(Line(number: number, text: text))
+        let trimmed = text.trimmed
+        guard !trimmed.isEmpty, !trimmed.hasPrefix("#") else { return }
+        // The end of a password is significant.
+        lines.append(Line(number: number, text: trimmed.lowercased().hasPrefix("basic-auth") ? text : trimmed))
     }
 
     /// Returns the first invisible character in `text` as `U+XXXX`, or nil. Such a character keeps a path from

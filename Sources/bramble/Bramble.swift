@@ -34,7 +34,8 @@ struct Bramble: AsyncParsableCommand {
     /// Runs off the main thread, which must stay free to handle signals even if the parent process has blocked them.
     @concurrent private static func runCommand() async {
         do {
-            let arguments = SettingsArguments.protectingValue(in: Array(CommandLine.arguments.dropFirst()))
+            let arguments = SettingsArguments.protectingValue(
+                in: TypedArguments.trimming(Array(CommandLine.arguments.dropFirst())))
             if let problem = SettingsArguments.usageProblem(in: arguments, subcommands: Config.subcommandNames)
                 ?? MisplacedSecret.usageProblem(in: arguments)
             {

@@ -1,3 +1,4 @@
+internal import Wire
 public import Settings
 
 /// The settings that `bramble tunnel add` writes.

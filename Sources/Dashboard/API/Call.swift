@@ -110,7 +110,7 @@ struct Call: Sendable {
     }
 
     /// Decodes a JSON body. An error names the field, but never repeats its value.
-    func decodeBody<Value: Decodable>(_ type: Value.Type, limit: Int) async throws -> Value {
+    func decodeBody<Value: Codable>(_ type: Value.Type, limit: Int) async throws -> Value {
         // Without a preflight, which always fails here, a browser doesn't send this type to another origin.
         guard header("Content-Type")?.prefix(while: { $0 != ";" }).lowercased() == "application/json" else {
             throw APIError(
@@ -118,7 +118,7 @@ struct Call: Sendable {
         }
         let bytes = try await collectBody(limit: limit)
         do {
-            return try JSONCoding.decode(type, from: bytes)
+            return try TypedInput.decode(type, from: bytes)
         } catch DecodingError.keyNotFound(let key, _) {
             throw APIError.invalid("The field \"\(key.stringValue)\" is missing.")
         } catch DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context) {

@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import HTTPCore
 internal import HTTPTypes
 internal import HummingbirdCore
@@ -81,6 +82,7 @@ final class Router: Sendable {
         let route = match.route
         var parameters = match.parameters
         for name in route.query.map(\.name) where parameters[name] == nil { parameters[name] = target.query[name] }
+        for (name, text) in parameters { parameters[name] = TypedInput.text(text, of: name) }
         let call = Call(
             backend: backend, clientAddress: address, isSecure: client.isSecure,
             principal: route.scope == .public ? nil : try await authenticate(request.head, from: address),

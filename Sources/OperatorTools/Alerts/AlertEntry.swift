@@ -1,3 +1,4 @@
+internal import Wire
 public import Alerting
 public import Settings
 

@@ -1,3 +1,4 @@
+internal import Wire
 internal import Settings
 
 /// The public SSH keys that may log in, in the format of `authorized_keys` (sshd(8)).

@@ -1,3 +1,4 @@
+internal import Wire
 internal import ControlAPI
 internal import Imager
 internal import Settings

@@ -1,3 +1,4 @@
+internal import Wire
 internal import Settings
 
 /// Interprets the arguments of `bramble config` where the argument parser can't.

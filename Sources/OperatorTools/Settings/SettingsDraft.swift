@@ -1,3 +1,4 @@
+internal import Wire
 internal import Glibc
 internal import LinuxPlatform
 public import Settings

@@ -1,3 +1,4 @@
+internal import Wire
 public import ControlAPI
 internal import Settings
 

@@ -27,6 +27,7 @@ enum EntryKind: String, CaseIterable {
 
     /// Returns the canonical key of an entry; nil if `name` isn't a host or a port. The reader checks other names.
     func key(named name: String) -> SettingKey? {
+        let name = name.trimmed
         let canonical: String? =
             switch self {
             // The reader requires a dot, so a host with one label keeps its trailing dot.
@@ -61,7 +62,7 @@ enum EntryKind: String, CaseIterable {
         case .tunnel: return Self.canonical(table, SectionField.tunnel, defaults: Configuration.Tunnel())
         case .mirror: return Self.canonical(table, SectionField.mirror, defaults: Configuration.Mirror())
         case .source:
-            let fields = SourceRules.movingCredential(in: table)
+            let fields = SourceRules.movingCredential(in: StrayBlanks.removing(from: table))
             return Self.canonical(fields, SectionField.source, defaults: Configuration.Source())
         case .alert: return Self.canonical(table, SectionField.alert, defaults: AlertTarget())
         case .app:

@@ -1,3 +1,4 @@
+internal import Wire
 internal import Crypto
 internal import FoundationEssentials
 

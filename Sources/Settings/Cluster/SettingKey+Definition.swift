@@ -1,3 +1,4 @@
+internal import Wire
 public import ClusterState
 
 extension SettingKey: CustomStringConvertible {
@@ -76,7 +77,10 @@ extension SettingKey {
     }
 
     /// The user's name, if this is the key of a private path's user.
-    var userName: String? { isProtection && parts.count == 4 && parts[2] == "users" ? parts[3] : nil }
+    var userName: String? { isProtection && parts.count == 4 && parts[2] == "users" ? parts[3].trimmed : nil }
+
+    /// Whether a private path or its user has blanks that earlier versions stored, and take literally.
+    var hasStrayBlanks: Bool { parts.contains { $0.split(separator: "/").contains { $0.trimmed != $0 } } }
 
     /// Whether the key is one of `prefixes` or lies below one.
     func isCovered(by prefixes: [SettingKey]) -> Bool { prefixes.contains { parts.starts(with: $0.parts) } }

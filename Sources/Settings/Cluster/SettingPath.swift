@@ -1,3 +1,4 @@
+internal import Wire
 internal import ClusterState
 
 /// What a dotted path in a command or in `[node] own` refers to.
@@ -25,7 +26,8 @@ enum SettingPath {
     init(_ text: String) throws(SettingsEditError) {
         // What follows a `=` may be a secret.
         let shown = String(text.unicodeScalars.prefix { $0 != "=" }.prefix(100))
-        guard text.utf8.count <= SettingKey.maxSize, let parts = LineParser.path(text), let first = parts.first else {
+        guard text.utf8.count <= SettingKey.maxSize, let parts = LineParser.path(text.trimmed), let first = parts.first
+        else {
             throw .invalidPath(
                 TOMLNode.quoted(shown), advice: "Write a name of at most 4 KB, such as https.redirect, without a =.")
         }
@@ -114,7 +116,7 @@ enum SettingPath {
         }
         let rest = Array(words.dropFirst(nameLength))
         guard let name = rest.first else { return .entry(kind, key) }
-        if kind == .app, name == "env", rest.count == 2 { return .variable(key, name: rest[1]) }
+        if kind == .app, name == "env", rest.count == 2 { return .variable(key, name: rest[1].trimmed) }
         if rest.count == 1, let field = kind.fields.first(where: { $0.key == name }) { return .field(kind, key, field) }
         throw SettingProblem(advice(forField: name, of: kind, key))
     }
@@ -135,7 +137,7 @@ enum SettingPath {
         let rest = words.dropFirst(pathLength)
         guard let field = rest.first else { return .area(path) }
         guard field == "users" else { throw SettingProblem("Name a user like this: protect.\"/private\".users.ann.") }
-        return rest.count == 1 ? .users(path) : .user(path, name: rest.dropFirst().joined(separator: "."))
+        return rest.count == 1 ? .users(path) : .user(path, name: rest.dropFirst().joined(separator: ".").trimmed)
     }
 }
 

@@ -64,7 +64,7 @@ extension SettingsEditor {
             throw .invalid([ConfigurationProblem(file: name, message: message)])
         }
         do {
-            let document = try TOMLDocument(text)
+            let document = try TOMLDocument(text).trimmed
             return TOMLDocument(root: SourceRules.completing(document.root), locator: document.locator)
         } catch {
             throw .invalid([error.problem(in: name)])
@@ -99,7 +99,11 @@ extension SettingsEditor {
             let key = setting.key
             if key.isProtection {
                 let current = protectedPaths[key.parts[1]]?.users ?? [:]
-                return protectedPaths.edits(at: key.parts[1], from: current, to: setting.users)
+                // Several sections have the same key if their paths differ in blanks.
+                let users = wanted.filter { $0.key == key }.reduce(into: [String: TOMLNode]()) {
+                    $0.merge($1.users) { $1 }
+                }
+                return protectedPaths.edits(at: key.parts[1], from: current, to: users)
             }
             guard !isUnchanged(setting) || values[key] == nil && lines.requiresLine(for: key) else { return [] }
             return [SettingEdit(key, to: key.value(setting.node, replacing: values[key]))]

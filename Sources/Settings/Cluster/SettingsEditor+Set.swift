@@ -1,3 +1,4 @@
+internal import Wire
 public import ClusterState
 
 /// Changes to a single setting. Each returns no edits if the cluster has that value already.
@@ -128,7 +129,9 @@ extension SettingsEditor {
     private func replaceEntry(
         _ kind: EntryKind, _ key: SettingKey, with fields: [String: TOMLNode]
     ) throws(SettingsEditError) -> [SettingEdit] {
-        var table = fields.filter { $0.key != kind.identityField || $0.value != kind.identity(of: key) }
+        var table = StrayBlanks.removing(from: fields).filter {
+            $0.key != kind.identityField || $0.value != kind.identity(of: key)
+        }
         if let name = kind.split(table).unknown.keys.min() {
             let advice = SettingPath.advice(forField: name, of: kind, key)
             throw .invalidPath(SettingKey(key.parts + [name]).description, advice: advice)
@@ -144,6 +147,7 @@ extension SettingsEditor {
         -> [SettingEdit]
     {
         let current = protectedPaths[path]?.users ?? [:]
+        let node = StrayBlanks.removing(from: node)
         let users = SecretMask.restoring(node, from: .table(current)) ?? node
         do {
             _ = try Configuration.ProtectedArea.parsePath(.string(path))
@@ -181,6 +185,9 @@ extension SettingsEditor {
         guard !text.utf8.contains(0) else {
             throw .invalidValue(SettingProblem("can't have a zero byte"), at: path.name)
         }
+        // `StrayBlanks` decides about a string, unless the blanks are outside its quotes.
+        let isVariable = if case .variable = path { true } else { false }
+        let text = isVariable || type == .string && !text.trimmed.hasPrefix("\"") ? text : text.trimmed
         let isNumber = if case .integer = type { true } else { false }
         let mayBeTOML = isNumber || type == .boolean || text.first.map { "\"'[{".contains($0) } == true
         let root = mayBeTOML ? (try? TOMLDocument("value = " + text))?.root : nil

@@ -85,6 +85,9 @@ struct TOMLDocument {
     /// Creates a document from parsed values. Without a locator, it has no line numbers.
     init(root: [String: TOMLNode], locator: KeyLocator = KeyLocator("")) { (self.root, self.locator) = (root, locator) }
 
+    /// The document without stray blanks.
+    var trimmed: TOMLDocument { TOMLDocument(root: StrayBlanks.removing(from: root), locator: locator) }
+
     init(_ text: String) throws(SyntaxError) {
         // The parser takes a C string and would silently ignore everything after a zero byte.
         if let end = text.utf8.firstIndex(of: 0) {

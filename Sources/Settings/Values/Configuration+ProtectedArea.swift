@@ -4,9 +4,12 @@ extension Configuration {
     /// Reads each `[[protect]]`.
     mutating func readProtectedAreas(_ reader: inout SettingReader) {
         var areas: [ProtectedArea] = []
+        var spellings: Set<[Substring]> = []
         reader.forEachArrayTable("protect", keys: SectionField.protectedArea.map(\.field.key)) { reader, section in
             let area = reader.read(SectionField.protectedArea, in: section, defaults: ProtectedArea())
-            if areas.contains(where: { $0.path.lowercased() == area.path.lowercased() && !area.path.isEmpty }) {
+            // Paths that differ in blanks were valid in earlier versions. `ProtectedPaths` merges them.
+            let spelling = reader.read(section, "path") { $0.text ?? "" } ?? ""
+            if !area.path.isEmpty, !spellings.insert(spelling.lowercased().split(separator: "/")).inserted {
                 let problem = SettingProblem("is there twice", advice: "Put all users into one [[protect]].")
                 reader.report("\(section).path", .string(area.path), problem)
             }
@@ -35,9 +38,9 @@ extension Configuration.ProtectedArea {
     /// The path and its users for listings, without the hashes.
     var summary: String { "\(path) for \(users.keys.sorted().joined(separator: ", "))" }
 
-    /// Parses a path without percent-encoding and removes any trailing slash, except for the root.
+    /// Parses a path without percent-encoding and removes stray blanks and any trailing slash, except for the root.
     static func parsePath(_ node: TOMLNode) throws(SettingProblem) -> String {
-        let path = try SettingParser.string(node)
+        let path = try SettingParser.string(node).trimmed
         guard path.hasPrefix("/") else { throw SettingProblem("must start with /, such as \"/private\"") }
         guard !path.contains("*") else {
             throw SettingProblem("can't have a *", advice: "Leave it out: everything below the path is private, too.")
@@ -47,8 +50,9 @@ extension Configuration.ProtectedArea {
                 "must be a plain path, without %, ? or #", advice: "Write spaces and accents as they are: \"/my page\"."
             )
         }
-        let parts = path.split(separator: "/")
-        guard path.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }), !parts.contains("."), !parts.contains("..") else {
+        let parts = path.unicodeScalars.split(separator: "/").map { String($0).trimmed }.filter { !$0.isEmpty }
+        guard parts.joined().utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }), !parts.contains("."), !parts.contains("..")
+        else {
             throw SettingProblem("must be a path in your site, such as \"/private\"")
         }
         guard parts.first != ".bramble" else {

@@ -1,3 +1,4 @@
+internal import Wire
 public import NodeCore
 
 /// Parses and formats quiet hours, in which the status lights stay off: `22:00-07:00`, or `never`.

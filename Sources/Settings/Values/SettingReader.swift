@@ -37,7 +37,7 @@ struct SettingReader {
     private(set) var problems: [ConfigurationProblem] = []
 
     init(_ document: TOMLDocument, file: String) {
-        self.document = document
+        self.document = document.trimmed
         self.file = file
     }
 

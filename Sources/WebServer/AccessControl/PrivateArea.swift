@@ -1,3 +1,5 @@
+internal import Wire
+
 /// A password-protected part of the site, configured in the node's settings.
 public struct PrivateArea: Hashable, Sendable {
     /// The hash of each user's password, by name.
@@ -9,6 +11,9 @@ public struct PrivateArea: Hashable, Sendable {
 
     /// Creates an area for the decoded `path` and everything below it; `/` is the whole site.
     public init(path: String, users: [String: PasswordHash]) {
+        let users = Dictionary(users.sorted { $0.key < $1.key }.map { ($0.key.foldingBlanks, $0.value) }) { first, _ in
+            first
+        }
         (self.path, self.users, components) = (path, users, Self.components(of: path))
     }
 
@@ -33,10 +38,12 @@ public struct PrivateArea: Hashable, Sendable {
     /// Whether the area covers `path` or lies below it.
     func overlaps(_ path: [String]) -> Bool { covers(path) || components.starts(with: path) }
 
-    /// Splits a path into lowercased components, so that a case mismatch can't leave a page unprotected. String
+    /// Splits a path into lowercased components, so that case and blanks can't leave a page unprotected. String
     /// comparison also covers Unicode normalization.
     static func components(of path: String) -> [String] {
-        path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self).lowercased() }
+        path.utf8.split(separator: UInt8(ascii: "/")).map {
+            String(decoding: $0, as: UTF8.self).foldingBlanks.lowercased()
+        }.filter { !$0.isEmpty }
     }
 
     /// The other names that serve a file's content: `a.html.gz` is also served as `a.html` and as `a`.
@@ -48,6 +55,6 @@ public struct PrivateArea: Hashable, Sendable {
         let nameWithoutExtension = [".html", ".htm"].first(where: page.hasSuffix).map {
             String(page.dropLast($0.count))
         }
-        return [uncompressedName, nameWithoutExtension].compactMap { $0 }
+        return [uncompressedName, nameWithoutExtension].compactMap { $0?.trimmed }
     }
 }

@@ -1,3 +1,4 @@
+internal import Wire
 internal import Certificates
 internal import ClusterState
 internal import ControlAPI

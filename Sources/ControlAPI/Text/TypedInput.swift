@@ -1,0 +1,38 @@
+internal import Wire
+
+/// Decodes the requests of commands and forms without the stray blanks that people type or paste.
+public enum TypedInput {
+    /// The fields in which blanks are significant: passwords, documents, search texts, and values of settings, which
+    /// have their own rules.
+    private static let verbatimFields: Set = [
+        "password", "current_password", "text", "toml", "original", "value", "chain", "key", "keys",
+    ]
+
+    /// Returns the text of a field or a query parameter, trimmed unless its blanks are significant.
+    public static func text(_ text: String, of field: String) -> String {
+        verbatimFields.contains(field) ? text : text.trimmed
+    }
+
+    /// Decodes JSON, and trims its strings at any depth.
+    public static func decode<Value: Codable>(_ type: Value.Type, from bytes: some Sequence<UInt8>) throws -> Value {
+        // Decoding as `Value` first drops unknown fields, whose nesting the sender controls.
+        let value = try JSONCoding.decode(type, from: bytes)
+        let known = try JSONCoding.encode(value)
+        guard known.contains(where: { $0 <= 0x20 || $0 >= 0x80 || $0 == UInt8(ascii: "\\") }) else { return value }
+        let tree = try JSONCoding.decode(JSONValue.self, from: known)
+        return try JSONCoding.decode(type, from: JSONCoding.encode(trimming(tree)))
+    }
+
+    private static func trimming(_ value: JSONValue) -> JSONValue {
+        switch value {
+        case .string(let text): .string(text.trimmed)
+        case .array(let elements): .array(elements.map(trimming))
+        case .object(let fields):
+            .object(
+                fields.reduce(into: [:]) {
+                    $0[$1.key] = verbatimFields.contains($1.key) ? $1.value : trimming($1.value)
+                })
+        case .null, .bool, .integer, .unsignedInteger, .number: value
+        }
+    }
+}
