@@ -15,19 +15,30 @@ struct RestoreFollowUp {
     var report: RestoreReport {
         var report = RestoreReport()
         report.status = RestoreReporting.status(node) ?? RestoreStatus(waiting: [], appState: [])
-        report.settings = RestorePreviewBuilder.differences(
-            HeldSettings(node.settings)?.edits ?? [], from: node.settings.values)
+        let (held, values) = (HeldSettings(node.settings) ?? HeldSettings(), node.settings.values)
+        report.settings = RestorePreviewBuilder.differences(held.edits, from: values)
+        report.losses = LaterAdditions(removedBy: held.edits, from: values).losses
+        report.options = RestoreOptions(keepAdded: !held.removesAdded)
         return report
     }
 
-    /// Puts what waits in force.
-    func confirm() async throws(RestoreFailure) -> String {
+    /// Puts what waits in force. Additions are found now, because there may be new ones since the restore.
+    func confirm(keepingAdded: Bool?) async throws(RestoreFailure) -> String {
         let (held, values) = try await waiting()
         let isLinked = StoredHomes(values).linked?.others.isEmpty == false
         // A home that was linked meanwhile keeps its identity. A receipt is written even if it is the same, because
         // the number of its change counts.
-        let edits = held.edits.filter {
+        var edits = held.edits.filter {
             $0.key.isHomeEntry || $0.key.isReceipt ? !isLinked : values[$0.key] != $0.value
+        }
+        let additions = LaterAdditions(removedBy: edits, from: values)
+        var notes = additions.losses
+        if !notes.isEmpty, keepingAdded ?? !held.removesAdded {
+            let kept = edits.filter { !additions.keepingEdits.contains($0) }.map(\.key.description)
+            notes = ["What was added after the backup stays, in \(HumanFormat.list(kept))."]
+            let settings = await context.settings.state
+            let editor = SettingsEditor(file: settings.file, oldestFirst: settings.store.orderedValues)
+            edits = SettingsRestore.droppingInvalid(additions.keepingEdits, in: editor, notes: &notes)
         }
         try await submit(edits)
         if let identity = held.leaseIdentity.flatMap(LANIdentity.init(seed:)) {
@@ -35,7 +46,7 @@ struct RestoreFollowUp {
         }
         let topics = HumanFormat.list(SettingsRestore.topics(of: held))
         context.daemonState.events.record(.backup, "The restore of \(topics) was confirmed.")
-        return "The restore of \(topics) is confirmed."
+        return (["The restore of \(topics) is confirmed."] + notes).joined(separator: " ")
             + (held.leaseIdentity == nil ? "" : " The cluster now asks your router for its former address.")
     }
 

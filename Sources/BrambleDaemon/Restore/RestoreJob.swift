@@ -85,7 +85,7 @@ final class RestoreJob: Job {
             try await stage.discard(request.id)
             return .success("Nothing was changed.")
         case .status: return Self.reply(try await followUp().report)
-        case .confirm: return .success(try await followUp().confirm())
+        case .confirm: return .success(try await followUp().confirm(keepingAdded: options.keepAdded))
         case .cancel: return .success(try await followUp().cancel())
         case .assign: return .success(try await followUp().assign(options.nodes ?? [:]))
         }

@@ -19,6 +19,7 @@ struct RestorePlan: Sendable {
     let isBlank: Bool
     let restoresCredentials: Bool
     let restoresState: Bool
+    let keepsAdded: Bool?
     let adminPassword: SavedCredentials.AdminPassword
     let settings: SettingsRestore
     /// What waits for the confirmation.
@@ -41,12 +42,14 @@ struct RestorePlan: Sendable {
             && !store.shared.changedKeys.contains { ["app", "service"].contains($0.parts.first) && values[$0] != nil }
         let credentials = options.credentials ?? isBlank
         (self.saved, self.node, self.values, self.isBlank) = (saved, node, values, isBlank)
-        restoresCredentials = credentials
+        (restoresCredentials, keepsAdded) = (credentials, options.keepAdded)
         restoresState = options.appState ?? (isBlank || options.nodes?.isEmpty == false)
         adminPassword = options.credentials != true ? .kept : isFromDashboard ? .replacedKeepingSessions : .replaced
         let settings = SettingsRestore(
             saved.values, editor: SettingsEditor(file: file, oldestFirst: store.orderedValues),
-            mode: .init(isBlank: isBlank, restoresCredentials: credentials, keepsDashboardAccess: isFromDashboard))
+            mode: .init(
+                isBlank: isBlank, restoresCredentials: credentials, keepsDashboardAccess: isFromDashboard,
+                keepsAdded: options.keepAdded == true))
         let links = credentials && !isLinked ? saved.links : nil
         (self.settings, self.links) = (settings, links)
 
@@ -55,7 +58,7 @@ struct RestorePlan: Sendable {
         let identity = usesDHCP && saved.leaseIdentity != node.lease?.identity ? saved.leaseIdentity : nil
         held = HeldSettings(
             edits: settings.held + (links?.edits(for: confirmed) ?? []), leaseIdentity: identity?.seed,
-            hasAppliedNames: settings.appliesHeldNames)
+            hasAppliedNames: settings.appliesHeldNames, removesAdded: !(options.keepAdded ?? !isBlank))
         let chooser = StateChooser(node)
         states = chooser.assignment.assign(
             saved.states, choices: try chooser.choices(options.nodes ?? [:], for: saved.states), usesAnyNode: isBlank)

@@ -20,7 +20,8 @@ struct RestorePreviewBuilder {
         (preview.id, preview.isDataFolder, preview.isBlank) = (id, saved.index == nil, plan.isBlank)
         preview.time = saved.index.flatMap { $0.time == 0 ? nil : $0.time }
         preview.version = saved.index?.program
-        preview.options = RestoreOptions(credentials: plan.restoresCredentials, appState: plan.restoresState)
+        preview.options = RestoreOptions(
+            credentials: plan.restoresCredentials, appState: plan.restoresState, keepAdded: plan.keepsAdded)
         preview.sites = saved.sites.compactMap { site in
             (site.current ?? site.others.first).map { release in
                 RestorePreview.Site(
@@ -35,6 +36,7 @@ struct RestorePreviewBuilder {
         preview.credentials = credentials
         preview.appState = plan.states.map(chooser.report)
         preview.nodes = chooser.nodes.filter(\.isPresent).map(\.name)
+        preview.losses = plan.settings.losses
         preview.notes = notes
         return preview
     }

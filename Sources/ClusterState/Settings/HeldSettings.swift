@@ -4,7 +4,7 @@ internal import Wire
 /// came from. It includes secrets.
 ///
 /// It is one hidden setting, written in the same change as the rest. So every node has it, it survives a restart, and
-/// undoing that change removes it. The value is hexadecimal: the edits, the optional identity, and a flag.
+/// undoing that change removes it. The value is hexadecimal: the edits, the optional identity, and two flags.
 public struct HeldSettings: Hashable, Sendable {
     /// The edits that the confirmation makes.
     public var edits: [SettingEdit]
@@ -12,6 +12,8 @@ public struct HeldSettings: Hashable, Sendable {
     public var leaseIdentity: [UInt8]?
     /// Whether the restore itself has put the held names for certificates in force.
     public var hasAppliedNames: Bool
+    /// Whether a confirmation that states no choice removes what the backup lacks.
+    public var removesAdded: Bool
 
     /// The hidden setting.
     public static let key = SettingKey(["files", "restore"])
@@ -19,7 +21,11 @@ public struct HeldSettings: Hashable, Sendable {
     public static let certificateNames = SettingKey(["https", "names"])
 
     /// Creates the value.
-    public init(edits: [SettingEdit] = [], leaseIdentity: [UInt8]? = nil, hasAppliedNames: Bool = false) {
+    public init(
+        edits: [SettingEdit] = [], leaseIdentity: [UInt8]? = nil, hasAppliedNames: Bool = false,
+        removesAdded: Bool = false
+    ) {
+        self.removesAdded = removesAdded
         (self.edits, self.leaseIdentity, self.hasAppliedNames) = (edits, leaseIdentity, hasAppliedNames)
     }
 
@@ -43,6 +49,7 @@ public struct HeldSettings: Hashable, Sendable {
             return nil
         }
         hasAppliedNames = (try? reader.readFlag()) ?? false
+        removesAdded = (try? reader.readFlag()) ?? false
     }
 
     /// The value of the hidden setting; nil if nothing waits.
@@ -52,6 +59,7 @@ public struct HeldSettings: Hashable, Sendable {
         writer.writeEdits(edits)
         writer.writeOptional(leaseIdentity) { $0.writeBytes($1) }
         writer.writeFlag(hasAppliedNames)
+        writer.writeFlag(removesAdded)
         return "\"" + writer.bytes.map(\.hexadecimal).joined() + "\""
     }
 

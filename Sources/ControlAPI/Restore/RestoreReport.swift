@@ -12,6 +12,10 @@ public struct RestoreReport: Codable, Hashable, Sendable {
     public var status: RestoreStatus?
     /// The settings that the confirmation would change.
     public var settings: [SettingDifference]?
+    /// What stops working with the confirmation unless it is kept, in full sentences.
+    public var losses: [String]?
+    /// What the confirmation does unless it states a choice.
+    public var options: RestoreOptions?
 
     /// Creates a report.
     public init(id: String? = nil, preview: RestorePreview? = nil, step: String? = nil, result: RestoreResult? = nil) {
@@ -70,11 +74,13 @@ public struct RestorePreview: Codable, Hashable, Sendable {
     public var waiting: [String] = []
     /// The settings that the confirmation will change.
     public var waitingSettings: [SettingDifference] = []
+    /// What was added after the backup and stops working unless it is kept, in full sentences.
+    public var losses: [String]?
     /// What else the user should know, in full sentences.
     public var notes: [String] = []
 
     enum CodingKeys: String, CodingKey {
-        case id, time, version, options, sites, settings, credentials, nodes, waiting, notes
+        case id, time, version, options, sites, settings, credentials, nodes, waiting, losses, notes
         case isDataFolder = "data_folder"
         case isBlank = "blank"
         case waitingSettings = "waiting_settings"

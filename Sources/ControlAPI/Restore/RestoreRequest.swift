@@ -41,6 +41,9 @@ public struct RestoreOptions: Codable, Hashable, Sendable {
     public var appState: Bool?
     /// For a node of the backup, by name or ID: the node that gets its apps' state, ``wait`` or ``drop``.
     public var nodes: [String: String]?
+    /// Whether the settings that were added after the backup stay. With nil, a restore removes them, except for those
+    /// that wait for the confirmation.
+    public var keepAdded: Bool?
 
     /// The choice that keeps a node's state for a node that joins later.
     public static let wait = "wait"
@@ -50,11 +53,13 @@ public struct RestoreOptions: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case credentials, nodes
         case appState = "app_state"
+        case keepAdded = "keep_added"
     }
 
     /// Creates the options.
-    public init(credentials: Bool? = nil, appState: Bool? = nil, nodes: [String: String]? = nil) {
-        (self.credentials, self.appState, self.nodes) = (credentials, appState, nodes)
+    public init(credentials: Bool? = nil, appState: Bool? = nil, nodes: [String: String]? = nil, keepAdded: Bool? = nil)
+    {
+        (self.credentials, self.appState, self.nodes, self.keepAdded) = (credentials, appState, nodes, keepAdded)
     }
 }
 

@@ -47,8 +47,12 @@ enum RestoreRoutes {
         Route(
             .post, "/api/restore-confirmation", scope: .admin,
             summary: "Puts in force what waits after a restore, such as the floating address.",
+            query: [.init("keep_added", .boolean, "Whether what was added after the backup stays.")],
             returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(.restore(RestoreRequest(.confirm)))) },
+        ) { call in
+            let options = RestoreOptions(keepAdded: call.string("keep_added").flatMap { Bool($0) })
+            return ActionResult(try await call.send(.restore(RestoreRequest(.confirm, options: options))))
+        },
         Route(
             .delete, "/api/restore-confirmation", scope: .admin,
             summary: "Drops what waits for the confirmation after a restore.", returns: ActionResult.self

@@ -27,6 +27,16 @@ public enum RestoreText {
                 : "Apps' state that stays out, unless you add --app-state:", preview.appState.map(line))
         lines += waiting(preview.waiting, preview.waitingSettings)
         return joined(lines + section("Note:", preview.notes))
+            + losses(preview.losses ?? [], areKept: preview.options.keepAdded == true)
+    }
+
+    /// What stops working unless the additions since the backup are kept; empty if nothing does.
+    public static func losses(_ sentences: [String], areKept: Bool = false) -> String {
+        let title =
+            areKept
+            ? "What was added after the backup stays. With --no-keep-added, this would stop working:"
+            : "This was added after the backup, and stops working unless you keep it (--keep-added):"
+        return joined(section(title, sentences))
     }
 
     /// What a restore has done. `shown` are the notes that the user has seen in the preview.

@@ -13,11 +13,15 @@ public struct SettingsRestore: Sendable {
         public var restoresCredentials: Bool
         /// Whether settings that can make the dashboard unreachable wait for the confirmation, too.
         public var keepsDashboardAccess: Bool
+        /// Whether the ``LaterAdditions`` stay.
+        public var keepsAdded: Bool
 
         /// Creates a mode.
-        public init(isBlank: Bool, restoresCredentials: Bool, keepsDashboardAccess: Bool = false) {
+        public init(
+            isBlank: Bool, restoresCredentials: Bool, keepsDashboardAccess: Bool = false, keepsAdded: Bool = false
+        ) {
             (self.isBlank, self.restoresCredentials) = (isBlank, restoresCredentials)
-            self.keepsDashboardAccess = keepsDashboardAccess
+            (self.keepsDashboardAccess, self.keepsAdded) = (keepsDashboardAccess, keepsAdded)
         }
     }
 
@@ -31,6 +35,8 @@ public struct SettingsRestore: Sendable {
     public private(set) var hasOtherSecrets = false
     /// What stays different from the backup and why, in full sentences.
     public private(set) var notes: [String] = []
+    /// What stops working unless the mode keeps it, in full sentences.
+    public private(set) var losses: [String] = []
 
     private let saved: SettingValues
     private let editor: SettingsEditor
@@ -40,7 +46,9 @@ public struct SettingsRestore: Sendable {
     public init(_ saved: SettingValues, editor: SettingsEditor, mode: Mode) {
         (self.saved, self.editor, self.mode) = (saved, editor, mode)
         let wanted = settingEdits() + protectionEdits()
-        let valid = droppingInvalid(wanted)
+        let additions = LaterAdditions(removedBy: wanted, from: editor.values)
+        losses = mode.isBlank ? [] : additions.losses
+        let valid = Self.droppingInvalid(mode.keepsAdded ? additions.keepingEdits : wanted, in: editor, notes: &notes)
         edits = valid.filter {
             Self.disturbance(by: $0.key) == nil && !(mode.keepsDashboardAccess && $0.key.canLockOut)
                 // A source that comes back or changes would publish over the restored release at once.
@@ -149,7 +157,7 @@ public struct SettingsRestore: Sendable {
     }
 
     /// Returns a secret's key with those that say whose it is, so that it never goes to another server.
-    private static func dependents(of key: SettingKey) -> [SettingKey] {
+    static func dependents(of key: SettingKey) -> [SettingKey] {
         switch key {
         case .dnsSecret: ["provider", "key_id", "secret", "key_algorithm", "server"].map { SettingKey(["dns", $0]) }
         case .eabHMACKey: [key, .eabKeyID, SettingKey(["https", "issuer"])]
@@ -179,8 +187,10 @@ public struct SettingsRestore: Sendable {
         return edits
     }
 
-    /// One value that can't work here must not block the whole restore.
-    private mutating func droppingInvalid(_ wanted: [SettingEdit]) -> [SettingEdit] {
+    /// Leaves out the values that can't work here, with a note for each, so that none blocks the whole restore.
+    public static func droppingInvalid(_ wanted: [SettingEdit], in editor: SettingsEditor, notes: inout [String])
+        -> [SettingEdit]
+    {
         var edits = wanted
         while let (key, problem) = editor.check(edits).errors.first {
             if let index = edits.firstIndex(where: { $0.key == key && $0.value != nil }) {

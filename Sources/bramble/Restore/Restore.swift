@@ -1,3 +1,4 @@
+import Glibc
 import ArgumentParser
 import ControlAPI
 import OperatorTools
@@ -22,6 +23,8 @@ struct Restore: ParsableCommand {
 
     /// Long enough for a node to catch up, and for all nodes to verify a change of the settings.
     static let timeout = Duration.seconds(120)
+
+    static let keepQuestion = "Keep what was added after the backup?"
 
     /// Parses `OLD=NODE`.
     static func parseAssignment(_ text: String) throws -> (old: String, new: String) {
@@ -64,6 +67,7 @@ struct Restore: ParsableCommand {
             }
             if options.json { return Output.writeLine(try JSONCoding.string(report)) }
             Output.write(RestoreText.status(status, settings: report.settings ?? []))
+            Output.write(RestoreText.losses(report.losses ?? [], areKept: report.options?.keepAdded == true))
         }
     }
 
@@ -75,13 +79,36 @@ struct Restore: ParsableCommand {
                 Run it on any node, once the cluster in the backup is gone or switched off. This cluster then takes \
                 its floating address, its DNS records, its tunnels and its links to other homes.
 
+                If that would remove something that was added after the backup, it says what would stop working, and \
+                offers to keep it. Without a terminal it keeps it, unless the cluster was blank or the restore had \
+                --no-keep-added.
+
                 EXAMPLES
                   sudo bramble restore confirm
                 """)
 
+        @Flag(name: .long, inversion: .prefixedNo, help: "Keep the settings that were added after the backup.")
+        var keepAdded: Bool?
+
         @OptionGroup var options: Options
 
-        func run() throws { try options.execute(RestoreRequest(.confirm)) }
+        func run() throws {
+            try options.execute(RestoreRequest(.confirm, options: RestoreOptions(keepAdded: keepAdded ?? ask())))
+        }
+
+        /// Shows what would stop working, and returns whether to keep it; nil if nobody was asked.
+        private func ask() throws -> Bool? {
+            guard !options.json,
+                let report = try options.daemon.send(.restore(RestoreRequest(.status)), timeout: timeout).restore,
+                let losses = report.losses, !losses.isEmpty
+            else { return nil }
+            if ConfirmationPrompt.isInteractive {
+                Output.write(RestoreText.losses(losses), to: STDERR_FILENO)
+                return ConfirmationPrompt.offer(keepQuestion)
+            }
+            if report.options?.keepAdded == true { Output.write(RestoreText.losses(losses, areKept: true)) }
+            return nil
+        }
     }
 
     struct Cancel: ParsableCommand {

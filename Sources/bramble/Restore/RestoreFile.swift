@@ -17,7 +17,8 @@ struct RestoreFile: ParsableCommand {
 
             In a cluster that is in use, the restore becomes new releases and a change of the settings, and it says \
             how to undo them. Credentials and apps' state stay, unless you add --credentials or --app-state. The \
-            cluster key always stays.
+            cluster key always stays. It says what would stop working because it was added after the backup, and \
+            offers to keep that.
 
             The floating address, DNS, tunnels, links to other homes and whatever else would disturb the cluster \
             in the backup wait for `bramble restore confirm`. `bramble restore status` shows what waits, and \
@@ -58,6 +59,9 @@ struct RestoreFile: ParsableCommand {
     @Flag(name: .long, inversion: .prefixedNo, help: "Restore the apps' state. Default: only in a blank cluster.")
     var appState: Bool?
 
+    @Flag(name: .long, inversion: .prefixedNo, help: "Keep the settings that were added after the backup.")
+    var keepAdded: Bool?
+
     @Option(
         name: .long,
         help: .init(
@@ -87,7 +91,7 @@ struct RestoreFile: ParsableCommand {
         if appState == false, !assign.isEmpty { throw ValidationError("Use --assign or --no-app-state, not both.") }
     }
 
-    func run() throws {
+    mutating func run() throws {
         // This fails early without root, and with a daemon that is older than this command.
         _ = try send(.status)
         let key = try readKey()
@@ -100,6 +104,9 @@ struct RestoreFile: ParsableCommand {
         guard let preview = try send(.preview, id: id)?.preview else { throw malformedResponse() }
         if !json { Output.write(RestoreText.preview(preview)) }
         if dryRun { return json ? try Output.writeJSON(RestoreReport(preview: preview), failure: nil) : () }
+        if keepAdded == nil, preview.losses?.isEmpty == false, !yes, !json, ConfirmationPrompt.isInteractive {
+            keepAdded = ConfirmationPrompt.offer(Restore.keepQuestion)
+        }
         try ask(about: preview)
         let result = try apply(id)
         if json { return try Output.writeJSON(RestoreReport(preview: preview, result: result), failure: nil) }
@@ -202,7 +209,7 @@ struct RestoreFile: ParsableCommand {
 
     private func send(_ action: RestoreRequest.Action, id: String? = nil) throws -> RestoreReport? {
         let nodes = Dictionary(assign.map { ($0.old, $0.new) }) { $1 }
-        let options = RestoreOptions(credentials: credentials, appState: appState, nodes: nodes)
+        let options = RestoreOptions(credentials: credentials, appState: appState, nodes: nodes, keepAdded: keepAdded)
         return try daemon.send(.restore(RestoreRequest(action, id: id, options: options)), timeout: Restore.timeout)
             .restore
     }

@@ -15,4 +15,10 @@ enum ConfirmationPrompt {
         Output.write("\(question) [y/N] ", to: STDERR_FILENO)
         return ["y", "yes"].contains(readLine()?.lowercased().trimmed ?? "")
     }
+
+    /// Asks a question whose safe answer is yes. Any response other than no counts as yes.
+    static func offer(_ question: String) -> Bool {
+        Output.write("\n\(question) [Y/n] ", to: STDERR_FILENO)
+        return !["n", "no"].contains(readLine()?.lowercased().trimmed ?? "")
+    }
 }

@@ -5,7 +5,7 @@ import { badge, button, card, confirmDialog, details, errorMessage, field, figur
 import { message } from "../deploy/parts.js";
 import { differenceList } from "../settings/differences.js";
 import { apply, choose, reset } from "./staging.js";
-import { stateTable } from "./waiting.js";
+import { keepSwitch, lossList, stateTable } from "./waiting.js";
 
 /**
  * @typedef {object} Preview
@@ -21,6 +21,7 @@ import { stateTable } from "./waiting.js";
  * @property {import("./waiting.js").AppState[]} app_state
  * @property {string[]} nodes
  * @property {string[]} waiting
+ * @property {string[]} [losses]
  * @property {string[]} notes
  */
 
@@ -52,10 +53,11 @@ function option(label, name, checked, isBlank, hint) {
 
 /** @param {import("./staging.js").Restore} restore @param {Preview} preview */
 export function previewView({ name, options, error }, preview) {
-  const { blank, credentials, app_state: states, nodes, waiting, notes } = preview;
+  const { blank, credentials, app_state: states, nodes, waiting, losses = [], notes } = preview;
   const chosen = { credentials: options.credentials ?? blank, app_state: options.app_state ?? blank };
   const hasState = chosen.app_state && states.length > 0;
-  const text = ["Visitors get the backup's sites, and its settings replace yours. Both are new changes, so you can undo them.", hasState && " What your apps have stored since is lost for good."];
+  const added = losses.length > 0 && (options.keep_added ? " What was added after the backup stays." : [" This stops working:", lossList(losses)]);
+  const text = ["Visitors get the backup's sites, and its settings replace yours. Both are new changes, so you can undo them.", hasState && " What your apps have stored since is lost for good.", added];
   const onclick = () => (blank ? void apply() : confirmDialog({ title: "Restore this backup?", text, confirm: "Restore", danger: true, action: () => void apply() }));
   return [
     contents(name, preview),
@@ -64,6 +66,7 @@ export function previewView({ name, options, error }, preview) {
       option("Credentials", "credentials", chosen.credentials, blank, format.sentence(format.list([...credentials, "secrets in the settings"], 12))),
       states.length > 0 && option("What the apps have stored", "app_state", chosen.app_state, blank, "Each Pi gets the state of one Pi in the backup."),
       hasState && stateTable(states, nodes, options.nodes ?? {}, (id, node) => choose({ nodes: { [id]: node } })),
+      keepSwitch(losses, !!options.keep_added, (event) => choose({ keep_added: event.currentTarget.checked })),
       waiting.length > 0 && notice("accent", `So that a trial disturbs nothing, this waits until you confirm it afterwards: ${format.list(waiting, 20)}.`),
       notes.map((note) => message("warn", note)),
       h("div", { class: "form-error", role: "alert", key: "error" }, !!error && message("bad", errorMessage(error))),

@@ -4,7 +4,7 @@ import { session } from "../../session.js";
 import { announce, field, formDialog, h, isAbort, toast, toastError } from "../../ui/index.js";
 import { post } from "../../upload/send.js";
 
-/** @typedef {{credentials?: boolean, app_state?: boolean, nodes?: Record<string, string>}} Options */
+/** @typedef {{credentials?: boolean, app_state?: boolean, keep_added?: boolean, nodes?: Record<string, string>}} Options */
 /** @typedef {{done: string[], undo: string[], waiting: string[], notes: string[]}} Result */
 /**
  * @typedef {object} Restore
@@ -75,6 +75,7 @@ async function stage(name, read, key) {
   notify();
   try {
     current.preview = await read(key ? { "Bramble-Recovery-Key": key } : {}, current.controller.signal);
+    if (current.preview?.losses?.length) await choose({ keep_added: true });
     announce("The backup is checked. Nothing has changed yet.");
   } catch (error) {
     if (isAbort(error)) return;

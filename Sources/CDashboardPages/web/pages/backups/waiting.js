@@ -1,6 +1,6 @@
 // What is left to do after a restore: the confirmation, and the apps' state that has no Pi yet.
 import { APIError, api } from "../../api.js";
-import { button, card, confirmDialog, form, format, formDialog, h, notice, row, table, toast } from "../../ui/index.js";
+import { button, card, confirmDialog, details, field, form, format, formDialog, h, notice, row, table, toast } from "../../ui/index.js";
 import { differenceList } from "../settings/differences.js";
 
 /** @typedef {{from: string, id: string, apps: string[], bytes: number, to?: string, problem?: string}} AppState */
@@ -34,13 +34,27 @@ export function stateTable(states, nodes, chosen, onchange) {
   });
 }
 
+/** @param {string[]} losses */
+export const lossList = (losses) => h("ul", { class: "bullets" }, losses.map((text) => h("li", null, text)));
+
+/**
+ * What would stop working, with the switch that keeps it.
+ * @param {string[]} losses @param {boolean} checked @param {(event: any) => unknown} [onchange]
+ */
+export const keepSwitch = (losses, checked, onchange) =>
+  losses.length > 0 && [
+    field("Keep what was added after the backup", { type: "checkbox", name: "keep_added", checked, onchange, hint: "If you don't keep it, this stops working:" }),
+    lossList(losses),
+  ];
+
 async function confirm() {
-  const { status, settings = [] } = await api.get(path);
+  const { status, settings = [], losses = [], options } = await api.get(path);
   const mayMove = status?.waiting.some((/** @type {string} */ topic) => /floating address|dashboard/.test(topic));
   const hint = "If this page loses its connection, open the dashboard at the old cluster's address.";
-  async function onsubmit() {
+  /** @param {import("../../ui/form.js").Values} values */
+  async function onsubmit({ keep_added }) {
     try {
-      toast(format.sentence((await api.post(path, undefined, { timeout: mayMove ? 20_000 : undefined })).message));
+      toast(format.sentence((await api.post(path, undefined, { query: { keep_added: keep_added?.toString() }, timeout: mayMove ? 20_000 : undefined })).message));
     } catch (error) {
       // The address may have moved before the reply was sent.
       if (!(mayMove && error instanceof APIError && error.status === 0)) throw error;
@@ -50,7 +64,8 @@ async function confirm() {
   await formDialog(
     { title: "Does this cluster replace the old one?", submit: "Confirm", danger: true, wide: settings.length > 0, onsubmit },
     notice("warn", "If the backup is from another cluster, switch that off first. Otherwise both use the same address, names and tunnels. ", mayMove && hint),
-    settings.length > 0 && differenceList(settings),
+    keepSwitch(losses, options?.keep_added),
+    settings.length > 0 && (losses.length > 0 ? details("Show how the backup differs", differenceList(settings)) : differenceList(settings)),
   );
 }
 
@@ -80,7 +95,7 @@ export function waitingCards({ restore, cluster }) {
       card(
         { key: "waiting", icon: "clock", title: "Is this the real thing, or a trial?", text: "So that a trial doesn't disturb the real cluster, this waits for you:" },
         h("ul", { class: "bullets" }, waiting.map((text) => h("li", null, format.sentence(text).slice(0, -1)))),
-        h("p", { class: "quiet" }, "If this cluster made the backup itself, confirming takes the backup's values, and “It was a trial” keeps yours."),
+        h("p", { class: "quiet" }, "If this cluster made the backup itself, confirming takes the backup's values, and offers to keep what you have added since. “It was a trial” keeps all of yours."),
         row(button("Confirm the restore", { kind: "primary", onclick: confirm }), button("It was a trial", { onclick: cancel })),
       ),
     states.length > 0 &&
