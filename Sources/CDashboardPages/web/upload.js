@@ -2,7 +2,7 @@
 import { advice } from "./advice.js";
 import { APIError } from "./api.js";
 import { latest, subscribe } from "./stream.js";
-import { announce, button, errorMessage, field, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
+import { announce, button, errorMessage, field, form, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
 import { liveURL, nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
 import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
 import { publish } from "./upload/transfer.js";
@@ -127,7 +127,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
 
   const isBusy = () => [uploads.get(key)].some((upload) => upload && isRunning(upload));
   /** @param {Parameters<typeof run>[2]} read */
-  const start = (read) => run(key, { site, app, draft: isDraft }, read);
+  const start = (read) => run(key, { site, app, draft: isDraft, ask: !app }, read);
 
   /** @param {DragEvent} event */
   function ondragover(event) {
@@ -164,18 +164,35 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
   const invitation = () => [
     h("span", { class: "tile large accent" }, icon("upload")),
     h("p", { class: "state-title" }, title ?? (app ? "Drop your program here" : "Drop your site here")),
-    h("p", { class: "quiet" }, app ? "A folder or an archive, with a program called run in it." : "A folder or a zip. Only new files are sent."),
+    h("p", { class: "quiet" }, app ? "A folder or an archive, with a program called run in it." : "A folder, a zip, or a few changed files. Only new files are sent."),
     row(
       button("Choose a folder", { icon: "folder", kind: "primary", onclick: pick("folder") }),
       button("Choose a zip", { icon: "file", onclick: pick("archive") }),
     ),
     allowsDraft && field("As a draft, to look at it first", { type: "checkbox", name: "draft", checked: isDraft, onchange: setDraft }),
     h("input", { type: "file", name: "folder", hidden: true, webkitdirectory: true, onchange }),
-    h("input", { type: "file", name: "archive", hidden: true, accept: [...archiveExtensions, ".html"].join(), onchange }),
+    h("input", { type: "file", name: "archive", hidden: true, multiple: true, accept: [...archiveExtensions, ".html"].join(), onchange }),
   ];
+
+  /** @param {APIError & {folder?: string}} error @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent */
+  function question({ message, folder }, source, target, sent) {
+    /** @param {Upload["target"]} choice */
+    const answer = (choice) => void run(key, { ...target, ask: false, ...choice }, () => source, sent);
+    const actions = [button("Replace the site", { onclick: () => answer({ force: true }) }), button("Cancel", { onclick: reset })];
+    return [
+      h("span", { class: "tile large warn" }, icon("warning")),
+      h("p", { class: "state-title" }, `Add “${source.name}” to your site, or replace the site?`),
+      h("p", { class: "quiet", role: "alert" }, message),
+      form(
+        { submit: "Add to the site", actions, onsubmit: ({ into }) => answer({ addTo: into || "/" }) },
+        field("Add to the folder", { name: "into", value: folder, hint: "/ is the top. Files with the same name are updated, and all others stay." }),
+      ),
+    ];
+  }
 
   /** @param {Upload} upload */
   function failure({ error, source, target, sent }) {
+    if (source && error instanceof APIError && error.code === "looks_partial") return question(error, source, target, sent);
     const isIncomplete = error instanceof APIError && error.code === "looks_incomplete";
     // These sentences are advice for scripts.
     const text = isIncomplete

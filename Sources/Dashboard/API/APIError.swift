@@ -10,6 +10,8 @@ public struct APIError: Error, Hashable, Sendable {
     public var message: String
     /// The value of the `Retry-After` header, in seconds.
     public var retryAfter: Int?
+    /// With `looks_partial`: the folder of the site that the upload most likely belongs in.
+    public var folder: String?
     /// The problems of single settings.
     var fields: [SettingsRejection.Problem]?
 
@@ -77,9 +79,12 @@ struct ErrorBody: Codable, Hashable, Sendable {
         var code: String
         var message: String
         var fields: [SettingsRejection.Problem]?
+        var folder: String?
     }
 
     var error: Detail
 
-    init(_ error: APIError) { self.error = Detail(code: error.code, message: error.message, fields: error.fields) }
+    init(_ error: APIError) {
+        self.error = Detail(code: error.code, message: error.message, fields: error.fields, folder: error.folder)
+    }
 }

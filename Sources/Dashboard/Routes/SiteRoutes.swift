@@ -8,21 +8,30 @@ enum SiteRoutes {
     struct ReleaseList: Codable, Sendable { let releases: [ReleaseStatus] }
     struct Preview: Codable, Sendable { let url: String }
 
-    static let all: [Route] = uploads + releases + contents
+    static let all: [Route] = uploads + additions + releases + contents
 
     private static let site = Route.Parameter("site", .string, "The host whose site it is. Default: the main site.")
     private static let publishOptions: [Route.Parameter] = [
         site, .init("draft", .boolean, "Make a draft, which visitors don't see."),
         .init("force", .boolean, "Publish it even if it looks incomplete."),
     ]
+    private static let replaceOptions: [Route.Parameter] =
+        publishOptions + [
+            .init("ask", .boolean, "Refuse with looks_partial what looks like a part of the live site. For admins."),
+            .init("name", .string, "With ask: the name of the folder that the files came in. Default: loose files."),
+        ]
+    private static let addOptions: [Route.Parameter] =
+        publishOptions + [
+            .init("folder", .string, "The folder of the site that gets the files. Default: the top level.")
+        ]
     private static let maxPageSize = 1000
     private static let maxTextLength = 200
 
     private static let uploads: [Route] = [
         .upload(
-            .post, "/api/site/archive", scope: .publish, summary: "Publishes a tar or a zip.", query: publishOptions,
+            .post, "/api/site/archive", scope: .publish, summary: "Publishes a tar or a zip.", query: replaceOptions,
             returns: PublishReport.self
-        ) { call in try await call.publish(.archive, to: call.site) },
+        ) { call in try await call.publish(.archive, to: call.site, mode: call.replacingMode) },
         Route(
             method: .post, path: "/api/site/missing", scope: .publish,
             summary: "Takes a list as sha256sum prints it, and returns the paths that the node lacks, one per line.",
@@ -45,8 +54,23 @@ enum SiteRoutes {
         },
         .upload(
             .post, "/api/site/list", scope: .publish, summary: "Publishes a list whose files the node has.",
-            query: publishOptions, accepts: "text/plain", returns: PublishReport.self
-        ) { call in try await call.publish(.list, to: call.site) },
+            query: replaceOptions, accepts: "text/plain", returns: PublishReport.self
+        ) { call in try await call.publish(.list, to: call.site, mode: call.replacingMode) },
+    ]
+
+    /// Separate routes, because an older node would ignore a parameter and replace the site. They are for admins,
+    /// because a new `_headers` can open the pages that stay.
+    private static let additions: [Route] = [
+        .upload(
+            .post, "/api/site/add/archive", scope: .admin,
+            summary: "Adds the files of a tar or a zip to the live site.",
+            query: addOptions, returns: PublishReport.self
+        ) { call in try await call.publish(.archive, to: call.site, mode: call.addingMode) },
+        .upload(
+            .post, "/api/site/add/list", scope: .admin,
+            summary: "Adds a list whose files the node has to the live site.",
+            query: addOptions, accepts: "text/plain", returns: PublishReport.self
+        ) { call in try await call.publish(.list, to: call.site, mode: call.addingMode) },
     ]
 
     private static let releases: [Route] = [

@@ -24,6 +24,26 @@ extension Call {
         }
     }
 
+    /// The mode for the parameters `ask` and `name`. The question names live files, which may be private.
+    var replacingMode: Upload.Mode {
+        get throws(APIError) {
+            guard flag("ask") else { return .replace }
+            guard try isAllowed(.admin) else { throw .forbidden("\"ask\" needs the scope \"admin\".") }
+            return .ask(name: string("name"))
+        }
+    }
+
+    /// The mode for the parameter `folder`.
+    var addingMode: Upload.Mode {
+        get throws(APIError) {
+            let names = (string("folder") ?? "").split(separator: "/")
+            guard names.allSatisfy({ $0.utf8.first != UInt8(ascii: ".") || $0 == ".well-known" }) else {
+                throw .invalid("The name of a folder can't start with a dot. Nothing was published.")
+            }
+            return .add(folder: names.joined(separator: "/"))
+        }
+    }
+
     var releaseStore: any ReleaseStore {
         get throws(APIError) {
             guard let store = backend.releases else { throw .unavailable("This node has no releases.") }
@@ -32,7 +52,7 @@ extension Call {
     }
 
     /// Passes the request's body to the daemon. A program has no index page, so it skips the checks for sites.
-    func upload(_ kind: Upload.Kind, to host: HostName?) async throws -> Upload.Result {
+    func upload(_ kind: Upload.Kind, to host: HostName?, mode: Upload.Mode = .replace) async throws -> Upload.Result {
         guard let principal else { throw APIError.unauthorized() }
         // A preview opens at any host, so a draft's scripts could act in the origins of the other sites.
         if flag("draft"), !principal.isAdmin {
@@ -41,13 +61,16 @@ extension Call {
         let options = PublishOptions(
             isForced: kind == .program || flag("force"), isDraft: flag("draft"),
             origin: principal.tokenName.map { "upload with the token \($0)" } ?? "upload in the dashboard", site: host)
-        let upload = Upload(kind: kind, options: options, principal: principal, authenticator: backend.authenticator)
+        let upload = Upload(
+            kind: kind, mode: mode, options: options, principal: principal, authenticator: backend.authenticator)
         return try await releaseStore.receive(upload) { limit, consume in try await readBody(limit: limit, consume) }
     }
 
     /// Uploads a body of a kind that publishes.
-    func publish(_ kind: Upload.Kind, to host: HostName?) async throws -> PublishReport {
-        guard case .published(let report) = try await upload(kind, to: host) else { throw Upload.unexpectedResult }
+    func publish(_ kind: Upload.Kind, to host: HostName?, mode: Upload.Mode = .replace) async throws -> PublishReport {
+        guard case .published(let report) = try await upload(kind, to: host, mode: mode) else {
+            throw Upload.unexpectedResult
+        }
         return report
     }
 }

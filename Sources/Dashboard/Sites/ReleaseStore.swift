@@ -30,6 +30,16 @@ public struct Upload: Sendable {
         case program
     }
 
+    /// What happens to the live files that the upload lacks.
+    public enum Mode: Sendable {
+        /// They are removed.
+        case replace
+        /// They are removed, unless the upload with this name is a `PartialUpload`. That is refused.
+        case ask(name: String?)
+        /// They stay, and the upload goes into this folder, which is empty for the top level.
+        case add(folder: String)
+    }
+
     /// What a successful upload has done.
     public enum Result: Sendable {
         /// The node has these files now.
@@ -45,6 +55,8 @@ public struct Upload: Sendable {
 
     /// What the body is.
     public let kind: Kind
+    /// What happens to the site's other files.
+    public let mode: Mode
     /// Where and how to publish.
     public let options: PublishOptions
     /// The sender, whose credential may be revoked during the upload.

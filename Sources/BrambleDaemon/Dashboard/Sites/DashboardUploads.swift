@@ -1,3 +1,4 @@
+internal import Releases
 internal import ControlAPI
 internal import Dashboard
 internal import LinuxPlatform
@@ -42,7 +43,8 @@ struct DashboardUploads: Sendable {
             if case .token(let token) = upload.principal.credential, !service.isValid(token) { return false }
             return upload.authenticator.isValid(upload.principal)
         }
-        let session = UploadSession(options: upload.options, body: pipe, isAuthorized: isAuthorized, service: service)
+        let session = UploadSession(
+            options: upload.options, body: pipe, isAuthorized: isAuthorized, service: service, mode: upload.mode)
         do throws(UploadService.Busy) {
             return try service.startThread {
                 defer { pipe.closeThreadEnd() }
@@ -72,6 +74,7 @@ struct DashboardUploads: Sendable {
                 throw APIError(status: 409, code: "looks_incomplete", message: message)
             }
             throw error(UploadResponse(UploadErrorResponses.outcome(of: report.outcome.fault), reason))
+        case .failure(.looksPartial(let part)): throw question(about: part)
         case .failure(.stopped): throw error(UploadErrorResponses.shuttingDown)
         case .failure(.filesMissing(let count)):
             throw APIError(
@@ -80,6 +83,19 @@ struct DashboardUploads: Sendable {
                     + PublishErrorMessage.nothingPublished)
         case .failure(.rejected(let response, _)): throw error(response)
         }
+    }
+
+    private static func question(about part: PartialUpload?) -> APIError {
+        let removed = part.map { part in
+            let rest = part.removedCount - part.examples.count
+            let names = part.examples.map(TerminalText.escape) + (rest > 0 ? ["\(rest) more"] : [])
+            return "\(HumanFormat.count(part.removedCount, "file")): \(HumanFormat.list(names))"
+        }
+        var error = APIError(
+            status: 409, code: "looks_partial",
+            message: "Replacing the site would remove \(removed ?? "all its other files"). Nothing is published yet.")
+        error.folder = "/" + (part?.folder ?? "")
+        return error
     }
 
     private static func error(_ response: UploadResponse) -> APIError {

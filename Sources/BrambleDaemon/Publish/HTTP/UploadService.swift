@@ -67,6 +67,13 @@ final class UploadService: Service {
     /// Whether this node has caught up with its cluster, and can take uploads.
     var isReady: Bool { !isStopping && daemonState.snapshot.node != nil && site.suspensionReason == nil }
 
+    /// Returns the release that an upload for this host replaces; nil is the main site.
+    func liveRelease(of host: HostName?) -> ReleaseID? {
+        let report = daemonState.snapshot.node?.site
+        guard host == nil else { return report?.currentEdition(of: host)?.release }
+        return report?.target?.edition.release ?? site.release
+    }
+
     /// Accepts or rejects an upload, based on its request head. Called on an event loop.
     func decide(_ request: UploadRequest) -> UploadDecision {
         let decision = evaluate(request)

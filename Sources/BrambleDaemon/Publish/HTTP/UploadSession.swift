@@ -1,3 +1,6 @@
+internal import Settings
+internal import Wire
+internal import Dashboard
 internal import Archives
 internal import ControlAPI
 internal import Glibc
@@ -24,6 +27,7 @@ struct UploadSession: Sendable {
     /// Checks the sender's credential again, right before publishing. May block.
     let isAuthorized: @Sendable () -> Bool
     let service: UploadService
+    var mode = Upload.Mode.replace
 
     /// The result of an upload whose body was valid.
     enum Success: Sendable {
@@ -41,6 +45,8 @@ struct UploadSession: Sendable {
         case stopped
         /// The store lacks this many files of the list.
         case filesMissing(Int)
+        /// The sender has to choose between adding and replacing; nil if the live release is unreadable.
+        case looksPartial(PartialUpload?)
         /// The response to send, and the error to pass to the store when the import is abandoned.
         case rejected(UploadResponse, ImportError?)
     }
@@ -171,8 +177,7 @@ struct UploadSession: Sendable {
     }
 
     private func publish(_ assembler: inout SiteAssembler) throws(Failure) -> Success {
-        let site: ImportedSite
-        do throws(ImportError) { site = try assembler.finish() } catch { throw Self.failure(error) }
+        let site = try finish(&assembler)
         guard isAuthorized() else {
             throw .rejected(
                 UploadResponse(
@@ -181,6 +186,52 @@ struct UploadSession: Sendable {
         let report = PublishReport(service.publish(site, options) { _ in shouldContinue() }, of: site)
         guard report.outcome.rejectionReason == nil || shouldContinue() else { throw .stopped }
         return .report(report)
+    }
+
+    /// Completes the site as `mode` requires.
+    private func finish(_ assembler: inout SiteAssembler) throws(Failure) -> ImportedSite {
+        let host = options.site.flatMap { HostName($0) }
+        let live = service.liveRelease(of: host)
+        if case .add(let folder) = mode { try merge(&assembler, into: live, folder: folder) }
+        let site: ImportedSite
+        do throws(ImportError) { site = try assembler.finish() } catch { throw Self.failure(error) }
+        switch mode {
+        case .replace: break
+        case .add:
+            // Compression takes time, in which another release may have gone live.
+            guard service.liveRelease(of: host) == live else {
+                throw Self.refusal(.unavailable, "The site has changed meanwhile. Add the files again.")
+            }
+        case .ask(let name):
+            // A generator's sources get a more helpful refusal later.
+            guard let live, options.isForced || SiteGenerator.detect(site.manifest, in: service.store) == nil else {
+                break
+            }
+            guard let manifest = try? service.store.manifest(live) else { throw .looksPartial(nil) }
+            if let part = PartialUpload(site.manifest, named: name, over: manifest) { throw .looksPartial(part) }
+        }
+        return site
+    }
+
+    private func merge(_ assembler: inout SiteAssembler, into live: ReleaseID?, folder: String) throws(Failure) {
+        guard let live else { throw Self.refusal(.conflict, "There is no site yet to add the files to.") }
+        var obstacle: MergeObstacle? = .objectMissing
+        if let base = try? service.store.manifest(live) {
+            do throws(ImportError) { obstacle = try assembler.merge(into: base, folder: folder) } catch {
+                throw Self.failure(error)
+            }
+        }
+        switch obstacle {
+        case nil: break
+        case .objectMissing:
+            throw Self.refusal(.unavailable, "This node lacks files of the live site. Try again, or publish all of it.")
+        case .fileAndFolder(let path):
+            throw Self.refusal(.conflict, "\(TOMLNode.quoted(path)) would be both a file and a folder. Rename one.")
+        }
+    }
+
+    private static func refusal(_ outcome: UploadResponse.Outcome, _ reason: String) -> Failure {
+        .rejected(UploadResponse(outcome, "\(reason) \(PublishErrorMessage.nothingPublished)"), nil)
     }
 
     private static func failure(_ error: ImportError) -> Failure {

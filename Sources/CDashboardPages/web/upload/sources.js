@@ -4,7 +4,7 @@
  * A file. For one in a zip, `blob` is the whole zip.
  * @typedef {{path: string, blob: Blob, size: number, zip?: import("./zip.js").ZipEntry}} Entry
  */
-/** @typedef {{name: string, archive?: File, entries?: Entry[]}} Source */
+/** @typedef {{name: string, folder?: string, archive?: File, entries?: Entry[]}} Source `folder` is missing for loose files */
 /** @typedef {(name: string) => boolean} Filter whether a file or folder is left out */
 
 export const archiveExtensions = [".zip", ".tar", ".tgz", ".gz", ".bz2", ".xz", ".zst"];
@@ -36,7 +36,7 @@ const entry = (path, blob) => ({ path: `./${path}`, blob, size: blob.size });
  */
 function asArchive([file, ...others]) {
   const isArchive = file && others.length === 0 && archiveExtensions.some((end) => file.name.toLowerCase().endsWith(end));
-  return isArchive ? { name: file.name, archive: file } : undefined;
+  return isArchive ? { name: file.name, folder: file.name.replace(/(\.tar)?\.\w+$/i, ""), archive: file } : undefined;
 }
 
 /**
@@ -52,7 +52,7 @@ export function fromFiles(files, isLeftOut) {
     return path.split("/").some(isLeftOut) ? [] : entry(path, file);
   });
   checkCount(entries.length);
-  return { name: folder || files[0].name, entries };
+  return { name: folder || `${files[0].name}${files.length > 1 ? " and more" : ""}`, folder, entries };
 }
 
 /**
@@ -82,5 +82,5 @@ export async function fromDrop(transfer, isLeftOut, signal) {
   }
   for (const root of roots) await visit(root, roots.length === 1 ? "" : root.name);
   signal.throwIfAborted();
-  return { name: roots.length === 1 ? roots[0].name : `${roots[0].name} and more`, entries };
+  return roots.length === 1 ? { name: roots[0].name, folder: roots[0].name, entries } : { name: `${roots[0].name} and more`, entries };
 }

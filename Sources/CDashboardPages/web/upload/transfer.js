@@ -7,7 +7,10 @@ import { listZip, partOfZip } from "./zip.js";
 
 /** @typedef {import("./sources.js").Entry} Entry */
 /** @typedef {import("./sources.js").Source} Source */
-/** @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean}} Target */
+/**
+ * With `addTo`, the files go into that folder of the live site. With `ask`, the node refuses what looks like a part of it.
+ * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string}} Target
+ */
 /**
  * @typedef {object} Progress
  * @property {"read" | "send" | "copy"} step
@@ -54,8 +57,9 @@ async function withMode({ path, blob }) {
  * @param {Source} source @param {Target} target @param {(progress: Progress) => void} onprogress @param {AbortSignal} signal
  * @returns {Promise<Report>}
  */
-export async function publish(source, { site, app, draft, force }, onprogress, signal) {
-  const query = { site, draft, force };
+export async function publish(source, { site, app, draft, force, ask, addTo }, onprogress, signal) {
+  const query = { site, draft, force, ask, name: ask && source.folder, folder: addTo };
+  const base = addTo ? "/api/site/add" : "/api/site";
   const onretry = () => onprogress({ step: "send", fraction: 0, isRetrying: true });
 
   /** @param {string} path @param {Blob} archive */
@@ -96,7 +100,7 @@ export async function publish(source, { site, app, draft, force }, onprogress, s
         if (missing.length === 0) {
           onprogress({ step: "copy", fraction: 0 });
           try {
-            return JSON.parse(await post("/api/site/list", query, list, signal));
+            return JSON.parse(await post(`${base}/list`, query, list, signal));
           } catch (error) {
             if (!(error instanceof APIError && error.code === "files_missing")) throw error;
           }
@@ -124,5 +128,5 @@ export async function publish(source, { site, app, draft, force }, onprogress, s
     // The browser may be too old to unpack it. If it's damaged, the node says how.
     if (!(error instanceof UnreadableError)) throw error;
   }
-  return sendWhole("/api/site/archive", archive);
+  return sendWhole(`${base}/archive`, archive);
 }

@@ -1,0 +1,42 @@
+/// An upload that looks like a part of the live site, and not like its next version.
+public struct PartialUpload: Hashable, Sendable {
+    /// The number of live files that the upload lacks.
+    public private(set) var removedCount = 0
+    /// The first few of their paths.
+    public private(set) var examples: [String] = []
+    /// The folder of the site that the upload most likely belongs in; empty for the top level.
+    public private(set) var folder = ""
+
+    /// Returns nil if the upload can replace `live` without a question. `name` is that of the uploaded folder or
+    /// archive; nil for loose files, which never remove a file without a question.
+    public init?(_ upload: Manifest, named name: String?, over live: Manifest) {
+        guard !PlaceholderSite.isEntireContent(of: live) else { return nil }
+        for file in live.files where upload.files[file.path] == nil {
+            removedCount += 1
+            if examples.count < 3 { examples.append(file.path) }
+        }
+        let losesHalf = 2 * removedCount >= live.files.count && upload.files.count < live.files.count
+        guard removedCount > 0, name == nil || losesHalf || live.hasIndexPage && !upload.hasIndexPage else {
+            return nil
+        }
+        if let name, let match = Self.folder(named: name, in: live) {
+            folder = match
+        } else if removedCount == live.files.count {
+            folder = Self.folder(containing: upload, in: live) ?? name ?? ""
+        }
+    }
+
+    private static func folder(named name: String, in live: Manifest) -> String? {
+        live.files.lazy.compactMap { file -> String? in
+            let folders = file.path.split(separator: "/").dropLast()
+            return folders.firstIndex(of: name[...]).map { folders[...$0].joined(separator: "/") }
+        }.min { $0.count < $1.count }
+    }
+
+    /// Returns the folder that has the upload's first file, if exactly one does.
+    private static func folder(containing upload: Manifest, in live: Manifest) -> String? {
+        guard let suffix = upload.files.first.map({ "/" + $0.path }) else { return nil }
+        let matches = live.files.filter { $0.path.hasSuffix(suffix) }
+        return matches.count == 1 ? String(matches[0].path.dropLast(suffix.count)) : nil
+    }
+}
