@@ -12,7 +12,7 @@ struct MirrorSettingsTests {
     @Test(
         "a mistake names its key, and never the secret",
         arguments: [
-            ("secret", #"bucket = "site""#), ("secret", #"bucket = "site", secret = "hush\n""#),
+            ("secret", #"bucket = "site""#), ("secret", #"bucket = "site", secret = "hush\nhush""#),
             ("bucket", #"bucket = "s3://site", secret = "hush""#), ("bucket", #"bucket = "", secret = "hush""#),
             ("prefix", #"bucket = "site", secret = "hush", prefix = "a/../b""#),
             ("endpoint", #"bucket = "site", secret = "hush", endpoint = "s3.example.org""#),

@@ -134,7 +134,7 @@ struct RedirectTests {
     @Test(
         "Problems say what to do",
         arguments: [
-            ("\u{200B}/a /b", "U+200B"), ("/a\n/b 200", "one line"), ("/a/*/b /c", "only at its end"),
+            ("/\u{200B}a /b", "U+200B"), ("/a\n/b 200", "one line"), ("/a/*/b /c", "only at its end"),
             ("/a /b 200 Country=de", "tell visitors apart"), ("a /b", "must start with /"),
             ("/b7?id=3&x=1 /new 301", "/b7 id=3 x=1 /new-page"), ("/a //b.example/c", "Write https:"),
         ])

@@ -1,7 +1,7 @@
 public import ClusterState
 
 /// What a restore would remove because it was added after the backup: entries, users, elements of lists, fields, and
-/// settings that had their default then.
+/// features that were off then.
 public struct LaterAdditions: Sendable {
     /// What would stop working, in full sentences without secrets.
     public private(set) var losses: [String] = []
@@ -15,7 +15,8 @@ public struct LaterAdditions: Sendable {
         let bound = Set(secrets.flatMap { SettingsRestore.dependents(of: $0.key) })
         for edit in edits {
             let (key, saved) = (edit.key, Self.stated(edit.value, at: edit.key))
-            guard !key.isFile, !bound.contains(key), let current = Self.stated(values[key], at: key),
+            guard !key.isFile, !Self.isTuning(key), !bound.contains(key),
+                let current = Self.stated(values[key], at: key),
                 let added = Self.additions(in: current, since: saved)
             else {
                 keepingEdits.append(edit)
@@ -27,6 +28,15 @@ public struct LaterAdditions: Sendable {
             guard let saved, case let merged = Self.merge(saved, into: current), merged != current else { continue }
             keepingEdits.append(SettingEdit(key, to: merged.line))
         }
+    }
+
+    /// Whether the setting is a switch or a number without which everything stays reachable and running.
+    private static func isTuning(_ key: SettingKey) -> Bool {
+        guard let definition = key.definition, ![.string, .list, .stringOrList].contains(definition.type) else {
+            return false
+        }
+        return !key.canLockOut && definition.key != "port"
+            && !["dns", "backup", "internet", "update"].contains(definition.section)
     }
 
     /// Parses a value; nil if it is missing or only states the default.

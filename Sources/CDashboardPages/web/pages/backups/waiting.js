@@ -1,6 +1,6 @@
 // What is left to do after a restore: the confirmation, and the apps' state that has no Pi yet.
 import { APIError, api } from "../../api.js";
-import { button, card, confirmDialog, details, field, form, format, formDialog, h, notice, row, table, toast } from "../../ui/index.js";
+import { button, card, confirmDialog, field, form, format, formDialog, h, notice, row, table, toast } from "../../ui/index.js";
 import { differenceList } from "../settings/differences.js";
 
 /** @typedef {{from: string, id: string, apps: string[], bytes: number, to?: string, problem?: string}} AppState */
@@ -65,7 +65,7 @@ async function confirm() {
     { title: "Does this cluster replace the old one?", submit: "Confirm", danger: true, wide: settings.length > 0, onsubmit },
     notice("warn", "If the backup is from another cluster, switch that off first. Otherwise both use the same address, names and tunnels. ", mayMove && hint),
     keepSwitch(losses, options?.keep_added),
-    settings.length > 0 && (losses.length > 0 ? details("Show how the backup differs", differenceList(settings)) : differenceList(settings)),
+    settings.length > 0 && [losses.length > 0 && h("p", { class: "quiet" }, "The backup differs in these settings:"), differenceList(settings)],
   );
 }
 
