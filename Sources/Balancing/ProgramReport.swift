@@ -6,9 +6,9 @@ public struct ProgramReport: Hashable, Sendable {
     public enum Restart: UInt8, Hashable, Sendable {
         /// No restart is due.
         case idle
-        /// The app's settings have changed, and the node waits for its turn.
+        /// The node waits for its turn.
         case waiting
-        /// The program is out of service for a restart.
+        /// The program is out of service for a restart or a backup.
         case inProgress
         /// The program didn't become healthy with the new settings, and runs with the old ones.
         case failed
@@ -22,6 +22,8 @@ public struct ProgramReport: Hashable, Sendable {
     public var failedRelease: UInt64
     /// The state of the restart. Older versions don't send it.
     public var restart = Restart.idle
+    /// The node's part of the ``RestartLock``. Older versions don't send it.
+    public var claim: RestartLock.Claim?
 
     /// Creates a report. A `release` of 0 means that none is running.
     public init(app: String, release: UInt64, failedRelease: UInt64 = 0) {
@@ -42,6 +44,10 @@ public struct ProgramReport: Hashable, Sendable {
             writer.writeInteger(report.failedRelease)
         }
         for report in reports { writer.writeInteger(report.restart.rawValue) }
+        for claim in reports.prefix(while: { $0.claim != nil }).compactMap(\.claim) {
+            writer.writeInteger(claim.clock)
+            writer.writeInteger(claim.ticket)
+        }
         return writer.bytes
     }
 
@@ -58,6 +64,9 @@ public struct ProgramReport: Hashable, Sendable {
         }
         for index in reports.indices {
             reports[index].restart = (try? reader.readInteger(UInt8.self)).flatMap(Restart.init) ?? .idle
+        }
+        for index in reports.indices {
+            reports[index].claim = try? RestartLock.Claim(clock: reader.readInteger(), ticket: reader.readInteger())
         }
         return reports
     }

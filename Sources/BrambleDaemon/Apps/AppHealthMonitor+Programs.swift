@@ -1,4 +1,7 @@
 internal import Balancing
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
 internal import Releases
 internal import ReverseProxy
 internal import Synchronization
@@ -8,8 +11,45 @@ internal import Wire
 extension AppHealthMonitor {
     /// Records the programs that this node runs, and reports them to the other nodes.
     func reportPrograms(_ programs: [ProgramReport]) {
-        state.withLock { $0.programs[node] = programs }
-        mailbox.post(.programReports(programs))
+        state.withLock { $0.deployed = programs }
+        sendPrograms()
+    }
+
+    /// Sends this node's programs and locks to the other nodes, if they have changed.
+    func sendPrograms() {
+        state.withLock { state in
+            let reports = state.deployed.map { report in
+                var lock = state.locks[report.app] ?? RestartLock(node: node)
+                lock.observe(state.programs(of: report.app, except: node), at: MonotonicClock.now())
+                state.locks[report.app] = lock
+                return lock.annotate(report)
+            }
+            // Posting under the mutex keeps the reports of different threads in order.
+            if state.programs.updateValue(reports, forKey: node) != reports { mailbox.post(.programReports(reports)) }
+        }
+    }
+
+    /// Requests or renews the app's `RestartLock`, and returns whether `owner` holds it.
+    func acquireLock(of app: String, for owner: RestartLock.Owner) -> Bool {
+        guard let members = daemonState.snapshot.node?.knownMembers else { return false }
+        let present = Set(members.filter(\.state.isPresent).map(\.id))
+        defer { sendPrograms() }
+        return state.withLock { state in
+            let peers = state.programs(of: app, except: node).filter { present.contains($0.key) }
+            return state.locks[app, default: RestartLock(node: node)]
+                .acquire(for: owner, peers: peers, peerCount: members.count - 1, at: MonotonicClock.now())
+        }
+    }
+
+    /// Releases the app's `RestartLock`, if `owner` holds it or waits for it.
+    func releaseLock(of app: String, for owner: RestartLock.Owner) {
+        state.withLock { $0.locks[app]?.release(for: owner) }
+        sendPrograms()
+    }
+
+    /// The number of requests that the local instance is handling, from all nodes.
+    func requestsInFlight(of app: String) -> Int {
+        registry.inFlightCount(of: app) + registry.inboundTunnelCount(of: app)
     }
 
     /// The current inputs for the rolling update of `app` to the `desired` release.
@@ -18,7 +58,7 @@ extension AppHealthMonitor {
             registry.statuses.contains { $0.route.name == app && $0.queueLength > 0 }
             && !remoteUpstreams(of: app).contains { $0.problem == nil }
         return state.withLock { state in
-            let remotePrograms = state.programs.filter { $0.key != node }.values.joined().filter { $0.app == app }
+            let remotePrograms = state.programs(of: app, except: node).values
             let nodesAhead = state.programs.count { node, programs in
                 guard node != self.node, let program = programs.first(where: { $0.app == app }) else { return false }
                 guard node < self.node else { return program.restart == .inProgress }
@@ -28,7 +68,7 @@ extension AppHealthMonitor {
             return RollingUpdate.Inputs(
                 desired: desired, nodesAhead: nodesAhead,
                 isRejectedElsewhere: remotePrograms.contains { $0.failedRelease == desired?.prefix },
-                requestsInFlight: registry.inFlightCount(of: app) + registry.inboundTunnelCount(of: app),
+                requestsInFlight: requestsInFlight(of: app),
                 hasQueuedRequests: hasQueuedRequests,
                 isEnvironmentRejectedElsewhere: remotePrograms.contains { $0.restart == .failed },
                 healthySince: state.healthySince[app])
@@ -67,6 +107,7 @@ extension AppHealthMonitor {
     /// Drains the local instance while its program is replaced, or puts it back. Other nodes serve the app meanwhile;
     /// without any, requests are queued.
     func setUpdating(_ app: String, _ isUpdating: Bool) {
+        guard isUpdating || !state.withLock({ $0.pausedApps.contains(app) }) else { return }
         state.withLock { state in
             if isUpdating { state.updatingApps.insert(app) } else { state.updatingApps.remove(app) }
             // Report the drain now, so that the other nodes need not wait for the next health check.

@@ -23,7 +23,7 @@ final class AppHealthMonitor: Service {
     /// The proxy's routing table.
     let registry: AppRegistry
     let node: NodeID
-    private let daemonState: DaemonState
+    let daemonState: DaemonState
     private let fileWriter: NodeFileWriter
     let mailbox: Mailbox
     private let logger: Logger
@@ -105,6 +105,7 @@ final class AppHealthMonitor: Service {
             state.withLock { $0.programs[node] = nil }
         case .programs(let programs, let node):
             state.withLock { $0.programs[node] = programs }
+            sendPrograms()
         case .traffic(let traffic, let node):
             state.withLock { $0.traffic.receive(traffic, from: node, at: MonotonicClock.now()) }
         }
@@ -187,7 +188,8 @@ final class AppHealthMonitor: Service {
         }
         guard let app, var check = storedCheck else { return true }
         let startedAt = MonotonicClock.now()
-        let problem = await check.run()
+        let lastBeforePause = state.withLock { $0.pausedApps.contains(name) ? $0.reports[name] : nil }
+        let problem = if let lastBeforePause { lastBeforePause.problem } else { await check.run() }
         guard !Task.isCancelled else { return true }
         let isDrained = state.withLock { [check] state in
             if state.checks[name] == storedCheck { state.checks[name] = check }

@@ -20,6 +20,11 @@ struct AppHealthState {
     var healthySince: [String: Instant] = [:]
     /// The apps whose program is being replaced on this node.
     var updatingApps: Set<String> = []
+    /// The apps that may be frozen on this node, so that a health check says nothing.
+    var pausedApps: Set<String> = []
+    /// This node's programs as `ProgramDeployer` reports them, without the locks.
+    var deployed: [ProgramReport] = []
+    var locks: [String: RestartLock] = [:]
     /// The programs that each node runs.
     var programs: [NodeID: [ProgramReport]] = [:]
     /// The ports that this node's programs were started with.
@@ -32,6 +37,11 @@ struct AppHealthState {
             app.port = programPorts[app.name] ?? app.port
             return app
         }
+    }
+
+    /// What the nodes other than `node` report about an app's program.
+    func programs(of app: String, except node: NodeID) -> [NodeID: ProgramReport] {
+        programs.filter { $0.key != node }.compactMapValues { $0.first { $0.app == app } }
     }
 
     /// Whether `other` has the same apps, and checks them with the same requests.

@@ -97,9 +97,13 @@ final class ProgramDeployer: ThreadService {
             let state = state.withLock { $0 }
             if state.isStopping { return }
             // Until the cluster's releases are known, the programs from before the restart keep running.
-            for app in Set(updates.keys).union(state.releases.keys)
-            where state.hasReleaseList && !state.awaitingRelease.contains(app) {
+            for app in Set(updates.keys).union(state.releases.keys) where state.hasReleaseList {
                 var update = updates[app] ?? RollingUpdate(current: nil)
+                // A restart that has begun is finished, because the next release may take long to arrive.
+                guard !state.awaitingRelease.contains(app) || update.isOutOfService else {
+                    healthMonitor.releaseLock(of: app, for: .rollout)
+                    continue
+                }
                 if let release = reconcile(app, &update, state) { rolledBack[app] = release }
                 updates[app] = update
                 if let release = rolledBack[app], state.releases[app] != release {
@@ -139,11 +143,17 @@ final class ProgramDeployer: ThreadService {
         var rolledBack: ReleaseID?
         // A program without app settings has no port, so it is not run.
         let settings = state.apps.first { $0.name == app }
-        let desired = settings == nil ? nil : state.releases[app]
+        let desired =
+            settings == nil ? nil : state.releases[app] ?? (state.awaitingRelease.contains(app) ? update.current : nil)
         let environment = settings.map { ProgramEnvironment($0) }
+        defer { if !update.needsLock { healthMonitor.releaseLock(of: app, for: .rollout) } }
         while true {
+            let isStarted = directory.isStarted
+            // Until systemd has stopped the old program, that one passes the checks.
+            if update.isOutOfService, !isStarted { healthMonitor.resetHealthySince(of: app) }
             var inputs = healthMonitor.rollingUpdateInputs(of: app, desired: desired)
-            inputs.isStarted = directory.isStarted
+            inputs.isStarted = isStarted
+            inputs.lacksLock = !(update.needsLock && healthMonitor.acquireLock(of: app, for: .rollout))
             if let settings, let environment {
                 (inputs.startTimeout, inputs.environment) = (settings.startTimeout, environment)
                 inputs.hasStaleEnvironment = update.current.map { !directory.isConfigured($0, environment) } ?? false

@@ -11,6 +11,8 @@ struct RollingUpdate {
         var desired: ReleaseID?
         /// The number of nodes that update before this node and have not finished.
         var nodesAhead = 0
+        /// Whether the update doesn't hold the `RestartLock`.
+        var lacksLock = false
         /// Whether another node has rejected the release and may be about to roll it back.
         var isRejectedElsewhere = false
         /// The number of requests that the running program is handling, from all nodes.
@@ -69,13 +71,15 @@ struct RollingUpdate {
     private var rejectedEnvironment: ProgramEnvironment?
     /// Whether the program was healthy before it was drained. Otherwise its environment isn't worth going back to.
     private var wasHealthy = false
+    /// Whether only the `RestartLock` keeps the update from draining the program.
+    private var awaitsLock = false
 
     /// How long to wait for each node that updates before this one, on top of the start timeout.
     private static let nodeAheadTimeout = Duration.seconds(60)
     /// How long in-flight requests may take to finish; a WebSocket never does. Shorter if new requests are queued.
-    private static let drainTimeout = (normal: Duration.seconds(10), withQueue: Duration.seconds(2))
+    static let drainTimeout = (normal: Duration.seconds(10), withQueue: Duration.seconds(2))
     /// How long the other nodes need to learn of a drain and of a rollback.
-    private static let gossipDelay = (drain: Duration.milliseconds(500), rollback: Duration.seconds(5))
+    static let gossipDelay = (drain: Duration.milliseconds(500), rollback: Duration.seconds(5))
     /// How long a new program must pass every health check before it counts as good.
     private static let minHealthyTime = Duration.seconds(3)
 
@@ -83,6 +87,17 @@ struct RollingUpdate {
 
     /// Whether an update is in progress.
     var isBusy: Bool { if case .idle = phase { false } else { true } }
+
+    /// Whether the update has taken a program out of service.
+    var isOutOfService: Bool {
+        switch phase {
+        case .idle, .awaitingNodesAhead: false
+        case .draining, .starting, .rollingBack: current != nil
+        }
+    }
+
+    /// Whether the update must request or keep the `RestartLock`.
+    var needsLock: Bool { awaitsLock || isOutOfService }
 
     /// What the other nodes must know to take turns with this one.
     var restart: ProgramReport.Restart {
@@ -96,6 +111,7 @@ struct RollingUpdate {
 
     /// Advances the state machine and returns the step to execute; nil if none is due.
     mutating func nextStep(_ inputs: Inputs, at now: Instant) -> Step? {
+        awaitsLock = false
         if inputs.desired != rejected { rejected = nil }
         if inputs.environment != rejectedEnvironment { rejectedEnvironment = nil }
         var inputs = inputs
@@ -133,6 +149,8 @@ struct RollingUpdate {
             if inputs.isRejectedElsewhere, now < since.advanced(by: Self.gossipDelay.rollback) { return nil }
             let timeout = Self.nodeAheadTimeout + inputs.startTimeout
             guard inputs.nodesAhead == 0 || now >= since.advanced(by: timeout) else { return nil }
+            awaitsLock = current != nil && inputs.lacksLock
+            if awaitsLock { return nil }
             (phase, wasHealthy) = (.draining(release, since: now), inputs.healthySince != nil)
             return current == nil ? advance(inputs, at: now) : .drain
         case .draining(let release, let since):

@@ -136,6 +136,20 @@ struct RollingUpdateTests {
         #expect(fixture.steps(in: 61) == [.commit(old)], "there is nothing to go back to")
     }
 
+    @Test("a running program is only drained under the lock, which is kept through a second release's rollback")
+    func lock() {
+        let (old, second, third) = (Self.releases[0], Self.releases[1], Self.releases[2])
+        var fixture = Fixture(update: RollingUpdate(current: old))
+        (fixture.view.desired, fixture.view.lacksLock) = (second, true)
+        #expect(fixture.steps(in: 300) == [.unpack(second)] && fixture.update.needsLock)
+        fixture.view.lacksLock = false
+        #expect(fixture.steps(in: 2) == [.drain, .start(second)])
+        (fixture.view.desired, fixture.view.nodesAhead) = (third, 1)
+        #expect(fixture.steps(in: 2) == [.rollBack(from: second, to: old)] && fixture.update.needsLock)
+        (fixture.view.isStarted, fixture.view.healthySince) = (true, fixture.now)
+        #expect(fixture.steps(in: 5) == [.commit(old), .unpack(third)] && !fixture.update.needsLock)
+    }
+
     private static func environment(_ value: String) -> ProgramEnvironment {
         var app = Configuration.App()
         app.environment = ["A": value]
