@@ -24,6 +24,11 @@ public struct StorageHelper: Sendable {
         return sizes
     }
 
+    /// The apps whose state folder on this node has a file.
+    public func appsWithState() throws(StorageError) -> Set<String> {
+        Set(try open(["state-used"], idleTimeoutSeconds: 30).readTable().joined())
+    }
+
     /// The free bytes on the file system of the state folders.
     public func freeStateBytes() throws(StorageError) -> UInt64 {
         try open(["state-free"]).readTable().first?.first.flatMap { UInt64($0) } ?? 0
@@ -34,6 +39,16 @@ public struct StorageHelper: Sendable {
     /// Names start with `./`. Entries are folders, files, FIFOs, and symbolic and hard links, and come from the app, so
     /// they are untrusted. The first `read` throws `.missing` if the app has no state folder on this node.
     public func readState(of app: String) throws(StorageError) -> StorageStream { try open(["state-read", app]) }
+
+    /// The first byte from `readFrozenState` if the app already runs again.
+    public static let thawedMark = UInt8(ascii: "T")
+
+    /// Like `readState`, but the app is frozen, and one byte precedes the tar.
+    ///
+    /// The helper thaws the app when it has read the folder, after `limit`, on `closeInput`, or if this process dies.
+    public func readFrozenState(of app: String, limit: Duration) throws(StorageError) -> StorageStream {
+        try open(["state-freeze", app, "\(max(1, limit.components.seconds))"])
+    }
 
     /// Unpacks an uncompressed tar next to an app's state folder: `write` it to the stream, then call `finish`.
     ///

@@ -54,9 +54,12 @@ public final class StorageStream: Sendable {
 
     /// Ends the input, and waits until the helper is done and has synced what it wrote.
     public func finish() throws(StorageError) {
-        _ = shutdown(socket.descriptor, Int32(SHUT_WR))
+        closeInput()
         while try read() != nil {}
     }
+
+    /// Ends the input. Safe to call from any thread.
+    public func closeInput() { _ = shutdown(socket.descriptor, Int32(SHUT_WR)) }
 
     /// Makes blocked and later calls throw. Safe to call from any thread.
     public func cancel() { _ = shutdown(socket.descriptor, Int32(SHUT_RDWR)) }
