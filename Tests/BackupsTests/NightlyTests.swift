@@ -69,7 +69,7 @@ private func name(_ number: Int, day: Int?, series: String = "0a1b2c3d") -> Nigh
     @Test func otherClustersLaterBackupsAndTheLastCompleteOneAreLeftAlone() {
         let files = (1...5).map { name($0, day: monday + $0) } + [name(1, day: monday, series: "ffffffff")]
         let expired = RetentionPolicy(daily: 1, weekly: 0).expired(
-            among: files, after: files[3], lastComplete: files[1])
+            among: files, after: files[3], pinned: [files[1]])
         #expect(expired == [files[0], files[2]])
     }
 }

@@ -142,6 +142,7 @@ extension Condition.Code {
             .init(
                 .risk, .backups, "Save the recovery key", of: .backup, fix: .saveKey, delay: 20, traits: .noLight,
                 causes: [.backup])
+        case .appStateLost: .init(.risk, .restore, "The apps' state of % is missing")
         case .restoreFailed: .init(.risk, .restore, "The apps' data isn't restored")
         case .update:
             .init(.risk, .updates, "The update to version % has failed", recovery: "Updates need no more attention")
@@ -184,6 +185,9 @@ extension Condition.Code {
             .init(
                 .advice, .apps, "An app has stopped on %", of: .node, traits: [.local, .light],
                 causes: [.appDown, .appDegraded])
+        case .appStateUnsaved: .init(.advice, .backups, "Your apps' state has no nightly backup")
+        case .backupInconsistent:
+            .init(.advice, .backups, "An app's backup may be inconsistent", of: .backup, traits: .notice)
         case .settingUnused: .init(.advice, .settings, "A setting has no effect")
         case .settingsTrial: .init(.advice, .history, "A change will be undone")
         case .portForwarding:

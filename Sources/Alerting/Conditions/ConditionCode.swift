@@ -73,6 +73,7 @@ extension Condition {
         case mirrorExposed = "mirror_exposed"
         case backup
         case backupKey = "backup_key"
+        case appStateLost = "app_state_lost"
         case restoreFailed = "restore_failed"
         case update
         case updateSlots = "update_slots"
@@ -99,6 +100,8 @@ extension Condition {
         case nameTaken = "name_taken"
         case nodeLimited = "node_limited"
         case appStopped = "app_stopped"
+        case appStateUnsaved = "app_state_unsaved"
+        case backupInconsistent = "backup_inconsistent"
         case settingUnused = "setting_unused"
         case settingsTrial = "settings_trial"
         case portForwarding = "port_forwarding"

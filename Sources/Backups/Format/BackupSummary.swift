@@ -41,7 +41,7 @@ public struct BackupSummary: Hashable, Sendable {
     /// A sentence for each state folder that changed while it was copied. Untrusted text.
     public var warnings: [String] {
         completeStates.filter { stateEnds[$0]?.hasChanged == true }.map {
-            "The app \($0.app) on \($0.node) changed its files while they were copied, so they may not fit together."
+            "The app \($0.app) on \($0.node) changed its files while they were copied, so the copy may be inconsistent."
         }
     }
 }

@@ -15,10 +15,10 @@ public struct RetentionPolicy: Hashable, Sendable {
     /// - the latest `daily` backups,
     /// - the first one of each of the latest `daily` days and `weekly` weeks that have one, so that a backup made after
     ///   an accident doesn't replace the one from the night before,
-    /// - `lastComplete`, the latest one that has the state of all apps.
+    /// - those that are `pinned`, because later ones lack some state. For one that is on another stick, the one before.
     ///
     /// Without dates, every seventh number counts as a week.
-    public func expired(among names: [NightlyName], after latest: NightlyName, lastComplete: NightlyName? = nil)
+    public func expired(among names: [NightlyName], after latest: NightlyName, pinned: [NightlyName] = [])
         -> [NightlyName]
     {
         let earlier = Set(names).filter { $0.series == latest.series && $0.number < latest.number }
@@ -32,7 +32,10 @@ public struct RetentionPolicy: Hashable, Sendable {
         let start = weeks.count >= weekly ? weeks.suffix(weekly).first?.number ?? 0 : 0
         let undated = Self.firsts(of: all) { $0.day == nil ? $0.number / 7 : nil }
         kept.formUnion(undated.filter { $0.number > start }.suffix(weekly))
-        return all.filter { !kept.contains($0) && $0 != lastComplete }
+        for pin in pinned where pin.series == latest.series {
+            kept.formUnion(all.contains(pin) ? [pin] : all.filter { $0.number <= pin.number }.suffix(1))
+        }
+        return all.filter { !kept.contains($0) }
     }
 
     /// The first backup of each period, in their order.

@@ -1,4 +1,5 @@
 internal import Backups
+internal import ClusterState
 internal import ControlAPI
 internal import Exchange
 internal import LinuxPlatform
@@ -14,17 +15,22 @@ struct AppStateCollector: Sendable {
     /// What a node says at the end of its response.
     private struct Trailer: Codable, Sendable {
         var sizes: [String: UInt64]?
+        /// The apps whose folders have files. Older versions don't send it.
+        var used: Set<String>?
         var changed: Bool?
         var problem: String?
     }
 
     /// The name of the service in `PeerStreams`.
     static let service = "app-state"
-    /// How long a node may be silent. Measuring a large folder on a card takes a while.
-    private static let timeout = Duration.seconds(120)
+    /// How long a node may be silent: while it measures its folders, and while it waits for an `AppPause` and copies.
+    private static let timeout = (survey: Duration.seconds(120), read: Duration.seconds(600))
+    /// What `du` reports for an empty folder, depending on its version.
+    private static let emptySizes: Set<UInt64> = [0, 4096]
     private static let maxProblemLength = 300
 
     let daemonState: DaemonState
+    let monitor: AppHealthMonitor
     var helper = StorageHelper()
 
     /// Lists the state folders of these apps. `failures` has a sentence for each node that didn't tell.
@@ -39,11 +45,22 @@ struct AppStateCollector: Sendable {
         var failures = node.unseenPeers.map { (name: $0.name, problem: NodeRPCError.down.message(node: $0.name)) }
         for (member, trailer) in zip(members, trailers) {
             if let problem = trailer.problem { failures.append((member.info.name, problem)) }
+            if let sizes = trailer.sizes {
+                let used = trailer.used ?? Set(sizes.filter { !Self.emptySizes.contains($0.value) }.keys)
+                await record(CardState(name: member.info.name, apps: apps.intersection(used)), of: member.id)
+            }
             states += apps.sorted().compactMap { app in
                 trailer.sizes?[app].map { .init(app: app, node: member.info.name, nodeID: member.id, bytes: $0) }
             }
         }
         return (states, failures.map { "The state of the apps on \($0.name) is missing: \($0.problem)." })
+    }
+
+    /// Retention needs a current record, but a node looks at its folders only now and then, and an older one never.
+    private func record(_ state: CardState?, of node: NodeID) async {
+        let (writer, key) = (RecordWriter(daemonState: daemonState, mailbox: monitor.mailbox), CardState.key(node))
+        guard writer.records[key] != state else { return }
+        await writer.update({ $0.write(state, to: key) }, until: { $0[key] == state })
     }
 
     /// Passes a state folder's tar to `sink`. Only throws what `sink` throws, or on cancellation.
@@ -73,7 +90,8 @@ struct AppStateCollector: Sendable {
         let peer = Peer(node: id, address: ReleasePort.address(forGossip: address))
         do {
             let bytes = try await exchange.streams.read(
-                Self.service, request: Array(app.utf8), from: peer, timeout: Self.timeout, to: sink)
+                Self.service, request: Array(app.utf8), from: peer,
+                timeout: app.isEmpty ? Self.timeout.survey : Self.timeout.read, to: sink)
             guard var trailer = try? JSONCoding.decode(Trailer.self, from: bytes) else { return failure(.unreachable) }
             trailer.problem = trailer.problem.map {
                 String(decoding: $0.utf8.prefix(Self.maxProblemLength), as: UTF8.self)
@@ -88,8 +106,13 @@ struct AppStateCollector: Sendable {
     private func readLocal(_ app: String, to sink: PeerStreams.Sink) async throws -> Trailer {
         try await BlockingThread.run(name: "bramble-state") {
             do {
-                guard !app.isEmpty else { return Trailer(sizes: try helper.stateSizes()) }
-                return try await copy(try helper.readState(of: app), to: sink)
+                guard !app.isEmpty else {
+                    return Trailer(sizes: try helper.stateSizes(), used: try helper.appsWithState())
+                }
+                guard try helper.appsWithState().contains(app), let pause = await AppPause(app, monitor: monitor) else {
+                    return try await copy(try helper.readState(of: app), to: sink)
+                }
+                return try await copy(app, during: pause, to: sink)
             } catch let error as SinkError {
                 throw error.cause
             } catch {
@@ -101,6 +124,29 @@ struct AppStateCollector: Sendable {
 
     /// Keeps a failure of the destination, which may be a `StorageError` too, apart from one of the state folder.
     private struct SinkError: Error { let cause: any Error }
+
+    /// Copies the folder of a frozen app. The pause ends when the helper has thawed the app, or at its limit.
+    private func copy(_ app: String, during pause: AppPause, to sink: PeerStreams.Sink) async throws -> Trailer {
+        let stream: StorageStream
+        do { stream = try helper.readFrozenState(of: app, limit: pause.limit) } catch {
+            pause.end()
+            throw error
+        }
+        // Detached, because this thread blocks on the helper and on the destination.
+        let timer = Task.detached {
+            await pause.waitForLimit()
+            stream.closeInput()
+            pause.end()
+        }
+        defer { timer.cancel() }
+        var isFirst = true
+        return try await copy(stream) { bytes in
+            var bytes = bytes
+            if isFirst, bytes.popFirst() == StorageHelper.thawedMark { timer.cancel() }
+            isFirst = false
+            if !bytes.isEmpty { try await sink(bytes) }
+        }
+    }
 
     private func copy(_ stream: StorageStream, to sink: PeerStreams.Sink) async throws -> Trailer {
         try await withTaskCancellationHandler {

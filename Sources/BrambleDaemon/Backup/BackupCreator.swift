@@ -10,7 +10,7 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Makes encrypted backups of the cluster, on any node. It writes nothing to the disk, and is idle between backups.
+/// Makes encrypted backups of the cluster, on any node. It is idle between backups.
 final class BackupCreator: Sendable {
     /// Takes the next bytes of the file. It runs on the backup's own thread, and may block.
     typealias Sink = (ArraySlice<UInt8>) async throws -> Void
@@ -28,11 +28,11 @@ final class BackupCreator: Sendable {
 
     /// `onCorruption` gets an object that doesn't match its hash, to have it repaired.
     init(
-        store: ObjectStore, daemonState: DaemonState,
+        store: ObjectStore, apps: AppHealthMonitor, daemonState: DaemonState,
         onCorruption: @escaping @Sendable (ObjectID) -> Void
     ) {
         (self.store, self.daemonState, self.onCorruption) = (store, daemonState, onCorruption)
-        states = AppStateCollector(daemonState: daemonState)
+        states = AppStateCollector(daemonState: daemonState, monitor: apps)
     }
 
     /// Returns the node's state and the key. Throws if no backup can be made now.

@@ -20,7 +20,8 @@ struct ConditionCollector {
         let members = MemberConditions(node, others: features + peers, at: now).all
         tracker = snapshot.conditionTracker
         list = tracker.update(
-            own: features + members, peers: peers, dismissed: node.records[Dismissals.key] ?? Dismissals(),
+            own: (features + members).map(CardStateReport(node: node).addingWarning), peers: peers,
+            dismissed: node.records[Dismissals.key] ?? Dismissals(),
             delay: snapshot.configuration.alerts.delay, at: now)
     }
 

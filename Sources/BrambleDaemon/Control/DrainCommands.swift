@@ -39,7 +39,8 @@ struct DrainCommands {
             isUnchanged
             ? "\(displayName) is already \(draining ? "out of service" : "in service"); nothing was changed"
             : draining ? drainStartedMessage(displayName, target, members) : "\(displayName) is going back into service"
-        var reply = ControlReply.success(text)
+        var reply = ControlReply.success(
+            draining ? CardStateReport(node: driver.node.snapshot).addingWarning(for: target, to: text) : text)
         reply.node = "\(target)"
         return reply
     }

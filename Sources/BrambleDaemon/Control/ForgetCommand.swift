@@ -27,9 +27,10 @@ struct ForgetCommand {
             return .failure("can't forget \(displayName): this node is stopping; ask another one")
         }
         driver.perform(actions)
-        var reply = ControlReply.success(
+        let text =
             "\(displayName) is forgotten. The other nodes hear of it in a moment. If it ever comes back, it becomes a "
-                + "member again")
+            + "member again"
+        var reply = ControlReply.success(CardStateReport(node: driver.node.snapshot).addingWarning(for: id, to: text))
         reply.node = foundID
         return reply
     }

@@ -13,6 +13,7 @@ final class Jobs: Service, SettingsSubscriber {
             SourceJob(context),
             MirrorJob(context),
             BackupJob(context),
+            CardStateJob(context),
             RestoreJob(context),
             NightlyJob(context),
             BundleService(context),

@@ -50,6 +50,7 @@ struct Bootstrap {
         let folderPublisher: FolderPublisher
         let activator: ReleaseActivator
         let scrubber: StoreScrubber
+        let apps: AppHealthMonitor
         let backups: BackupCreator
         let publishServer: PublishSocketServer
         let mdns: MDNSService
@@ -75,7 +76,11 @@ struct Bootstrap {
                 previouslyListed: SiteReplication.listedReleases(in: savedSiteState),
                 releaseManager: releaseManager,
                 clusterPublisher: clusterPublisher, daemonState: daemonState, logger: logger)
-            backups = BackupCreator(store: store, daemonState: daemonState) { [scrubber] in
+            apps = AppHealthMonitor(
+                configuration, node: session.node, drained: files.drainedApps, fileWriter: fileWriter,
+                daemonState: daemonState,
+                mailbox: mailbox, logger: logger)
+            backups = BackupCreator(store: store, apps: apps, daemonState: daemonState) { [scrubber] in
                 scrubber.scheduleVerification($0, isBroken: true)
             }
             publishServer = try PublishSocketServer(
@@ -119,10 +124,6 @@ struct Bootstrap {
         let privatePages = PrivatePages(configuration.protect.map { PrivateArea($0) })
         let siteSettingsMonitor = SiteSettingsMonitor(
             privatePages, site: site, daemonState: daemonState, logger: logger)
-        let apps = AppHealthMonitor(
-            configuration, node: session.node, drained: files.drainedApps, fileWriter: fileWriter,
-            daemonState: daemonState,
-            mailbox: mailbox, logger: logger)
         let services = ServiceHealthMonitor(configuration, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let programs: ProgramDeployer
         do throws(SystemError) {

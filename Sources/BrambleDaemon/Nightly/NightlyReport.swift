@@ -28,7 +28,15 @@ struct NightlyReport {
         let isRetrying = state.running != nil && (problem == nil || state.failures < 2)
         // Without the key, backups get old. That stays one alert, of the kind `backup`.
         let key = isKeySaved ? [] : [Condition(staleness == nil ? .backupKey : .backup, message: Self.keyAdvice)]
-        return messages.map { Condition(.backup, message: $0).with(\.isRetrying, isRetrying) } + key
+        return messages.map { Condition(.backup, message: $0).with(\.isRetrying, isRetrying) } + key + inconsistency
+    }
+
+    private var inconsistency: [Condition] {
+        guard let text = state.lastGood?.inconsistency else { return [] }
+        let advice =
+            "The app couldn't be paused for long enough. The rest of the backup is good, and an earlier consistent copy "
+            + "is kept. A second Pi allows a longer pause, and free room on the card makes it shorter."
+        return [Condition(.backupInconsistent, message: "\(text) \(advice)")]
     }
 
     /// What to say while the key isn't confirmed.

@@ -1,8 +1,10 @@
 internal import Backups
+internal import ClusterState
 internal import ControlAPI
 internal import LinuxPlatform
 internal import Settings
 internal import Synchronization
+internal import Wire
 
 /// Makes one nightly backup at a time on this node, when the worker asks: write, read back, verify, rename, prune.
 ///
@@ -79,8 +81,10 @@ final class NightlyRunner: Sendable {
         let isComplete = warnings.isEmpty
         do {
             let policy = RetentionPolicy(daily: settings.daily, weekly: settings.weekly)
-            let lastComplete = isComplete ? nil : state.lastComplete.flatMap { NightlyName($0) }
-            for old in policy.expired(among: existing, after: name, lastComplete: lastComplete) {
+            let lastComplete = state.lastComplete.flatMap { NightlyName($0) }
+            var pinned = await recordStates(in: created.summary, named: name, lastComplete: lastComplete)
+            if !isComplete, let lastComplete { pinned.append(lastComplete) }
+            for old in policy.expired(among: existing, after: name, pinned: pinned) {
                 try Task.checkCancellation()
                 try await store.delete(old.description, isPartial: false)
             }
@@ -98,7 +102,34 @@ final class NightlyRunner: Sendable {
                 "It lacks \(count == 1 ? "an earlier release or a draft" : "\(count) earlier releases or drafts") "
                 + "that \(backup.node) doesn't have. The current releases are complete."
         }
+        if !created.summary.warnings.isEmpty {
+            backup.inconsistency = NightlyState.shorten(created.summary.warnings.joined(separator: " "))
+        }
         return backup
+    }
+
+    /// Records which state folders a new backup has. Returns the backups with the last copy of each folder.
+    private func recordStates(in summary: BackupSummary, named name: NightlyName, lastComplete: NightlyName?) async
+        -> [NightlyName]
+    {
+        let records = context.records.records
+        var updated: [RecordKey<StateBackups>: StateBackups] = [:]
+        for (node, card) in records.cardStates {
+            var ends: [String: AppStateEnd] = [:]
+            for (state, end) in summary.stateEnds where state.nodeID == "\(node)" { ends[state.app] = end }
+            let key = StateBackups.key(node)
+            updated[key] = StateBackups(
+                of: card, after: name, ends: ends, previous: records[key], lastComplete: lastComplete)
+        }
+        let keys = Set(records.values(of: StateBackups.self).keys).union(updated.keys).filter {
+            records[$0] != updated[$0]
+        }
+        await context.records.update { [updated] replica in
+            for key in keys { replica.write(updated[key], to: key) }
+        } until: { records in
+            keys.allSatisfy { records[$0] == updated[$0] }
+        }
+        return updated.values.flatMap(\.pinned)
     }
 
     private func writeVerified(_ name: NightlyName, to store: any NightlyStore) async throws -> CreatedBackup {

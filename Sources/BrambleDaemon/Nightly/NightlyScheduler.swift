@@ -113,8 +113,9 @@ struct NightlyScheduler {
                 (lastGoodStart, retry) = (startedAt, nil)
                 let text = "\(backup.node) has made and verified a backup of \(HumanFormat.size(backup.bytes))."
                 context.daemonState.events.record(
-                    .backup, [text, backup.warning, backup.note].compactMap { $0 }.joined(separator: " "),
-                    level: backup.warning == nil ? .info : .warning)
+                    .backup,
+                    [text, backup.warning, backup.inconsistency, backup.note].compactMap { $0 }.joined(separator: " "),
+                    level: (backup.warning ?? backup.inconsistency) == nil ? .info : .warning)
                 return await save()
             case .failure(let error):
                 missedPolls += 1

@@ -69,6 +69,7 @@ struct NightlyState: Codable, Hashable, Sendable {
         (lastGood, target, localTime) = (backup, run.target, run.localTime)
         lastGood?.warning = backup.warning.map(Self.shorten)
         lastGood?.note = backup.note.map(Self.shorten)
+        lastGood?.inconsistency = backup.inconsistency.map(Self.shorten)
         if backup.complete { lastComplete = backup.name }
     }
 

@@ -94,6 +94,31 @@ struct AppStateInstaller: Sendable {
 
     /// Returns why it failed.
     private func install(_ state: RestoredState, from release: ReleaseID) async -> String? {
+        if let problem = await stage(state, from: release) { return problem }
+        let helper = StorageHelper()
+        do {
+            for app in state.apps {
+                let pause = await AppPause(app, monitor: context.backups.states.monitor)
+                defer { pause?.end() }
+                try await BlockingThread.run(name: "bramble-restore") { try helper.commitState(of: app) }
+                await pause?.waitForRestart()
+            }
+        } catch {
+            try? await BlockingThread.run(name: "bramble-restore") {
+                for app in state.apps { try? helper.discardState(of: app) }
+            }
+            return TerminalText.escape("\(error)")
+        }
+        let lost = context.daemonState.snapshot.node.map { CardStateReport(node: $0).lost } ?? []
+        for (node, card) in lost where node == state.source {
+            let rest = CardState(name: card.name, apps: Set(card.apps).subtracting(state.apps))
+            context.mailbox.post(.updateRecords { $0.write(rest, to: CardState.key(node)) })
+        }
+        return nil
+    }
+
+    /// Unpacks the folders next to those in use. Returns why it failed.
+    private func stage(_ state: RestoredState, from release: ReleaseID) async -> String? {
         let (store, isCancelled) = (context.releaseManager.store, LockedOptional<Bool>())
         let thread = try? NamedThread(name: "bramble-restore") { () -> String? in
             let helper = StorageHelper()
@@ -108,7 +133,6 @@ struct AppStateInstaller: Sendable {
                         isCancelled.value == nil
                     }
                 }
-                for app in state.apps { try helper.commitState(of: app) }
                 return nil
             } catch {
                 for app in state.apps { try? helper.discardState(of: app) }

@@ -44,6 +44,7 @@ export const rules = [
   ["drain", "nodes", "Drain"],
   ["resume", "nodes", "Resume"],
   ["forget", "nodes", "Forget"],
+  ["dismiss app_state_lost", "overview", "Give it up"],
   ["publish", "sites"],
   ["releases", "sites"],
   ["sites", "sites"],

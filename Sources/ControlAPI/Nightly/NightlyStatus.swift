@@ -32,6 +32,8 @@ public struct NightlyStatus: Codable, Hashable, Sendable {
         public var warning: String?
         /// That it lacks earlier releases or drafts, in full sentences; nil if it has all. This raises no alert.
         public var note: String?
+        /// Which state folders changed while they were copied, in full sentences; nil if none did.
+        public var inconsistency: String?
 
         /// Creates the description of a backup.
         public init(name: String, destination: String, node: String, bytes: UInt64, time: UInt64?) {

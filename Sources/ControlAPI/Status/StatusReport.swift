@@ -52,6 +52,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     @Boxed public var restore: RestoreStatus?
     /// The nightly backup; nil if there is none.
     @Boxed public var backup: NightlyStatus?
+    /// What a new card would erase, in full sentences, by node ID; nil if no app has state.
+    public var cardWarnings: [String: String]?
     /// The cards' systems and their update; nil if no member has slots.
     @Boxed public var update: UpdateStatus?
     /// Whether the node is able to serve.
@@ -104,6 +106,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case tunnels, sources, addresses
         case problems = "troubles"
         case dns, dashboard, alerts, restore, conditions
+        case cardWarnings = "card_warnings"
         case realTime = "real_time"
     }
 

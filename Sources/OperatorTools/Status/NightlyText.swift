@@ -23,7 +23,9 @@ public enum NightlyText {
     /// What `bramble backup now` prints.
     public static func result(_ backup: NightlyStatus.Backup) -> String {
         let text = "Made and verified \(backup.name) (\(HumanFormat.size(backup.bytes)), \(place(of: backup)))."
-        return [text, backup.warning, backup.note].compactMap { $0 }.map { TerminalText.escape($0) + "\n" }.joined()
+        return [text, backup.warning, backup.inconsistency, backup.note].compactMap { $0 }.map {
+            TerminalText.escape($0) + "\n"
+        }.joined()
     }
 
     /// What `bramble backup list` prints.

@@ -19,7 +19,10 @@ extension FuzzTarget {
             try require(HeldSettings(value: value) == held, "what waits changes when it is written again")
         }
         var reader = ByteReader(bytes)
-        for app in (try? RestoredState(from: &reader))?.apps ?? [] {
+        var (cardReader, backupsReader) = (reader, reader)
+        _ = try? StateBackups(from: &backupsReader)
+        let cardApps = (try? CardState(from: &cardReader))?.apps ?? []
+        for app in cardApps + ((try? RestoredState(from: &reader))?.apps ?? []) {
             try require(!app.isEmpty && !app.contains("/") && !app.contains("."), "an app's name is a path")
         }
         let path = text.split(separator: "/").map(String.init)

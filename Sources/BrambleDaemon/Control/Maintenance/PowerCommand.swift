@@ -49,7 +49,9 @@ final class PowerCommand: Sendable {
     private func messages(_ action: PowerRequest.Action, _ member: Member) -> PowerMessages {
         let step = daemonState.updates?.summary(daemonState.snapshot)?.nodes.first { $0.id == member.id }?.step
         let isUpdating = [.draining, .installing, .restarting, .checking, .soaking, .reverting].contains(step)
-        return PowerMessages(isReboot: action == .reboot, member: member, isUpdating: isUpdating)
+        return PowerMessages(
+            isReboot: action == .reboot, member: member, isUpdating: isUpdating,
+            cards: daemonState.snapshot.node.map(CardStateReport.init))
     }
 
     private func forward(_ action: PowerRequest.Action, to member: Member) async -> ControlReply {
@@ -93,6 +95,7 @@ private struct PowerMessages {
     let member: Member
     /// An update drains the member too, but that drain isn't stored.
     let isUpdating: Bool
+    let cards: CardStateReport?
 
     private var name: String { TerminalText.escape(member.info.name) }
 
@@ -103,10 +106,11 @@ private struct PowerMessages {
             isUpdating
             ? "This interrupts its update. `bramble update status` says what becomes of that"
             : member.info.isDraining ? "It stays out of service afterwards" : "It comes back by itself"
+        let off = "\(name) finishes its requests and switches off. To start it again, pull its plug and put it back"
         var reply = ControlReply.success(
             isReboot
                 ? "\(name) finishes its requests and restarts. \(afterwards)"
-                : "\(name) finishes its requests and switches off. To start it again, pull its plug and put it back")
+                : cards?.addingWarning(for: member.id, to: off) ?? off)
         reply.node = "\(member.id)"
         return reply
     }

@@ -3,7 +3,7 @@ import { advice } from "../advice.js";
 import { api } from "../api.js";
 import { session } from "../session.js";
 import { subscribe } from "../stream.js";
-import { button, format, h, icon, row, toast, toneIcons, update } from "../ui/index.js";
+import { button, confirmDialog, format, h, icon, row, toast, toneIcons, update } from "../ui/index.js";
 import { fixButton } from "./fix.js";
 import { activeConditions, belongsTo, toneOf } from "./state.js";
 
@@ -23,6 +23,13 @@ function dismissButton({ code, title, dismissed }) {
   return button(text, { small: true, kind: "quiet", label: `${text}: ${title}`, onclick });
 }
 
+function giveUpButton() {
+  const text = "Your apps go on without what they stored on all cards that have left. The backups that have it then expire like any other.";
+  const action = async () => toast((await api.put("/api/dismissed/app_state_lost")).message);
+  const onclick = () => confirmDialog({ title: "Give up the missing state?", text, confirm: "Give it up", danger: true, action });
+  return button("Give it up", { small: true, kind: "quiet", onclick });
+}
+
 /** @param {Condition[]} conditions @param {Status} status @param {string} [current] the fragment that is shown */
 export function conditionList(conditions, status, current) {
   /** @param {Condition} condition */
@@ -32,7 +39,7 @@ export function conditionList(conditions, status, current) {
       { class: toneOf(condition), key: `${condition.code} ${condition.subject}`, "data-code": condition.code },
       icon(toneIcons[toneOf(condition)]),
       h("div", { class: "grow" }, h("strong", null, `${condition.title}. `), h("p", null, explanation(condition))),
-      session.isAdmin && row(fixButton(condition, status, { small: true }, current), condition.severity === "advice" && dismissButton(condition)),
+      session.isAdmin && row(fixButton(condition, status, { small: true }, current), condition.code === "app_state_lost" ? giveUpButton() : condition.severity === "advice" && dismissButton(condition)),
     );
   return conditions.length > 0 && h("ul", { class: "plain-list problems" }, conditions.map(item));
 }

@@ -23,6 +23,15 @@ function isLastServing(member) {
  */
 const servesThisPage = (member) => [hostOf(member), member.name, `${member.name}.local`].includes(location.hostname);
 
+/**
+ * What a new card would erase on this node, if anything.
+ * @param {KnownNode} member
+ */
+function cardWarning(member) {
+  const text = latest("status").card_warnings?.[member.id];
+  return text && notice("warn", text);
+}
+
 /** @param {KnownNode} member */
 export async function identify(member) {
   const { message } = await api.post(path(member, "identify"), undefined, { retry: true });
@@ -65,6 +74,7 @@ export async function power(member, kind) {
     ),
     isLast && notice("bad", `${name} is the last node that serves your site. The site is down until it's back.`),
     !isRestart && notice("warn", "You can't switch it on from here. To start it again, pull its plug and put it back."),
+    !isRestart && cardWarning(member),
     (isLast || servesThisPage(member)) && h("p", null, "This page won't answer while it's away."),
   );
   const confirm = isRestart ? "Restart" : "Switch off";
@@ -79,6 +89,7 @@ export async function forget(member) {
   const text = stack(
     h("p", null, "The other nodes stop warning you that it's missing. If it ever comes back, it's a member again."),
     h("p", null, "Its card still has the cluster's key. If it was stolen, replace the key."),
+    cardWarning(member),
   );
   const action = () => api.delete(path(member));
   if (await confirmDialog({ title: `Forget ${member.name}?`, text, confirm: "Forget", danger: true, action })) {

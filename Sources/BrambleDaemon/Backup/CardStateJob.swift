@@ -1,0 +1,88 @@
+internal import Alerting
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Keeps this node's `CardState` current, reports those of all cards, and handles `bramble dismiss app_state_lost`.
+final class CardStateJob: Job {
+    /// A change of this makes the node look at its state folders at once.
+    private struct Trigger: Equatable {
+        let apps: Set<String>
+        let recorded: CardState?
+        let isDraining: Bool
+    }
+
+    private let context: JobContext
+
+    private static let pollInterval = Duration.seconds(2)
+    /// The longest time between two calls of the root helper: while an app has no state yet, and once all have.
+    private static let maxBackoff = (empty: Duration.seconds(60), used: Duration.seconds(3600))
+
+    init(_ context: JobContext) { self.context = context }
+
+    func run() async {
+        let helper = StorageHelper()
+        guard helper.path != nil else { return }
+        var last: Trigger?
+        var (changedAt, dueAt) = (ContinuousClock.now, ContinuousClock.now)
+        while await sleepUnlessCancelled(Self.pollInterval) {
+            let snapshot = context.daemonState.snapshot
+            guard let node = snapshot.node, node.hasCurrentSettings else { continue }
+            let (key, apps) = (
+                CardState.key(node.session.node), Set(snapshot.configuration.apps.filter(\.savesState).map(\.name))
+            )
+            let trigger = Trigger(apps: apps, recorded: node.records[key], isDraining: node.isDraining)
+            if trigger != last { (last, changedAt, dueAt) = (trigger, .now, .now) }
+            guard dueAt <= .now, !apps.isEmpty || trigger.recorded != nil else { continue }
+            let used = try? await helper.usedStates()
+            let isComplete = apps.isSubset(of: used ?? [])
+            dueAt = .now + (isComplete ? Self.maxBackoff.used : min((.now - changedAt) / 20, Self.maxBackoff.empty))
+            guard let used else { continue }
+            let state = CardState(name: snapshot.configuration.node.name, apps: apps.intersection(used))
+            if state != trigger.recorded { context.mailbox.post(.updateRecords { $0.write(state, to: key) }) }
+        }
+    }
+
+    func handles(_ request: ControlRequest) -> Bool {
+        if case .dismiss(Condition.Code.appStateLost.rawValue, isUndo: false) = request { true } else { false }
+    }
+
+    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
+        let lost = context.daemonState.snapshot.node.map { CardStateReport(node: $0).lost } ?? []
+        guard !lost.isEmpty else { return .failure("Nothing was changed, because no app's state is missing.") }
+        let isStored = await context.records.update { replica in
+            for card in lost { replica.write(nil, to: CardState.key(card.node)) }
+        } until: { records in
+            lost.allSatisfy { records[CardState.key($0.node)] == nil }
+        }
+        guard isStored else { return .failure("Nothing was changed, because this node is busy. Try again.") }
+        let names = HumanFormat.list(lost.map { TerminalText.escape($0.state.name) })
+        return .success("The apps go on without the old state of \(names). Its backups now expire like any other.")
+    }
+
+    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+        guard let node = snapshot.node else { return }
+        var warnings: [String: String] = [:]
+        for member in node.knownMembers {
+            warnings["\(member.id)"] = CardStateReport(node: node).warning(for: member.id)
+        }
+        report.cardWarnings = warnings.isEmpty ? nil : warnings
+    }
+
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        let hasNightlyBackup = snapshot.configuration.backup.place != nil
+        return snapshot.node.map { CardStateReport(node: $0).conditions(hasNightlyBackup: hasNightlyBackup) } ?? []
+    }
+}
+
+extension StorageHelper {
+    /// Calls `appsWithState` on a thread of its own.
+    func usedStates() async throws -> Set<String> {
+        try await BlockingThread.run(name: "bramble-state") { try appsWithState() }
+    }
+}
