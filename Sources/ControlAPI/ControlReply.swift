@@ -19,7 +19,7 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var key: String?
     /// The number of the release that will go live.
     public var release: UInt64?
-    /// The known nodes that are off, and get the change when they are back; nil if there are none.
+    /// The known nodes that haven't stored the change, and get it later; nil if there are none.
     public var missing: [String]?
     /// The tokens, if requested.
     public var tokens: [TokenStatus]?

@@ -3,31 +3,27 @@ internal import Membership
 internal import Publishing
 public import Wire
 
-/// The members that have not yet confirmed that they have this node's shared records.
-public struct ReplicationProgress: Hashable, Sendable {
-    /// The names of the members that have not confirmed, including those that are off.
-    public let unconfirmed: [String]
-    /// Whether a live member has yet to confirm, so that waiting can help.
-    public let isPending: Bool
-
-    /// Creates a value.
-    public init(unconfirmed: [String], isPending: Bool) {
-        (self.unconfirmed, self.isPending) = (unconfirmed, isPending)
-    }
-}
-
 /// The shared records: tokens, drains, certificates and whatever else every node must have.
 extension Node {
     /// This node's copy of the records.
     public var records: SharedRecords { site.records }
 
-    /// Which members have the current records.
+    /// Which records each known node has, in force and on its disk.
     public var replicationProgress: ReplicationProgress {
-        let confirmed = site.replica.confirmedPeers
-        let others = membership.members.filter { $0.id != session.node && !confirmed.contains($0.id) }
+        let members = membership.members.map { member in
+            var summary = member.id == session.node ? site.recordSummary : site.replica.summary(of: member.id)
+            if let digest = summary?.digest, summary?.storage == nil {
+                // An older version writes at once, but doesn't report the result.
+                let isSound = Set(records.hardwareProblems(of: member.id)).isDisjoint(with: [.cardFull, .cardFailing])
+                summary?.storage = RecordStorage(digest: isSound ? digest : 0)
+            }
+            return ReplicationProgress.Replica(
+                name: member.info.name, isRunning: member.state == .alive && member.info.replicatesSite,
+                summary: summary)
+        }
         return ReplicationProgress(
-            unconfirmed: (others.map(\.info.name) + unseenPeers.map(\.name)).sorted(by: NameOrder.isBefore),
-            isPending: others.contains { $0.state == .alive && $0.info.replicatesSite })
+            digest: records.digest, isActivating: site.isActivatingOwnRelease,
+            replicas: members + unseenPeers.map { .init(name: $0.name, isRunning: false, summary: nil) })
     }
 
     /// Changes shared records on every node.

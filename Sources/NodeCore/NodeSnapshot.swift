@@ -125,6 +125,8 @@ public struct NodeSnapshot: Sendable {
     public internal(set) var records: SharedRecords
     /// Whether a live peer's records differ or are not known yet. A token may have been revoked there.
     public let hasUnsyncedPeers: Bool
+    /// Whether the latest write of the records has failed.
+    public let hasFailedWrite: Bool
     /// How many datagrams were dropped, by reason.
     public let drops: DropCounts
     /// How many messages were ignored, by reason.
@@ -177,7 +179,7 @@ extension Node {
             addressProblems: addressProblems,
             sharing: shareStatus, lease: leaseStatus, problems: problemReports, pairing: pairingStatus,
             site: site.report, settings: settings.store, settingsLaggingPeers: settings.laggingPeers,
-            records: site.records, hasUnsyncedPeers: site.replica.hasUnsyncedPeers,
+            records: site.records, hasUnsyncedPeers: site.replica.hasUnsyncedPeers, hasFailedWrite: site.hasFailedWrite,
             drops: link.drops,
             ignored: ignored,
             localHealth: membership.localHealthScore)

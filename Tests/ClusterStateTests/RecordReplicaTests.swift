@@ -41,14 +41,14 @@ struct RecordReplicaTests {
     @Test("a peer confirms a write only when it has it, and anti-entropy repairs a lost broadcast")
     func confirmations() {
         var network = ReplicaNetwork(3)
-        #expect(network[1].confirmedPeers == [node(2), node(3)])
+        #expect(!network[1].hasUnsyncedPeers)
         network.dropsBatches = true
         network.change(1) { $0.write(Note(5), to: Self.key) }
         network.run(for: .seconds(1))
-        #expect(network[1].confirmedPeers.isEmpty && network[1].hasUnsyncedPeers)
+        #expect(network[1].summary(of: node(2))?.digest != network[1].records.digest && network[1].hasUnsyncedPeers)
         network.dropsBatches = false
         network.run(for: .seconds(5))
-        #expect(network[1].confirmedPeers == [node(2), node(3)] && network[3].records[Self.key] == Note(5))
+        #expect(!network[1].hasUnsyncedPeers && network[3].records[Self.key] == Note(5))
         #expect(network.replicas.allSatisfy { $0.nextDeadline == nil })
     }
 

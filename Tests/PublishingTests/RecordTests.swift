@@ -70,6 +70,14 @@ struct SiteCodingTests {
         #expect(try SiteMessage(decoding: [99]) == nil)
     }
 
+    @Test("a status says which records are on the disk", arguments: [nil, SiteProblem.noSpace])
+    func storage(problem: SiteProblem?) throws {
+        var status = status
+        (status.hostedProblem, status.records.storage) = (problem, RecordStorage(digest: 8, isFailing: true))
+        let message = SiteMessage.status(status, sequence: 4, ack: 3, wantsAck: true)
+        #expect(try SiteMessage(decoding: message.encoded[...]) == message)
+    }
+
     @Test("records travel in as many messages as they need, each small enough for a datagram")
     func messages() throws {
         var records = SharedRecords()

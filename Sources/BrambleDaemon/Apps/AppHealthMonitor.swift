@@ -24,7 +24,6 @@ final class AppHealthMonitor: Service {
     let registry: AppRegistry
     let node: NodeID
     let daemonState: DaemonState
-    private let fileWriter: NodeFileWriter
     let mailbox: Mailbox
     private let logger: Logger
     let state = Mutex(AppHealthState())
@@ -41,8 +40,7 @@ final class AppHealthMonitor: Service {
 
     /// - Parameter drained: The apps that were drained on this node when the daemon last ran.
     init(
-        _ configuration: Configuration, node: NodeID, drained: Set<String>, fileWriter: NodeFileWriter,
-        daemonState: DaemonState,
+        _ configuration: Configuration, node: NodeID, drained: Set<String>, daemonState: DaemonState,
         mailbox: Mailbox, logger: Logger
     ) {
         let (recheckRequests, recheckContinuation) = AsyncStream.makeStream(
@@ -59,7 +57,7 @@ final class AppHealthMonitor: Service {
         (self.recheckRequests, self.daemonState, self.mailbox, self.logger) = (
             recheckRequests, daemonState, mailbox, logger
         )
-        (self.fileWriter, self.recheckContinuation, self.node) = (fileWriter, recheckContinuation, node)
+        (self.recheckContinuation, self.node) = (recheckContinuation, node)
         state.withLock { $0.drainedApps = drained }
         apply(configuration)
     }
@@ -118,11 +116,9 @@ final class AppHealthMonitor: Service {
         if state.withLock({ $0.drainedApps.contains(app) }) != drain.isDrained {
             (drain.isDrained ? AppEvent.drained : .resumed).record(app: app, in: daemonState)
         }
-        let drained = state.withLock { state in
+        state.withLock { state in
             if drain.isDrained { state.drainedApps.insert(app) } else { state.drainedApps.remove(app) }
-            return state.drainedApps
         }
-        fileWriter.save(drainedApps: drained)
         recheckContinuation.yield(app)
     }
 

@@ -58,9 +58,14 @@ struct LocalConditions {
     }
 
     private var storage: [Condition] {
-        guard node.health.cannotWrite else { return [] }
+        guard node.health.cannotWrite || node.hasFailedWrite else { return [] }
         let isFull = snapshot.hardware.card?.freeBytes ?? .max < StoreProbe.minFreeBytes
-        let message = "Its data folder is \(isFull ? "full" : "read-only"), so it gets no new releases or settings."
+        let state = isFull ? "is full" : node.health.cannotWrite ? "is read-only" : "can't be written"
+        let message =
+            "Its data folder \(state), so it gets no new releases"
+            + (isFull && !node.hasFailedWrite
+                ? ". You can still remove releases and change settings." : " or settings.")
+            + (node.hasFailedWrite ? " It forgets changes to tokens and passwords when it restarts." : "")
         return own(isFull ? .cardFull : .cardReadOnly, [message])
     }
 

@@ -33,18 +33,14 @@ enum AccessCommands {
         return .success()
     }
 
-    /// Returns the function that builds a request's success message from the nodes that have not confirmed the change;
-    /// nil if the request is of another kind.
-    static func confirmationMessage(for request: ControlRequest) -> (([String]) -> String)? {
-        guard case .access(let access) = request else { return nil }
-        let change: String
-        switch access {
-        case .setPassword(let role, let hash): change = "the \(name(of: role)) is \(hash == nil ? "removed" : "set")"
-        case .setFirstPassword: change = "the admin password is set"
-        case .signOut: change = "you are signed out"
-        case .setupReport: return nil
+    /// Returns the clause that `Acknowledgement` completes; nil if the request is of another kind.
+    static func change(by request: ControlRequest) -> String? {
+        switch request {
+        case .access(.setPassword(let role, let hash)): "the \(name(of: role)) is \(hash == nil ? "removed" : "set")"
+        case .access(.setFirstPassword): "the admin password is set"
+        case .access(.signOut): "you are signed out"
+        default: nil
         }
-        return { ChangeReach(unconfirmed: $0).confirmed(change) }
     }
 
     private static func name(of role: DashboardRole) -> String {

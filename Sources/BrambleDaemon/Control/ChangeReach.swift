@@ -9,20 +9,10 @@ struct ChangeReach {
     /// The names of the known nodes that lack the change, escaped for a terminal.
     private let missing: [String]
 
-    /// For a change whose reply has waited in `ConfirmationQueue`.
-    init(unconfirmed names: [String]) { missing = names.map { TerminalText.escape($0) } }
-
     /// For a change that has just started, and will reach the nodes that are present.
     init(_ node: NodeSnapshot) {
         let absent = node.knownMembers.filter { !$0.state.isPresent }
-        self.init(unconfirmed: absent.map(\.info.name).sorted(by: NameOrder.isBefore))
-    }
-
-    /// Completes a clause such as "the password is set".
-    func confirmed(_ change: String) -> String {
-        guard !missing.isEmpty else { return change + " on every node" }
-        let verb = missing.count == 1 ? "hasn't" : "haven't"
-        return "\(change), but \(HumanFormat.list(missing)) \(verb) confirmed that yet"
+        missing = absent.map(\.info.name).sorted(by: NameOrder.isBefore).map(TerminalText.escape)
     }
 
     /// The nodes that get the change now, as a noun phrase.

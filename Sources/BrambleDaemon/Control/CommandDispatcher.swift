@@ -29,14 +29,14 @@ final class CommandDispatcher {
     private var pairing: PairingCommands { .init(driver: driver) }
     private var releases: ReleaseCommands { .init(driver: driver) }
 
-    /// Executes a request from the control socket, and responds now or when the other nodes have confirmed the change.
-    func handle(_ request: ControlRequest, hasLights: () -> Bool, respond: @escaping (ControlReply) -> Void) {
-        let reply: ControlReply
-        do { reply = try execute(request, hasLights: hasLights) } catch { reply = .failure("\(error)") }
-        let message =
-            TokenCommands.confirmationMessage(for: request) ?? AccessCommands.confirmationMessage(for: request)
-        guard reply.ok, let message else { return respond(reply) }
-        confirmations.add(at: MonotonicClock.now()) { respond(.success(message($0))) }
+    /// Executes a request from the control socket.
+    func handle(_ request: ControlRequest, hasLights: () -> Bool, respond: (ControlReply) -> Void) {
+        do { respond(try execute(request, hasLights: hasLights)) } catch { respond(.failure("\(error)")) }
+    }
+
+    /// Calls `completion` once it is known which nodes have stored the current records.
+    func confirmStorage(awaitsActivation: Bool, at now: Instant, _ completion: @escaping ConfirmationQueue.Completion) {
+        confirmations.add(at: now, awaitsActivation: awaitsActivation, completion)
     }
 
     /// Responds to the commands whose change is confirmed or whose timeout has expired.

@@ -142,7 +142,7 @@ private final class ControlSocketWorker {
     private func dispatch(_ request: ControlRequest, from userID: UInt32?, on connection: UInt64)
         -> ControlServer.RequestLine?
     {
-        let respond: @Sendable (ControlReply) -> Void = { [inbox] reply in
+        let respond = whenStored(request) { [inbox] reply in
             inbox.post { $0.responses.append(.init(connection: connection, request: request, reply: reply)) }
         }
         if let refusal = RootOnlyRule.refusal(
@@ -166,6 +166,25 @@ private final class ControlSocketWorker {
         default: setup.mailbox.post(.controlRequest(request, respond: respond))
         }
         return nil
+    }
+
+    /// Wraps `respond`, so that it gets the reply to a change only when the disks have answered.
+    private func whenStored(_ request: ControlRequest, _ respond: @escaping @Sendable (ControlReply) -> Void)
+        -> @Sendable (ControlReply) -> Void
+    {
+        { [mailbox = setup.mailbox, fileWriter = setup.fileWriter] reply in
+            if reply.ok, request.changesRecords {
+                let awaitsActivation = if case .rollBack = request { true } else { false }
+                mailbox.post(
+                    .confirmStorage(awaitsActivation: awaitsActivation) {
+                        respond(Acknowledgement($0).reply(reply, to: request))
+                    })
+            } else if reply.ok, request.changesNodeFiles {
+                fileWriter.confirmMembership { respond($0 ? reply : .failure(Acknowledgement.localFailure)) }
+            } else {
+                respond(reply)
+            }
+        }
     }
 
     /// Completes and sends the node thread's reply, and returns the connection's next request. For a status request,

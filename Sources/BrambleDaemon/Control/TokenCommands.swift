@@ -41,17 +41,11 @@ enum TokenCommands {
         return .success()
     }
 
-    /// Returns the function that builds a request's success message from the nodes that have not confirmed the change;
-    /// nil if the request changes no token.
-    static func confirmationMessage(for request: ControlRequest) -> (([String]) -> String)? {
+    /// Returns the clause that `Acknowledgement` completes; nil if the request changes no token.
+    static func change(by request: ControlRequest) -> String? {
         switch request {
-        case .newToken(let name, _, _):
-            { ChangeReach(unconfirmed: $0).confirmed("the token \(name) works") }
-        case .revokeToken(let name):
-            {
-                ChangeReach(unconfirmed: $0).confirmed("the token \(name) is revoked")
-                    + ". Nodes that are off hear of it before they take anything again"
-            }
+        case .newToken(let name, _, _): "the token \(name) works"
+        case .revokeToken(let name): "the token \(name) is revoked"
         default: nil
         }
     }

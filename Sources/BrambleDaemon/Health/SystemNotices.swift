@@ -12,7 +12,12 @@ struct SystemNotices: Sendable {
     static let maxLength = 400
 
     /// Whether a notice says that the node's data was unreadable, or that the node started without it.
-    var reportsDataLoss: Bool { Directory.names(in: directory).contains("data") }
+    var reportsDataLoss: Bool { Directory.names(in: directory).contains(where: ["data", "data-missing"].contains) }
+
+    /// Whether the card has failed, so that writes to the data folder succeed but only go to memory.
+    var isDataInMemory: Bool {
+        Directory.names(in: directory).contains(where: ["data-unwritten", "data-missing"].contains)
+    }
 
     /// Whether a notice is about a lasting fault. The others stay until the next boot, although everything works.
     var isSerious: Bool { !Set(Directory.names(in: directory)).isSubset(of: ["data-size", "data-mended", "password"]) }

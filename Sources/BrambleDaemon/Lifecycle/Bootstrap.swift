@@ -77,7 +77,7 @@ struct Bootstrap {
                 releaseManager: releaseManager,
                 clusterPublisher: clusterPublisher, daemonState: daemonState, logger: logger)
             apps = AppHealthMonitor(
-                configuration, node: session.node, drained: files.drainedApps, fileWriter: fileWriter,
+                configuration, node: session.node, drained: files.drainedApps,
                 daemonState: daemonState,
                 mailbox: mailbox, logger: logger)
             backups = BackupCreator(store: store, apps: apps, daemonState: daemonState) { [scrubber] in

@@ -17,6 +17,7 @@ final class NodeFileWriter: ThreadService {
     private let wakeUp: EventFD
     /// A failed write of the settings is retried every few seconds, but logged once.
     private let hasLoggedSettingsFailure = Atomic(false)
+    private let isPairingSaved = Atomic(true)
 
     /// The writes that are queued. A newer value replaces an older one.
     private struct PendingWrites: Sendable {
@@ -30,6 +31,7 @@ final class NodeFileWriter: ThreadService {
         var settings: SharedStateWrite?
         var events: EventsWrite?
         var identityCompletion: (@Sendable (RenewedIdentity) -> Void)?
+        var confirmations: [@Sendable (Bool) -> Void] = []
         var isStopping = false
     }
 
@@ -115,6 +117,11 @@ final class NodeFileWriter: ThreadService {
         enqueue { $0.identityCompletion = completion }
     }
 
+    /// Reports, after the queued writes, whether the latest peers and pairing file are on the disk.
+    func confirmMembership(_ completion: @escaping @Sendable (Bool) -> Void) {
+        enqueue { $0.confirmations.append(completion) }
+    }
+
     private func enqueue(_ change: (inout PendingWrites) -> Void) {
         pending.withLock { change(&$0) }
         wakeUp.signal()
@@ -141,17 +148,22 @@ final class NodeFileWriter: ThreadService {
             return queued
         }
         if let settings = batch.settings { write(settings: settings) }
-        if let peers = batch.peers { write(peers) }
+        let arePeersSaved = batch.peers.map(write) ?? true
         let isDrainStateSaved = batch.isDraining.map(write(isDraining:)) ?? true
-        if let apps = batch.drainedApps { write(drainedApps: apps) }
+        let areAppsSaved = batch.drainedApps.map(write(drainedApps:)) ?? true
         if let lease = batch.lease { write(lease) }
         // The shared records also contain the drain state and must never be written first; see `Node.restoreDraining`.
         if let sharedState = batch.sharedState {
-            isDrainStateSaved ? write(sharedState) : sharedState.completion(false)
+            isDrainStateSaved && areAppsSaved ? write(sharedState) : sharedState.completion(false)
         }
         // Without its keys, the pairing record would name a different cluster than the stored keys do.
         let areKeysSaved = batch.keys.map(write) ?? true
-        if let pairing = batch.pairing { areKeysSaved ? write(pairing) : pairing.completion(false) }
+        if let pairing = batch.pairing {
+            let isSaved = areKeysSaved && write(pairing.file)
+            isPairingSaved.store(isSaved, ordering: .relaxed)
+            pairing.completion(isSaved)
+        }
+        for confirm in batch.confirmations { confirm(arePeersSaved && isPairingSaved.load(ordering: .relaxed)) }
         // After the state, so that writes queued for the old identity can't undo the new one.
         if let completion = batch.identityCompletion { completion(renewIdentity()) }
         if let events = batch.events { write(events) }
@@ -171,17 +183,23 @@ final class NodeFileWriter: ThreadService {
         }
     }
 
-    private func write(drainedApps: Set<String>) {
+    private func write(drainedApps: Set<String>) -> Bool {
         do { try files.save(drainedApps: drainedApps) } catch {
             logger.warning("\(error) After a restart, the apps on this node will be in service as they were before.")
+            pending.withLock { $0.drainedApps = $0.drainedApps ?? drainedApps }
+            return false
         }
+        return true
     }
 
-    private func write(_ peers: [KnownPeer]) {
+    private func write(_ peers: [KnownPeer]) -> Bool {
         do {
             try files.save(peers)
+            return true
         } catch {
             logger.warning("\(error) After a restart, this node has to look for the other nodes again.")
+            pending.withLock { $0.peers = $0.peers ?? peers }
+            return false
         }
     }
 
@@ -200,14 +218,14 @@ final class NodeFileWriter: ThreadService {
         }
     }
 
-    private func write(_ pairing: PairingWrite) {
+    private func write(_ pairing: PairingFile) -> Bool {
         do {
-            try files.save(pairing.file)
-            pairing.completion(true)
+            try files.save(pairing)
+            return true
         } catch {
             logger.error(
                 "\(error) This node keeps trying; until then, a restart would undo the pairing.")
-            pairing.completion(false)
+            return false
         }
     }
 

@@ -53,9 +53,25 @@ struct ClusterPublisher: Sendable {
         mailbox.post(.updateSite { $0.publish(release, at: $1).actions })
     }
 
-    /// Publishes an imported site and waits until it is live. `reportProgress` returns whether the client is still
-    /// connected.
+    /// Publishes an imported site and waits until it is live and stored. `reportProgress` returns whether the client
+    /// is still connected.
     func publish(
+        _ site: ImportedSite, _ options: PublishOptions, isSiteFolder: Bool,
+        reportProgress: @Sendable (PublishProgress) -> Bool
+    ) -> PublishOutcome {
+        let outcome = makeLive(site, options, isSiteFolder: isSiteFolder, reportProgress: reportProgress)
+        guard outcome.rejectionReason == nil else { return outcome }
+        let receipt = LockedOptional<StorageReceipt>()
+        mailbox.post(.confirmStorage(awaitsActivation: false) { receipt.value = $0 })
+        // The node thread may stop before it gets the message.
+        let deadline = MonotonicClock.now().advanced(by: ControlRequest.storageTimeout + Self.gracePeriod)
+        return waitForOutcome(reportProgress: reportProgress) {
+            guard receipt.value != nil || deadline <= MonotonicClock.now() else { return .waiting(nil) }
+            return .finished(nil, Acknowledgement(receipt.value ?? StorageReceipt()).outcome(outcome))
+        }
+    }
+
+    private func makeLive(
         _ site: ImportedSite, _ options: PublishOptions, isSiteFolder: Bool,
         reportProgress: @Sendable (PublishProgress) -> Bool
     ) -> PublishOutcome {

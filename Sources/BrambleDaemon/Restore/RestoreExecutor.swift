@@ -50,6 +50,9 @@ struct RestoreExecutor {
             throw journal.explain(error)
         }
         await waitForOtherNodes()
+        if let failure = Acknowledgement(await context.mailbox.confirmStorage()).failure {
+            throw journal.explain(RestoreFailure(message: failure))
+        }
         var result = journal.result
         result.notes = RestorePreviewBuilder(plan: plan).notes + result.notes
         result.waiting = SettingsRestore.topics(of: plan.held)

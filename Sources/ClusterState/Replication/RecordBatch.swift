@@ -9,6 +9,22 @@ public struct RecordBatch: Hashable, Sendable {
     /// The bytes available for records in one sealed datagram.
     private static let maxBytes = 950
 
+    /// The kinds that a node must obey even while it lacks the sender's settings. None of them reveals a release.
+    private static let urgentKinds = [
+        UploadToken.kind, DashboardPassword.kind, SessionCounter.kind, SignOut.kind, NodeDrain.kind, AppDrain.kind,
+    ]
+
+    /// Purgeable tombstones are excluded: they would advance the clock by which a stale node knows that it is stale.
+    static func isUrgent(_ record: SharedRecord) -> Bool {
+        urgentKinds.contains { record.name.hasPrefix($0 + " ") } && !Tombstones.isTombstone(record.name, record.value)
+    }
+
+    /// The batch's credentials and drains; nil if it has none.
+    public var urgentPart: RecordBatch? {
+        let urgent = records.filter(Self.isUrgent)
+        return urgent.isEmpty ? nil : RecordBatch(lineage: lineage, records: urgent)
+    }
+
     /// Splits records into batches that each fit into a datagram.
     static func split(_ records: [SharedRecord], lineage: Lineage) -> [RecordBatch] {
         var batches: [RecordBatch] = []

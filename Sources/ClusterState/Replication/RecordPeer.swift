@@ -1,6 +1,17 @@
 internal import Wire
 
-/// What a node tells its peers about its records. A peer that reports this node's digest has acknowledged every write.
+/// Which records a node has on its disk.
+public struct RecordStorage: Hashable, Sendable {
+    /// The digest of the records that would survive a power cut.
+    public var digest: UInt64
+    /// Whether the attempt to store the node's current records has failed.
+    public var isFailing: Bool
+
+    /// Creates a value.
+    public init(digest: UInt64 = 0, isFailing: Bool = false) { (self.digest, self.isFailing) = (digest, isFailing) }
+}
+
+/// What a node tells its peers about its records.
 public struct RecordSummary: Hashable, Sendable {
     /// The cluster in which the records originated.
     public var lineage = Lineage.none
@@ -8,6 +19,8 @@ public struct RecordSummary: Hashable, Sendable {
     public var digest: UInt64 = 0
     /// The version count below which tombstones may have been purged; nil for an older version, which never purges.
     public var tombstoneHorizon: UInt64? = 0
+    /// What is on the node's disk; nil for an older version, which doesn't say.
+    public var storage: RecordStorage?
 
     /// Creates the summary of a node without records.
     public init() {}

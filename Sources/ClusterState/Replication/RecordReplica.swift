@@ -85,6 +85,9 @@ public struct RecordReplica: Sendable {
     private mutating func broadcast(_ changed: [SharedRecord]) {
         let batches = RecordBatch.split(changed, lineage: lineage)
         outbox += peerIDs.flatMap { peer in batches.map { ($0, peer) } }
+        // A peer that is behind never reaches the same digest, so its backoff has grown to the maximum.
+        guard changed.contains(where: RecordBatch.isUrgent) else { return }
+        for (id, peer) in peers where peer.syncBackoff > RecordPeer.minBackoff { peers[id]?.cancelSync() }
     }
 
     // MARK: - Exchanging with peers
@@ -111,7 +114,10 @@ public struct RecordReplica: Sendable {
     }
 
     /// Stores a peer's latest summary.
-    public mutating func receive(_ summary: RecordSummary, from peer: NodeID) { peers[peer]?.summary = summary }
+    public mutating func receive(_ summary: RecordSummary, from peer: NodeID) {
+        if peers[peer]?.summary == nil { peers[peer]?.cancelSync() }
+        peers[peer]?.summary = summary
+    }
 
     /// Merges a peer's records. Returns whether any of them was new.
     public mutating func receive(_ batch: RecordBatch) -> Bool {
@@ -131,12 +137,9 @@ public struct RecordReplica: Sendable {
 
     // MARK: - Acknowledgements
 
-    /// The peers that have confirmed that they have all of this node's records.
-    public var confirmedPeers: Set<NodeID> {
-        Set(
-            peers.filter {
-                $0.value.summary.map { isCompatible(with: $0.lineage) && $0.digest == records.digest } == true
-            }.keys)
+    /// Returns a present peer's latest summary; nil if there is none, or its records belong to another cluster.
+    public func summary(of peer: NodeID) -> RecordSummary? {
+        peers[peer]?.summary.flatMap { isCompatible(with: $0.lineage) ? $0 : nil }
     }
 
     /// Whether a live peer's records differ from this node's, or are not known yet.
@@ -156,8 +159,12 @@ public struct RecordReplica: Sendable {
     /// - Returns: The peer's origin if its cluster has absorbed this one. The caller must then call
     ///   ``reset(joining:keeping:)``.
     public mutating func synchronize(with id: NodeID, at now: Instant) -> UInt64? {
-        guard var peer = peers[id], let summary = peer.summary else { return nil }
+        guard var peer = peers[id] else { return nil }
         defer { peers[id] = peer }
+        guard let summary = peer.summary else {
+            sendAllIfDue(to: &peer, at: now)
+            return nil
+        }
         peer.gracePeriodEnd = nil
         switch lineage.relation(to: summary.lineage) {
         case .localAbsorbed: return summary.lineage.origin
@@ -186,13 +193,15 @@ public struct RecordReplica: Sendable {
     public mutating func resetBackoff(for peer: NodeID) { peers[peer]?.cancelSync() }
 
     /// Queues all records for a peer whose digest differs, with exponential backoff between transfers.
+    /// A peer without a summary, which may be held back for long, gets only the urgent ones.
     private mutating func sendAllIfDue(to peer: inout RecordPeer, at now: Instant) {
         // Wait briefly at first, because the missing records may be in flight.
         let due = peer.syncDueAt ?? now.advanced(by: RecordPeer.minBackoff)
         peer.syncDueAt = due
         guard due <= now else { return }
         let id = peer.session.node
-        outbox += RecordBatch.split(records.all, lineage: lineage).map { ($0, id) }
+        let sent = peer.summary == nil ? records.all.filter(RecordBatch.isUrgent) : records.all
+        outbox += RecordBatch.split(sent, lineage: lineage).map { ($0, id) }
         peer.syncDueAt = now.advanced(by: peer.syncBackoff)
         peer.syncBackoff = min(peer.syncBackoff + peer.syncBackoff, RecordPeer.maxBackoff)
     }

@@ -43,6 +43,7 @@ public struct PasswordService: Sendable {
         let state = try await settledState()
         guard let stored = state.records.password(.admin) else { throw Self.failure(reply) }
         guard stored.hash == hash else { throw Self.passwordExists }
+        guard reply.ok else { throw Self.failure(reply) }
         backend.recordEvent("The first admin password was set from \(client).", isWarning: false)
         return grant(.admin, password: stored, in: state)
     }

@@ -14,6 +14,7 @@ extension SWIM {
         var actions: [Action] = []
         compensateForStall(at: now, into: &actions)
         forget(record, at: now, into: &actions)
+        storePeers(at: now, into: &actions)
         return actions
     }
 

@@ -55,9 +55,11 @@ extension Node {
     public var storedSiteState: [UInt8] { site.encodedState }
 
     mutating func receiveSite(_ payload: [UInt8], sender: Session, at now: Instant, into actions: inout [Action]) {
-        guard settings.acceptsSiteMessage(from: sender.node) else { return }
+        let whole = payload.dropFirst()
+        guard let message = settings.acceptsSiteMessage(from: sender.node) ? whole : site.urgentPart(of: whole)?[...]
+        else { return }
         do {
-            let siteActions = try site.receive(payload.dropFirst(), from: sender, at: now)
+            let siteActions = try site.receive(message, from: sender, at: now)
             // Apply the drain state before the records are stored: see `restoreDraining`.
             applyDrainRecord(at: now, into: &actions)
             perform(siteActions, into: &actions)
@@ -125,7 +127,9 @@ extension Node {
         for action in siteActions {
             switch action {
             case .send(let bytes, let node):
-                guard admitSiteMessage(to: node), let address = presentAddress(of: node) else { continue }
+                guard let bytes = admitSiteMessage(to: node) ? bytes : site.urgentPart(of: bytes[...]),
+                    let address = presentAddress(of: node)
+                else { continue }
                 send([MessageKind.site] + bytes, to: .address(address), into: &actions)
             case .fetch(let release, let sources, let receivers):
                 actions.append(.fetch(release, sources: sitePeers(sources), receivers: sitePeers(receivers)))

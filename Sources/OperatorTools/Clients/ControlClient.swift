@@ -86,7 +86,9 @@ public struct ControlClient: Sendable {
     /// Connects, sends `request`, and returns the undecoded line of the reply.
     private func responseLine(for request: ControlRequest) throws(Failure) -> String {
         do {
-            let client = try UnixClient(path: path, timeout: timeout)
+            let isStored = request.changesRecords || request.changesNodeFiles
+            let client = try UnixClient(
+                path: path, timeout: timeout + (isStored ? ControlRequest.storageTimeout : .zero))
             try client.send(line: try request.line)
             if let line = try client.receiveLine() { return line }
         } catch let error as SystemError {

@@ -131,7 +131,7 @@ extension SiteReplication {
             case .stuck(let problem, _): .stuck(problem)
             }
         return ReplicaStatus(
-            records: replica.summary, served: served, target: target, progress: progress,
+            records: recordSummary, served: served, target: target, progress: progress,
             localSite: served == nil ? localSite : nil,
             storedPrefixes: ReplicaStatus.prefixes(
                 of: releaseList.releases.map(\.edition.release).filter { storedReleases.contains($0) }),

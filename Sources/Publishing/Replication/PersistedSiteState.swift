@@ -74,9 +74,35 @@ struct StateWriteTracker: Hashable, Sendable {
     var persistedSequence: UInt32
     /// When to retry after a failed write.
     var retryAt: Instant?
+    /// Whether the latest write that has ended was a failure.
+    private(set) var hasFailed = false
+    /// The records' digests in the writes that haven't ended, by sequence number.
+    private var pendingDigests: [UInt32: UInt64] = [:]
+    private var storedDigest: UInt64 = 0
+    private var isVolatile = false
+
+    /// A disk that hangs ends no write.
+    private static let maxPendingDigests: UInt32 = 256
 
     /// Starts at an arbitrary number, so that completions of writes made under a previous node ID are ignored.
     init(startingAt requestedSequence: UInt32) {
         (self.requestedSequence, persistedSequence) = (requestedSequence, requestedSequence)
     }
+
+    var storage: RecordStorage { RecordStorage(digest: storedDigest, isFailing: retryAt != nil || isVolatile) }
+
+    mutating func request(_ state: PersistedSiteState) {
+        (requested, retryAt) = (state, nil)
+        requestedSequence += 1
+        pendingDigests[requestedSequence] = state.records.digest
+        pendingDigests[requestedSequence &- Self.maxPendingDigests] = nil
+    }
+
+    mutating func complete(_ sequence: UInt32, isVolatile: Bool) {
+        (persistedSequence, hasFailed, self.isVolatile) = (sequence, false, isVolatile)
+        if !isVolatile, let digest = pendingDigests[sequence] { storedDigest = digest }
+        pendingDigests = pendingDigests.filter { $0.key > sequence }
+    }
+
+    mutating func fail(retryingAt instant: Instant) { (retryAt, hasFailed, pendingDigests) = (instant, true, [:]) }
 }

@@ -108,7 +108,10 @@ extension ReplicaStatus {
         for release in hostedPrefixes { writer.writeInteger(release) }
         guard let horizon = records.tombstoneHorizon else { return }
         writer.writeInteger(horizon)
-        if let hostedProblem { writer.writeInteger(hostedProblem.rawValue) }
+        if hostedProblem != nil || records.storage != nil { writer.writeInteger(hostedProblem?.rawValue ?? 0) }
+        guard let storage = records.storage else { return }
+        writer.writeInteger(storage.digest)
+        writer.writeInteger(UInt8(storage.isFailing ? 1 : 0))
     }
 
     /// Decodes a status. Trailing bytes come from a newer version and are ignored.
@@ -134,6 +137,9 @@ extension ReplicaStatus {
         if records.tombstoneHorizon != nil, reader.readableBytes > 0 {
             hostedProblem = SiteProblem(rawValue: try reader.readInteger())
         }
+        guard reader.readableBytes >= 9 else { return }
+        records.storage = RecordStorage(
+            digest: try reader.readInteger(), isFailing: try reader.readInteger(UInt8.self) != 0)
     }
 
     private static func readPrefixes(

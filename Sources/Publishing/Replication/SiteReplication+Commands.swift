@@ -115,16 +115,17 @@ extension SiteReplication {
     }
 
     /// Records that the `Action.persist` with this sequence number has reached the disk.
-    public mutating func persistCompleted(_ sequence: UInt32, at now: Instant) -> [Action] {
+    /// - Parameter isVolatile: Whether the file is only in memory, because the card has failed.
+    public mutating func persistCompleted(_ sequence: UInt32, isVolatile: Bool = false, at now: Instant) -> [Action] {
         guard sequence > stateWrites.persistedSequence, sequence <= stateWrites.requestedSequence else { return [] }
-        stateWrites.persistedSequence = sequence
+        stateWrites.complete(sequence, isVolatile: isVolatile)
         return reconcile(at: now)
     }
 
     /// Records that the `Action.persist` with this sequence number failed, and schedules a retry.
     public mutating func persistFailed(_ sequence: UInt32, at now: Instant) -> [Action] {
         guard sequence == stateWrites.requestedSequence, sequence > stateWrites.persistedSequence else { return [] }
-        stateWrites.retryAt = now.advanced(by: nextBackoff(.noSpace))
+        stateWrites.fail(retryingAt: now.advanced(by: nextBackoff(.noSpace)))
         return reconcile(at: now)
     }
 

@@ -149,11 +149,11 @@ extension SiteReplication {
     /// The target becomes ready only once it is recorded on disk, so that a power cut during activation is unambiguous.
     private mutating func persistIfChanged(at now: Instant, into actions: inout [Action]) {
         let state = stateToPersist
-        if let due = stateWrites.retryAt, due > now {
+        // A command may wait for new records, so they don't wait for the backoff.
+        if let due = stateWrites.retryAt, due > now, records.digest == stateWrites.requested.records.digest {
             scheduleReconcile(at: due)
         } else if state != stateWrites.requested || stateWrites.retryAt != nil {
-            (stateWrites.requested, stateWrites.retryAt) = (state, nil)
-            stateWrites.requestedSequence += 1
+            stateWrites.request(state)
             actions.append(.persist(state.encoded, sequence: stateWrites.requestedSequence))
         }
         if targetState == .persisting, activating == nil, stateWrites.persistedSequence == stateWrites.requestedSequence

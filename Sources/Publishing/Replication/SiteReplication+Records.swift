@@ -6,6 +6,29 @@ extension SiteReplication {
     /// The shared records.
     public var records: SharedRecords { replica.records }
 
+    /// The summary of this node's records, with what is on its disk.
+    public var recordSummary: RecordSummary {
+        var summary = replica.summary
+        summary.storage = stateWrites.storage
+        return summary
+    }
+
+    /// Whether the latest write of the state that has ended was a failure.
+    public var hasFailedWrite: Bool { stateWrites.hasFailed }
+
+    /// Whether a release that was published or rolled back to here has yet to get its record.
+    public var isActivatingOwnRelease: Bool {
+        !rollouts.isEmpty || target.map { $0.edition.publisher == node && $0.edition != served } ?? false
+    }
+
+    /// Returns the part of a message that may pass between nodes whose settings differ; nil if there is none.
+    public func urgentPart(of message: ArraySlice<UInt8>) -> [UInt8]? {
+        guard case .records(let batch) = try? SiteMessage(decoding: message),
+            batch.lineage.origin == replica.lineage.origin
+        else { return nil }
+        return batch.urgentPart.map { SiteMessage.records($0).encoded }
+    }
+
     /// Changes shared records on every node.
     public mutating func updateRecords(at now: Instant, _ change: (inout RecordReplica) -> Void) -> [Action] {
         change(&replica)

@@ -39,14 +39,24 @@ struct CardPasswordImporter: Sendable {
                 // The card may have been in a PC for a moment, or for years.
                 await writer.waitForPeers()
                 guard await store(card.hash, source: .owner(time: SettingsProposal.now)) else { continue }
+                guard await waitUntilStored() else { return }
                 card.replacesPassword = false
                 save(card)
             } else if !node.records.hasEverHadPassword(.admin) {
                 if !node.hasUnsyncedPeers { await store(card.hash, source: .newCard) }
             } else if node.pairing?.state != .open {
+                guard await waitUntilStored() else { return }
                 return finish(card, node)
             }
         }
+    }
+
+    /// The file is the only durable copy until a node has stored the records. Returns false on cancellation.
+    private func waitUntilStored() async -> Bool {
+        while await writer.mailbox.confirmStorage().stored.isEmpty {
+            guard await sleepUnlessCancelled(Self.pollInterval) else { return false }
+        }
+        return true
     }
 
     @discardableResult

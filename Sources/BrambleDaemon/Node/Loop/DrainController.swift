@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Exchange
 internal import Logging
 internal import NodeCore
@@ -16,6 +17,8 @@ final class DrainController {
     private let logger: Logger
     private let drainSwitch: DrainSwitch
     private var isLingering = false
+    /// The contents of the file of drained apps; nil until it has been read.
+    private var drainedApps: Set<String>?
     /// The number of open connections to the floating addresses during shutdown; nil while unknown.
     private var connectionCount: Int?
 
@@ -37,7 +40,21 @@ final class DrainController {
                 "this node was out of service when it stopped, and stays out of service until you run `bramble resume`")
         }
         driver.perform(driver.node.restoreDraining(wasDraining, at: now))
-        driver.perform(driver.node.restoreAppDrains(files.drainedApps, at: now))
+        drainedApps = files.drainedApps
+        driver.perform(driver.node.restoreAppDrains(drainedApps ?? [], at: now))
+    }
+
+    /// Stores this node's drained apps if the records have changed them. Call it before the records are stored,
+    /// because the file wins at startup.
+    func storeAppDrains() {
+        guard var apps = drainedApps else { return }
+        let (records, node) = driver.withNode { ($0.records, $0.session.node) }
+        for (key, drain) in records.values(of: AppDrain.self) {
+            guard let app = key.app(on: node) else { continue }
+            if drain.isDrained { apps.insert(app) } else { apps.remove(app) }
+        }
+        if apps != drainedApps { fileWriter.save(drainedApps: apps) }
+        drainedApps = apps
     }
 
     /// Applies a change of the drain state to the web server, and stores it on disk.

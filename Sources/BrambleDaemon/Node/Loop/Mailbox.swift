@@ -58,6 +58,8 @@ final class Mailbox: Sendable {
         case publishState
         /// A change to the shared records.
         case updateRecords(@Sendable (inout RecordReplica) -> Void)
+        /// A request to report which nodes have stored the current records; see `ConfirmationQueue`.
+        case confirmStorage(awaitsActivation: Bool, @Sendable (StorageReceipt) -> Void)
         /// The DHCP identity of a restored cluster.
         case adoptLeaseIdentity(LANIdentity)
         /// The new fingerprint of the password-protected pages; nil if there are none.
@@ -113,6 +115,13 @@ final class Mailbox: Sendable {
             })
         for await value in results { return value }
         return nil
+    }
+
+    /// Waits until it is known which nodes have stored the current records. None has if the task is cancelled.
+    func confirmStorage() async -> StorageReceipt {
+        let (receipts, continuation) = AsyncStream.makeStream(of: StorageReceipt.self)
+        post(.confirmStorage(awaitsActivation: false) { continuation.yield($0) })
+        return await receipts.first { _ in true } ?? StorageReceipt()
     }
 
     /// Removes and returns all messages.

@@ -102,9 +102,15 @@ extension NodeLoop: ActionExecutor {
     /// Writes the site replication state to disk in the background, and posts the result to the mailbox.
     private func storeSite(_ bytes: [UInt8], _ writeID: UInt32) {
         let mailbox = setup.mailbox
+        drain.storeAppDrains()
         setup.fileWriter.save(sharedState: bytes) { isStored in
+            let isVolatile = SystemNotices().isDataInMemory
             mailbox.post(
-                .updateSite { isStored ? $0.persistCompleted(writeID, at: $1) : $0.persistFailed(writeID, at: $1) })
+                .updateSite {
+                    isStored
+                        ? $0.persistCompleted(writeID, isVolatile: isVolatile, at: $1)
+                        : $0.persistFailed(writeID, at: $1)
+                })
         }
     }
 

@@ -51,6 +51,8 @@ extension NodeLoop {
             publishState(at: now)
         case .publishState: publishState(at: now)
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
+        case .confirmStorage(let awaitsActivation, let completion):
+            commands.confirmStorage(awaitsActivation: awaitsActivation, at: now, completion)
         case .adoptLeaseIdentity(let identity): driver.perform(driver.node.adoptLeaseIdentity(identity, at: now))
         case .setPrivatePagesFingerprint(let fingerprint):
             driver.perform(driver.node.setPrivatePagesFingerprint(fingerprint, at: now))
