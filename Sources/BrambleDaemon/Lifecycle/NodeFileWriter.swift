@@ -135,7 +135,8 @@ final class NodeFileWriter: ThreadService {
 
     func threadMain() {
         while true {
-            _ = wakeUp.wait(until: Instant(nanoseconds: .max))
+            StateReserve(dataDirectory: files.directory).fill()
+            _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: StateReserve.refillInterval))
             wakeUp.clear()
             if flush() { return }
         }

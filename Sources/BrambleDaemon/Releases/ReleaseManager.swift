@@ -91,7 +91,8 @@ final class ReleaseManager: Sendable {
         try state.withLock { state throws(StoreError) in
             state.skippedFiles = (loaded.manifest.id, skippedFiles)
             if let published = state.published {
-                try store.activate(published)
+                try store.activate(
+                    published, replaceOnFullDisk: StateReserve(dataDirectory: store.path.parentDirectory).replace)
                 return false
             }
             site.activate(loaded.site)
@@ -149,7 +150,8 @@ final class ReleaseManager: Sendable {
                 state.staged = try load(try store.manifest(release))
             }
             guard let next = state.staged else { return }
-            try store.activate(release)
+            try store.activate(
+                release, replaceOnFullDisk: StateReserve(dataDirectory: store.path.parentDirectory).replace)
             site.activate(next.site)
             (state.published, state.staged) = (release, nil)
             // The active release is never collected, so it needs no pin.

@@ -76,13 +76,19 @@ extension ObjectStore {
     }
 
     /// Activates a stored release. Does nothing if it is already active.
-    public func activate(_ id: ReleaseID) throws(StoreError) {
+    /// - Parameter replaceOnFullDisk: Durably replaces the file at a path by other means, and returns whether it could.
+    public func activate(_ id: ReleaseID, replaceOnFullDisk: (String, [UInt8]) -> Bool = { _, _ in false })
+        throws(StoreError)
+    {
         try directory.activationLock.withLock { _ throws(StoreError) in
             try verifyManifest(id)
             let history = try historyOrEmpty()
             guard history.first != id else { return }
             let remembered = ([id] + history.filter { $0 != id }).prefix(Self.maxHistoryLength)
-            try directory.writeAtomically("active", in: ".", with: Array(remembered.map { "\($0)\n" }.joined().utf8))
+            let bytes = Array(remembered.map { "\($0)\n" }.joined().utf8)
+            do throws(StoreError) { try directory.writeAtomically("active", in: ".", with: bytes) } catch {
+                guard case .noSpace = error, replaceOnFullDisk(path + "/active", bytes) else { throw error }
+            }
         }
     }
 

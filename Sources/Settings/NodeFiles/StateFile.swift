@@ -22,6 +22,7 @@ struct StateFile {
 
     var path: String { directory + "/" + kind.rawValue }
     private var copyPath: String { path + ".copy" }
+    private var reserve: DiskReserve { .state(in: directory) }
 
     /// Whether either copy exists, be it damaged.
     var exists: Bool { access(path, F_OK) == 0 || access(copyPath, F_OK) == 0 }
@@ -99,7 +100,7 @@ struct StateFile {
 
     func write(_ text: String) throws(NodeFilesError) { try write(Array(text.utf8)) }
 
-    /// Returns once both copies are durable. On a full disk, neither changes.
+    /// Returns once both copies are durable. If the disk and the reserve are full, neither changes.
     func write(_ bytes: [UInt8]) throws(NodeFilesError) {
         try Self.locked { () throws(SystemError) in
             try writeCopies(bytes)
@@ -109,9 +110,8 @@ struct StateFile {
     }
 
     private func writeCopies(_ bytes: [UInt8]) throws(SystemError) {
-        let (primary, copy) = (try AtomicFile(path, mode: kind.mode), try AtomicFile(copyPath, mode: kind.mode))
-        try primary.finish(with: bytes)
-        try copy.finish(with: Self.frame(bytes))
+        let primary = try AtomicFile.prepare(bytes, for: path, mode: kind.mode, reserve: reserve)
+        let copy = try AtomicFile.prepare(Self.frame(bytes), for: copyPath, mode: kind.mode, reserve: reserve)
         try primary.commit()
         try copy.commit()
     }
@@ -141,10 +141,10 @@ struct StateFile {
     func remove(keepingAs backupPath: String? = nil) throws(NodeFilesError) {
         try Self.locked { () throws(SystemError) in
             // This frees the room that the inventory needs.
-            try AtomicFile.remove(copyPath)
+            try AtomicFile.remove(copyPath, into: reserve)
             try setListed(false)
             if let backupPath, exists { try AtomicFile.move(path, to: backupPath) }
-            try AtomicFile.remove(path)
+            try AtomicFile.remove(path, into: reserve)
         }
     }
 

@@ -123,6 +123,9 @@ struct SettingsCommandService: Service {
             SettingsChangeReport.Nodes(
                 $0.members, unseen: $0.unseenPeers.map(\.name), confirmed: confirmed.union([$0.session.node]))
         }
+        if SystemNotices().isDataInMemory {
+            report.notes.append("This node's card has failed, so it forgets the change when it restarts.")
+        }
         if snapshot.node?.pairing?.isWaitingForAdmission == true {
             report.notes.append(
                 "This node waits to be admitted. When it joins, the cluster's settings replace its own.")

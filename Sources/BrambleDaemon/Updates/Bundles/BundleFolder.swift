@@ -6,7 +6,7 @@ internal import Settings
 /// The folder `updates` in the data folder. Calls block.
 ///
 /// `DIGEST.raucb` is a complete bundle, `DIGEST.part` one that is being fetched, and `incoming.part` one whose digest
-/// isn't known yet.
+/// isn't known yet. On a card, their files come from a `DiskReserve`, and return to it.
 struct BundleFolder: Sendable {
     /// The max size of a bundle, in bytes.
     static let maxSize: UInt64 = 1_000_000_000
@@ -16,7 +16,13 @@ struct BundleFolder: Sendable {
     static let incoming = "incoming"
     private static let chunkSize = 256 << 10
 
+    /// The room for each of two bundles: the installed one and the next. A bundle has about 265 MB.
+    private static let spareSize: UInt64 = 350_000_000
+    private static let spareCount = 2
+
     let path: String
+    /// Whether this node is a card, which needs a bundle to update.
+    var hasReserve = false
     /// Returns a sentence that says how to free space, if there is a way.
     var freeSpaceAdvice: @Sendable () -> String? = { nil }
 
@@ -28,16 +34,35 @@ struct BundleFolder: Sendable {
         return stat(path(of: digest), &status) == 0 && status.st_size > 0 ? UInt64(status.st_size) : nil
     }
 
-    func remove(_ digest: ObjectID) { unlink(path(of: digest)) }
+    private var spares: DiskReserve { DiskReserve("bundle", count: Self.spareCount, in: path.parentDirectory) }
+
+    /// Reserves room for bundles: at most a sixth of the disk, and without making it count as almost full.
+    func fillReserve() {
+        let size = min(Self.spareSize, spares.diskBytes / 12)
+        spares.fill(to: size, count: Self.spareCount - Directory.names(in: path).count, leaving: size)
+        // A full disk has no block for the folder.
+        try? Directory.create(path)
+    }
+
+    /// Moves a spare to `file`, unless that exists.
+    func takeSpare(as file: String) {
+        if access(file, F_OK) != 0 { spares.take(holding: nil, as: file) }
+    }
+
+    func remove(_ digest: ObjectID) { remove(file: path(of: digest)) }
+
+    func remove(file: String) {
+        if hasReserve { spares.recycle(file) { DiskReserve.empty($0) } } else { unlink(file) }
+    }
 
     /// Deletes complete and partial bundles. `isKept` gets the name without its extension.
     func prune(isKept: (String) -> Bool) {
         for name in Directory.names(in: path) where name.hasSuffix(".raucb") || name.hasSuffix(".part") {
-            if !isKept(String(name.prefix { $0 != "." })) { unlink("\(path)/\(name)") }
+            if !isKept(String(name.prefix { $0 != "." })) { remove(file: "\(path)/\(name)") }
         }
     }
 
-    /// Throws unless `count` more bytes leave the reserve free. `total` is the size of the bundle, if that is known.
+    /// Throws unless `count` more bytes leave `reserve` free. `total` is the size of the bundle, if that is known.
     func requireSpace(for count: UInt64, of total: UInt64?) throws(BundleError) {
         guard let free = Directory.freeBytes(in: path), free < count + Self.reserve else { return }
         let need = total.map { "It has \(HumanFormat.size($0)), and " } ?? ""

@@ -38,6 +38,12 @@ final class BundleStore: Sendable {
                     requestPrune()
                 }
             }
+            group.addTask { [folder] in
+                while folder.hasReserve {
+                    try? await Self.onThread { folder.fillReserve() }
+                    guard await sleepUnlessCancelled(StateReserve.refillInterval) else { return }
+                }
+            }
             for await _ in pruneRequests.values() { try? await Self.onThread { prune() } }
         }
     }

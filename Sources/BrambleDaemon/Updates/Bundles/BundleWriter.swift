@@ -14,6 +14,7 @@ final class BundleWriter {
     private let folder: BundleFolder
     private let path: String
     private let file: Descriptor
+    private let capacity: UInt64
     private let progress: BundleProgress.Handler
     private var hasher = ContentHasher()
     private var total: UInt64?
@@ -25,9 +26,11 @@ final class BundleWriter {
     init(_ name: String, in folder: BundleFolder, progress: @escaping BundleProgress.Handler) throws(SystemError) {
         try Directory.create(folder.path)
         let path = "\(folder.path)/\(name).part"
+        folder.takeSpare(as: path)
         let file = try Descriptor(
             open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600), "create a file for the bundle")
         self.file = file
+        capacity = DiskReserve.capacity(of: path) ?? 0
         (self.folder, self.path, self.progress) = (folder, path, progress)
     }
 
@@ -41,14 +44,14 @@ final class BundleWriter {
 
     /// Empties the file.
     func restart() throws(SystemError) {
-        guard ftruncate(file.rawValue, 0) == 0 else { throw .fromErrno("empty the bundle") }
+        guard DiskReserve.empty(file.rawValue) else { throw .fromErrno("empty the bundle") }
         (size, hasher) = (0, ContentHasher())
     }
 
     /// Checks that a bundle of `total` bytes is allowed, and that the card has room for the rest of it.
     func expect(_ total: UInt64?) throws(BundleError) {
         guard total ?? 0 <= BundleFolder.maxSize else { throw .tooLarge }
-        try folder.requireSpace(for: max(total ?? 0, size) - size, of: total)
+        try requireSpace(upTo: max(total ?? 0, size), of: total)
         self.total = total
         progress(BundleProgress(bytes: size, total: total))
     }
@@ -66,7 +69,7 @@ final class BundleWriter {
         size += UInt64(bytes.count)
         if size / Self.syncInterval != previous / Self.syncInterval {
             try sync()
-            try folder.requireSpace(for: 0, of: total)
+            try requireSpace(upTo: size, of: total)
         }
         if size / Self.progressInterval != previous / Self.progressInterval {
             progress(BundleProgress(bytes: size, total: total))
@@ -81,7 +84,12 @@ final class BundleWriter {
     }
 
     /// Deletes the partial file.
-    func discard() { unlink(path) }
+    func discard() { folder.remove(file: path) }
+
+    /// What fits into the blocks that the file had from the start needs no free space.
+    private func requireSpace(upTo end: UInt64, of total: UInt64?) throws(BundleError) {
+        if end >= capacity { try folder.requireSpace(for: end - max(capacity, size), of: total) }
+    }
 
     private func sync() throws(SystemError) {
         guard fdatasync(file.rawValue) == 0 else { throw .fromErrno("sync the bundle") }
