@@ -173,7 +173,7 @@ struct RequestPayload: Codable {
         return name
     }
 
-    private static func validateRelease(_ name: String?) throws(ParseError) -> String {
+    static func validateRelease(_ name: String?) throws(ParseError) -> String {
         guard let name, (1...64).contains(name.utf8.count) else {
             throw ParseError(
                 description: "write the release's number or the first digits of its ID; `bramble releases` lists them")
@@ -181,7 +181,7 @@ struct RequestPayload: Codable {
         return name
     }
 
-    private static func validateHost(_ name: String) throws(ParseError) -> HostName {
+    static func validateHost(_ name: String) throws(ParseError) -> HostName {
         guard let host = HostName(name) else {
             throw ParseError(description: "the \"site\" must be the name of a host, such as blog.example.org")
         }

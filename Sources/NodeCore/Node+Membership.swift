@@ -106,6 +106,7 @@ extension Node {
         info.sendsAlerts = true
         info.protectedPathsHash = privatePagesFingerprint
         info.runsJobs = true
+        info.keepsPagesClosed = true
         info.readsClientState = true
         info.cannotFetchReleases = siteGossip.areReleaseSourcesUnreachable
         siteGossip.lastGossipedIsServing = siteAccess == .open

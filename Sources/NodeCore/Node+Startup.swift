@@ -58,6 +58,7 @@ extension Node {
         privatePagesFingerprint = configuration.privatePagesFingerprint
         info.protectedPathsHash = privatePagesFingerprint
         info.runsJobs = true
+        info.keepsPagesClosed = true
         settings = SettingsReplica(
             session, name: configuration.name, store: configuration.settings,
             keyFingerprints: keys.ring.fingerprintValues, discoveryEndsAt: now.advanced(by: configuration.startupDelay),

@@ -263,6 +263,8 @@ public struct Configuration: Hashable, Sendable {
     @Boxed public var site = Site()
     /// Each `[[protect]]`: the paths that need a password.
     public var protect: [ProtectedArea] = []
+    /// The paths that stay closed in a release after their `[[protect]]` is gone, by the prefix of its ID.
+    public var closedPaths: [UInt64: [String]] = [:]
     /// Each `[sites."blog.example.org"]`: the virtual hosts.
     public var hosts: [VirtualHost] = []
     /// Each `[[app]]`

@@ -57,6 +57,7 @@ struct SiteRoutesTests {
             ("site:blog.test", "POST", "/api/site/list?site=shop.test"),
             ("site", "POST", "/api/site/files?site=blog.test"), ("site", "POST", "/api/apps/guestbook/program"),
             ("site", "GET", "/api/site/releases/1/zip"), ("site", "GET", "/api/site/releases/1/changes"),
+            ("site", "POST", "/api/site/releases/1/open"),
             ("site", "DELETE", "/api/site/releases/1"), ("site", "GET", "/api/visits"),
             ("site:blog.test", "DELETE", "/api/sites/blog.test"), ("app:guestbook", "POST", "/api/apps/shop/program"),
             ("app:guestbook", "POST", "/api/site/archive?app=guestbook"),

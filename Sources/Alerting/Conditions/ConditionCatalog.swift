@@ -188,6 +188,7 @@ extension Condition.Code {
         case .appStateUnsaved: .init(.advice, .backups, "Your apps' state has no nightly backup")
         case .backupInconsistent:
             .init(.advice, .backups, "An app's backup may be inconsistent", of: .backup, traits: .notice)
+        case .pagesClosed: .init(.advice, .private, "Pages that were private stay closed")
         case .settingUnused: .init(.advice, .settings, "A setting has no effect")
         case .settingsTrial: .init(.advice, .history, "A change will be undone")
         case .portForwarding:

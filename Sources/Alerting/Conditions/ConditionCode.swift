@@ -102,6 +102,7 @@ extension Condition {
         case appStopped = "app_stopped"
         case appStateUnsaved = "app_state_unsaved"
         case backupInconsistent = "backup_inconsistent"
+        case pagesClosed = "pages_closed"
         case settingUnused = "setting_unused"
         case settingsTrial = "settings_trial"
         case portForwarding = "port_forwarding"

@@ -24,7 +24,7 @@ public struct Fix: Codable, Hashable, Sendable {
         /// The pages about the cluster and what it serves.
         case nodes, sites, apps, sources, mirrors, backups, restore, updates
         /// The pages of the settings.
-        case settings, history, certificates, homes, dns, tunnels, outside, alerts
+        case settings, `private`, history, certificates, homes, dns, tunnels, outside, alerts
 
         /// The value for a page of a newer version.
         public static let fallback = nodes
@@ -73,6 +73,7 @@ public struct Fix: Codable, Hashable, Sendable {
         switch page {
         case .nodes: ("Show the nodes", "vitals")
         case .sites: ("Show the sites", "releases")
+        case .private: ("Show the private pages", "releases open --help")
         case .apps: ("Show the apps", "logs")
         case .sources: ("Show the source", "source list")
         case .mirrors: ("Show the mirror", "mirror list")

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import ControlAPI
 internal import NodeCore
 internal import Publishing
@@ -14,7 +15,20 @@ struct ReleaseCommands {
     /// Rolls back to an earlier release on all nodes. A nil `name` selects the previous one, a nil `host` the main
     /// site.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
-        if let host { return HostCommands(driver: driver).makeLive(name, of: host, at: now) }
+        let node = driver.node.snapshot
+        var closed: ClosedRelease?
+        if case .found(let target) = ReleaseLookup.find(name, in: node.site, of: host) {
+            closed = ClosedRelease.find(target.edition.release, of: host, in: node.settings.values)
+        }
+        if let reason = closed?.refusal(among: node.members) { return .failure(reason) }
+        var reply = host.map { HostCommands(driver: driver).makeLive(name, of: $0, at: now) } ?? makeLive(name, at: now)
+        if let closed, reply.ok {
+            reply.message = reply.message.map { "\(StatusBuilder.withPeriod($0)) \(closed.note)" }
+        }
+        return reply
+    }
+
+    private func makeLive(_ name: String?, at now: Instant) -> ControlReply {
         let site = driver.node.snapshot.site
         let target: PublishedRelease
         switch ReleaseLookup.find(name, in: site) {

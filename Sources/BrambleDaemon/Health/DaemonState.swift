@@ -78,6 +78,8 @@ final class DaemonState: Sendable {
         @Boxed var certificate: CertificateReport?
         /// Warnings about settings that match no page of a site.
         var siteSettingsWarnings: [String] = []
+        /// The live releases with pages that nobody can open.
+        var closedPages: [Condition] = []
         /// Why no site is served.
         var siteProblem: String?
         /// The release being served.

@@ -120,8 +120,8 @@ struct Bootstrap {
         endpoints.homeName = { daemonState.homeLinks.homes?.own.name }
         endpoints.caCertificate = { certificates.caCertificate }
         endpoints.acmeKeyAuthorization = { certificates.keyAuthorization(forToken: $0, host: $1) }
-        for subscription in site.subscriptions { await subscription.apply(configuration) }
-        let privatePages = PrivatePages(configuration.protect.map { PrivateArea($0) })
+        let privatePages = PrivatePages()
+        for subscription in site.subscriptions + privatePages.subscriptions { await subscription.apply(configuration) }
         let siteSettingsMonitor = SiteSettingsMonitor(
             privatePages, site: site, daemonState: daemonState, logger: logger)
         let services = ServiceHealthMonitor(configuration, daemonState: daemonState, mailbox: mailbox, logger: logger)

@@ -165,7 +165,11 @@ extension HTTPServer.Configuration {
 extension PrivatePages: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
         // Urgent, so that newly private pages are protected before any slow step.
-        [SettingsSubscription(to: \.protect, isUrgent: true) { self.setAreas($0.map { PrivateArea($0) }) }]
+        [
+            SettingsSubscription(to: \.self, isUrgent: true) {
+                self.setAreas($0.protect.map { PrivateArea($0) }, closedPaths: $0.closedPaths)
+            }
+        ]
     }
 }
 

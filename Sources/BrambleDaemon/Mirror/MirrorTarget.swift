@@ -22,7 +22,7 @@ struct MirrorTarget: Hashable, Sendable {
         let site = Self.site(of: mirror, in: context)
         guard context.site.suspensionReason == nil, site?.notServingReason == nil else { return nil }
         (release, options) = (site?.release, site?.options ?? SiteOptions())
-        (privatePaths, appPaths) = Self.paths(of: mirror, in: context)
+        (privatePaths, appPaths) = Self.paths(of: mirror, release: release, in: context)
         let links = context.daemonState.homeLinks
         isBehindOtherHome = links.connected.value.subtracting(links.caughtUp.value).contains {
             links.homes?.other($0)?.followsOnly == false
@@ -37,7 +37,7 @@ struct MirrorTarget: Hashable, Sendable {
     /// Returns the public part of the site that this node serves now; nil if there is none.
     static func export(of mirror: Configuration.Mirror, in context: JobContext) -> SiteExport? {
         site(of: mirror, in: context).flatMap { site in
-            SiteExport(of: site, host: mirror.site) { paths(of: mirror, in: context) }
+            SiteExport(of: site, host: mirror.site) { paths(of: mirror, release: $0, in: context) }
         }
     }
 
@@ -46,19 +46,22 @@ struct MirrorTarget: Hashable, Sendable {
         return AppSite.app(of: host) == nil ? context.site.virtualHostSite(serving: host.description) : nil
     }
 
-    private static func paths(of mirror: Configuration.Mirror, in context: JobContext)
+    private static func paths(of mirror: Configuration.Mirror, release: ReleaseID?, in context: JobContext)
         -> (privatePaths: [String], appPaths: [String])
     {
-        context.daemonState.snapshot.configuration.pathsWithoutFiles(on: mirror.site)
+        context.daemonState.snapshot.configuration.pathsWithoutFiles(on: mirror.site, release: release)
     }
 }
 
 extension Configuration {
     /// Returns the paths of a host at which a visitor without a password gets no file; nil stands for the main site.
-    func pathsWithoutFiles(on host: HostName?) -> (privatePaths: [String], appPaths: [String]) {
+    func pathsWithoutFiles(on host: HostName?, release: ReleaseID? = nil) -> (
+        privatePaths: [String], appPaths: [String]
+    ) {
         let appPaths = apps.flatMap { app -> [String] in
             (app.path.isEmpty ? [] : [app.path]) + app.allRoutes.filter { $0.host == host }.map(\.path)
         }
-        return (protect.map(\.path).sorted(), appPaths)
+        let closed = release.flatMap { closedPaths[$0.prefix] } ?? []
+        return ((protect.map(\.path) + closed).sorted(), appPaths)
     }
 }

@@ -47,6 +47,9 @@ struct ClusterPublisher: Sendable {
     func publish(_ manifest: Manifest, origin: String) {
         guard FollowerRule(daemonState) == nil else { return }
         releaseManager.pin(manifest.id)
+        guard ClosedPageInheritance(publisher: self).apply(to: manifest, of: nil) else {
+            return releaseManager.unpin(manifest.id)
+        }
         // An error here surfaces again at activation.
         try? releaseManager.stage(manifest)
         let release = Self.makeRelease(manifest, origin: origin)
@@ -78,6 +81,19 @@ struct ClusterPublisher: Sendable {
         if let reason = FollowerRule(daemonState)?.publishRefusal {
             return reject(site.manifest.id, reason.prefix(1).uppercased() + reason.dropFirst())
         }
+        let (inheritance, host) = (ClosedPageInheritance(publisher: self), options.site.flatMap { HostName($0) })
+        guard inheritance.apply(to: site.manifest, of: host) else {
+            return reject(site.manifest.id, ClosedPageInheritance.failureMessage)
+        }
+        var outcome = rollOut(site, options, isSiteFolder: isSiteFolder, reportProgress: reportProgress)
+        outcome.note = inheritance.note(about: site.manifest, of: host)
+        return outcome
+    }
+
+    private func rollOut(
+        _ site: ImportedSite, _ options: PublishOptions, isSiteFolder: Bool,
+        reportProgress: @Sendable (PublishProgress) -> Bool
+    ) -> PublishOutcome {
         if let name = options.site {
             guard let host = HostName(name) else { return .rejected(Self.invalidHostMessage) }
             return publish(site, options, at: host, reportProgress: reportProgress)

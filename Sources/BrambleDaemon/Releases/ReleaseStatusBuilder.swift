@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import ControlAPI
 internal import NodeCore
 internal import Publishing
@@ -18,6 +19,7 @@ enum ReleaseStatusBuilder {
     static func releases(_ node: NodeSnapshot, of host: HostName? = nil) -> [ReleaseStatus] {
         let names = node.memberNames
         let current = host == nil ? node.site.served : node.site.hosts.first { $0.site == host }?.current?.edition
+        let closed = ClosedPages(node.settings.values).pathsByRelease
         return node.site.releases(of: host).map { release in
             let replicas = node.site.nodes.filter {
                 $0.served?.release == release.edition.release || $0.hasOnDisk(release.edition.release)
@@ -36,6 +38,7 @@ enum ReleaseStatusBuilder {
             if let origin = SourceOrigin(release.origin), origin.kind != .bucket {
                 (status.commit, status.subject) = (origin.id, origin.subject)
             }
+            status.closedPaths = closed[release.edition.release.prefix]
             return status
         }
     }

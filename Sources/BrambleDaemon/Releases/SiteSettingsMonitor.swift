@@ -1,3 +1,6 @@
+internal import Alerting
+internal import NodeCore
+internal import Publishing
 internal import Settings
 internal import LinuxPlatform
 internal import Logging
@@ -7,7 +10,7 @@ internal import WebServer
 internal import Wire
 
 /// Warns when the settings name a page that no site has. A typo under `[[protect]]` would leave the intended page
-/// public.
+/// public. Also reports the pages that are closed in a live release.
 struct SiteSettingsMonitor: Service {
     private let privatePages: PrivatePages
     private let site: ServedSite
@@ -26,13 +29,32 @@ struct SiteSettingsMonitor: Service {
                 (areas: [PrivateArea], releases: Set<ReleaseID>, options: Set<SiteOptions>, appPaths: [String]) = (
                     [], [], [], []
                 )
+            var checkedClosed: [ReleaseID: [PrivateArea]] = [:]
             while true {
+                self.updateClosedPages(unless: &checkedClosed)
                 let current = (self.privatePages.all, self.site.releases, self.site.allOptions, self.appPaths)
                 // Check only after a change, because searching a large site is slow.
                 if current != checked, self.updateWarnings() { checked = current }
                 try await Task.sleep(for: Self.pollInterval)
             }
         }
+    }
+
+    /// Recomputes the conditions about closed pages, unless the served releases and their closed areas are `checked`.
+    private func updateClosedPages(unless checked: inout [ReleaseID: [PrivateArea]]) {
+        let hosts = daemonState.snapshot.node?.site.hosts.map(\.site) ?? []
+        let served = ([nil] + hosts).compactMap { host -> (host: HostName?, site: ServedSite, id: ReleaseID)? in
+            let own = if let host { site.virtualHostSite(serving: host.description) } else { Optional(site) }
+            guard let own, own.notServingReason == nil, let id = own.release else { return nil }
+            return (host, own, id)
+        }
+        let current = Dictionary(served.map { ($0.id, privatePages.closedAreas(in: $0.id)) }) { $1 }
+        guard current != checked else { return }
+        checked = current
+        let closed = served.map {
+            ClosedRelease(id: $0.id, host: $0.host, paths: privatePages.closedPathsWithPages(in: $0.site))
+        }
+        daemonState.update { $0.closedPages = closed.filter { !$0.paths.isEmpty }.map(\.condition) }
     }
 
     /// The paths of the apps, on any host.

@@ -22,6 +22,8 @@ struct RestorePlan: Sendable {
     let keepsAdded: Bool?
     let adminPassword: SavedCredentials.AdminPassword
     let settings: SettingsRestore
+    /// The edits that keep once-private pages of the restored releases closed.
+    private let closingEdits: [SettingEdit]
     /// What waits for the confirmation.
     let held: HeldSettings
     /// The links to other homes, if they are restored.
@@ -53,7 +55,12 @@ struct RestorePlan: Sendable {
         let links = credentials && !isLinked ? saved.links : nil
         (self.settings, self.links) = (settings, links)
 
-        let confirmed = values.applying(settings.edits + settings.held)
+        let releases = saved.sites.filter { !$0.isProgram }.flatMap { [$0.current].compactMap { $0 } + $0.others }
+        closingEdits = ClosedPages(values).edits(
+            restoring: ClosedPages(saved.values), releases: Set(releases.map(\.edition.release.prefix)),
+            into: Set(node.site.allReleases.map(\.edition.release.prefix)))
+
+        let confirmed = values.applying(settings.edits + closingEdits + settings.held)
         let usesDHCP = confirmed[.floatingAddresses].map { $0.contains("\"auto\"") } ?? true
         let identity = usesDHCP && saved.leaseIdentity != node.lease?.identity ? saved.leaseIdentity : nil
         held = HeldSettings(
@@ -67,13 +74,25 @@ struct RestorePlan: Sendable {
 
     /// The one change of the settings.
     var edits: [SettingEdit] {
-        settings.edits + (held.value == values[HeldSettings.key] ? [] : [SettingEdit(HeldSettings.key, to: held.value)])
+        settings.edits + closingEdits
+            + (held.value == values[HeldSettings.key] ? [] : [SettingEdit(HeldSettings.key, to: held.value)])
+    }
+
+    /// The releases that go live with closed pages.
+    var closedReleases: [ClosedRelease] {
+        let restored = values.applying(edits)
+        return saved.sites.compactMap { site in
+            site.current.flatMap { ClosedRelease.find($0.edition.release, of: site.host, in: restored) }
+        }
     }
 
     /// Returns the release that the cluster serves for a site.
     func current(of host: HostName?) -> Edition? { node.site.currentEdition(of: host) }
 
     private func checkSites() throws(RestoreFailure) {
+        if let reason = closedReleases.compactMap({ $0.refusal(among: node.members) }).first {
+            throw RestoreFailure(.refused, "The backup isn't restored, and \(reason).")
+        }
         let hosts = Set(saved.sites.compactMap(\.host))
         guard !hosts.isEmpty else { return }
         guard node.site.nodes.allSatisfy(\.supportsHostedSites) else {

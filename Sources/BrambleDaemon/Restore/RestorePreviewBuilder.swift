@@ -87,6 +87,7 @@ struct RestorePreviewBuilder {
             .map { $0.map(AppSite.displayName) ?? "the main site" }
         var notes =
             others.isEmpty ? [] : ["What the backup doesn't have keeps its releases: \(HumanFormat.list(others))."]
+        notes += plan.closedReleases.map { $0.note + "." }
         if let homes = StoredHomes(plan.values).linked, !homes.others.isEmpty {
             notes.append("This home keeps its links, and the linked homes get the restored sites and settings, too.")
         }

@@ -117,7 +117,7 @@ struct SampledPage: Sendable {
     private static func files(
         of site: ServedSite, host: HostName?, count: Int, isSecure: Bool, _ configuration: Configuration
     ) -> [Self] {
-        let export = SiteExport(of: site, host: host) { configuration.pathsWithoutFiles(on: host) }
+        let export = SiteExport(of: site, host: host) { configuration.pathsWithoutFiles(on: host, release: $0) }
         guard let export, export.fileCount > 0 else { return [] }
         let stride = (export.fileCount + candidateCount - 1) / candidateCount
         let spread = Swift.stride(from: 0, to: export.fileCount, by: stride).map(export.file)

@@ -46,6 +46,7 @@ export const rules = [
   ["forget", "nodes", "Forget"],
   ["dismiss app_state_lost", "overview", "Give it up"],
   ["publish", "sites"],
+  ["releases open", "private", "Make public"],
   ["releases", "sites"],
   ["sites", "sites"],
   ["rollback", "sites", "Roll back"],

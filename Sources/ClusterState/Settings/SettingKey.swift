@@ -55,6 +55,12 @@ public struct SettingKey: Hashable, Comparable, Sendable {
     /// brings back a replaced one.
     public var isBackupEntry: Bool { parts.starts(with: Self.backupPrefix) }
 
+    /// The start of the keys of ``ClosedPages``. A path and a name follow.
+    static let closedPagesPrefix = ["files", "private"]
+
+    /// Whether the key belongs to ``ClosedPages``. The history leaves these keys out, so no undo opens a release.
+    public var isClosedPagesEntry: Bool { parts.count == 4 && parts.starts(with: Self.closedPagesPrefix) }
+
     /// Orders keys by their parts.
     public static func < (left: SettingKey, right: SettingKey) -> Bool {
         left.parts.lexicographicallyPrecedes(right.parts)

@@ -102,9 +102,11 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     public var site: String?
     /// The node's storage problem that caused the rejection; nil if there is none.
     public var fault: Fault?
+    /// Which pages stay closed because they were private, and what to do; nil if there are none.
+    public var note: String?
 
     enum CodingKeys: String, CodingKey {
-        case number, release, nodes, missing, unchanged, draft, site, fault
+        case number, release, nodes, missing, unchanged, draft, site, fault, note
         case rejectionReason = "refusal"
     }
 

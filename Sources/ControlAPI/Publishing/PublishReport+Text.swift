@@ -21,6 +21,7 @@ extension PublishReport {
             let site = outcome.site.map { " --site \($0)" } ?? ""
             lines.append("To publish it exactly as it is, run `bramble releases publish\(site) \(name)`.")
         }
+        if let note = outcome.note { lines.append(note) }
         if let missing = outcome.missing { lines.append("Not yet on \(missing.joined(separator: "; ")).") }
         if let skippedFiles {
             if let text = skippedFiles.text { lines.append("Left out: \(text).") }

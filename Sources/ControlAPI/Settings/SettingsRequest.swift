@@ -1,4 +1,5 @@
 internal import Settings
+public import Wire
 
 /// A request of `bramble config`: `{"command":"config","config":{"action":"get","path":"http.port"}}`.
 ///
@@ -35,6 +36,8 @@ public enum SettingsRequest: Hashable, Sendable {
     case apply(Document, original: String?)
     /// Makes a path private, and sets the bcrypt hash of one user's password.
     case protect(path: String, user: String, hash: String)
+    /// Opens what was private in a release. Nil stands for all paths, the live release and the main site.
+    case openPages(path: String?, release: String?, site: HostName?)
     /// Restores the values before a change; nil for the latest one by a person.
     case undo(change: String?)
     /// Confirms the removals that wait on this node.
@@ -62,7 +65,9 @@ public enum SettingsRequest: Hashable, Sendable {
         switch self {
         case .show, .get, .history, .diff, .dryRun, .preview, .sshKeys, .table: false
         case .update(let update): update.dryRun != true
-        case .set, .unset, .apply, .protect, .undo, .confirm, .keep, .setCertificate, .addSSHKeys, .removeSSHKey: true
+        case .set, .unset, .apply, .protect, .openPages, .undo, .confirm, .keep, .setCertificate, .addSSHKeys,
+            .removeSSHKey:
+            true
         }
     }
 
@@ -78,6 +83,8 @@ struct SettingsRequestPayload: Codable {
     var path: String?
     var value: String?
     var user: String?
+    var release: String?
+    var site: String?
     var text: String?
     var name: String?
     var original: String?
@@ -111,6 +118,10 @@ struct SettingsRequestPayload: Codable {
         case "protect":
             return .protect(
                 path: try validPath(), user: try require(user, "user", max: Self.maxNameLength), hash: try validValue())
+        case "open_pages":
+            return .openPages(
+                path: path == nil ? nil : try validPath(), release: try release.map(RequestPayload.validateRelease),
+                site: try site.map(RequestPayload.validateHost))
         case "undo": return .undo(change: try validChange(change))
         case "confirm": return .confirm
         case "table": return .table
@@ -129,7 +140,7 @@ struct SettingsRequestPayload: Codable {
             throw ParseError(
                 description: "the \"config\" needs an \"action\": show, get, history, diff, dry_run, preview, set, "
                     + "unset, apply, protect, undo, confirm, table, update, keep, set_certificate, ssh_keys, "
-                    + "add_ssh_keys or remove_ssh_key")
+                    + "add_ssh_keys, remove_ssh_key or open_pages")
         }
     }
 
@@ -171,6 +182,8 @@ extension SettingsRequestPayload {
         case .apply(let document, let original):
             self.init(action: "apply", text: document.text, name: document.name, original: original)
         case .protect(let path, let user, let hash): self.init(action: "protect", path: path, value: hash, user: user)
+        case .openPages(let path, let release, let site):
+            self.init(action: "open_pages", path: path, release: release, site: site?.description)
         case .undo(let change): self.init(action: "undo", change: change)
         case .confirm: self.init(action: "confirm")
         case .table: self.init(action: "table")

@@ -24,6 +24,8 @@ public struct ReleaseStatus: Codable, Hashable, Sendable {
     public var nodes: [String]
     /// The names of the nodes that lack the disk space for the release; nil if there are none.
     public var nodesWithoutSpace: [String]?
+    /// The paths that were private in this release, and that nobody can open; nil if there are none.
+    public var closedPaths: [String]?
 
     /// Creates a release entry.
     public init(
@@ -45,6 +47,7 @@ public struct ReleaseStatus: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case number, release, time, origin, commit, subject, files, bytes, nodes
         case nodesWithoutSpace = "full"
+        case closedPaths = "closed_paths"
         case isCurrent = "current"
         case isDraft = "draft"
     }

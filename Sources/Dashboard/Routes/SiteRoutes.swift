@@ -88,6 +88,15 @@ enum SiteRoutes {
             returns: ActionResult.self
         ) { call in ActionResult(try await call.send(.rollBack(release: call.required("release"), site: call.site))) },
         Route(
+            .post, "/api/site/releases/{release}/open", scope: .admin,
+            summary: "Opens the pages that stay closed in a release because they were private.",
+            query: [site, .init("path", .string, "One of the release's closed paths. Default: all.")],
+            returns: SettingsChangeReport.self
+        ) { call in
+            try await call.change(
+                .openPages(path: call.string("path"), release: call.required("release"), site: call.site))
+        },
+        Route(
             .get, "/api/site/releases/{release}/preview", scope: .publish,
             summary: "Returns the secret address of a draft.", query: [site], returns: Preview.self
         ) { call in

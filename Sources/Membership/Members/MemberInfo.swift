@@ -120,6 +120,12 @@ public struct MemberInfo: Sendable, Hashable {
         set { set(extendedFlag: 128, newValue) }
     }
 
+    /// Whether the member keeps once-private pages of a release closed. Set it after `protectedPathsHash`.
+    public var keepsPagesClosed: Bool {
+        get { (capabilities ?? 0) & 128 != 0 }
+        set { set(capability: 128, newValue) }
+    }
+
     /// Whether the member can run jobs, such as sources, mirrors and backups. Set it after `protectedPathsHash`.
     public var runsJobs: Bool {
         get { (capabilities ?? 0) & 1 != 0 }

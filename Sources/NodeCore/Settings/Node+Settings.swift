@@ -30,6 +30,7 @@ extension Node {
     mutating func receiveSettings(_ payload: [UInt8], sender: Session, at now: Instant) {
         settingsSync.needsReconcile = true
         updateSettingsMembers(at: now)
+        settings.inventory = site.inventory
         do { try settings.receive(payload.dropFirst(), from: sender, at: now) } catch {
             ignored.increment("malformed settings message")
         }
@@ -47,6 +48,7 @@ extension Node {
         }
         guard settingsSync.needsReconcile || settings.nextDeadline.map({ $0 <= now }) == true else { return }
         settingsSync.needsReconcile = false
+        settings.inventory = site.inventory
         settings.hasPublishedRelease = site.served != nil
         settings.protectionHash = privatePagesFingerprint
         let wasSyncing = settings.hold == .syncing

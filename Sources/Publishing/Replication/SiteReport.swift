@@ -1,3 +1,4 @@
+public import ClusterState
 public import Releases
 public import Wire
 
@@ -116,6 +117,17 @@ public struct SiteReport: Hashable, Sendable {
 }
 
 extension SiteReplication {
+    /// The releases of all sites, without the apps' programs.
+    public var inventory: ClosedPages.Inventory {
+        let hosted = (lists.digest == records.digest ? lists.hosted : HostedSites(records)).lists
+            .filter { $0.site.flatMap(AppSite.app) == nil }
+        let local = localSite.flatMap { $0.isPackaged ? nil : $0.release.edition }
+        let live: [Edition?] = [target?.edition ?? served ?? local] + hosted.map(\.current?.edition)
+        let listed: [Edition?] = [served, local] + (hosted + [releaseList]).flatMap(\.releases).map(\.edition)
+        return ClosedPages.Inventory(
+            listed: Set(listed.compactMap { $0?.release.prefix }), live: Set(live.compactMap { $0?.release.prefix }))
+    }
+
     /// A snapshot of the current state.
     public var report: SiteReport {
         let others = compatiblePeers.map { SiteReport.Node($0.node, $0.status, target: target) }

@@ -41,6 +41,7 @@ public struct ResolvedConfiguration: Sendable {
         }
         var (configuration, problems) = selection.read()
         configuration.protect = ProtectedPaths(values).areas.map { Self.resolve($0, &errors, &problems) }
+        configuration.closedPaths = ClosedPages(SettingValues(values.map { ($0.key, $0.value) }) { $1 }).pathsByRelease
         configuration.orderEntries(like: file.configuration ?? Configuration(nodeName: ""))
 
         (self.configuration, self.problems, self.errors) = (configuration, problems, errors)

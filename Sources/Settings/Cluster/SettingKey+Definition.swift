@@ -54,13 +54,13 @@ extension SettingKey {
     /// Whether a wrong value can make the dashboard unreachable.
     public var canLockOut: Bool { definition?.canLockOut ?? false }
 
-    /// Which linked homes have the same value. Of the files, only the SSH keys for sources cross. Keys that this
-    /// version doesn't know never do.
+    /// Which linked homes have the same value. Of the files, only the closed pages and the SSH keys for sources
+    /// cross. Keys that this version doesn't know never do.
     public var crossing: SettingDefinition.Crossing {
         switch kind {
         case .plain(let definition): definition.crossing
         case .entry, .protection: SettingDefinition.all.first { $0.path == parts[0] }?.crossing ?? .never
-        case .foreign: isDeployKey || isHostKey ? .credential : .never
+        case .foreign: isClosedPagesEntry ? .always : isDeployKey || isHostKey ? .credential : .never
         }
     }
 

@@ -130,7 +130,7 @@ public struct SettingsRestore: Sendable {
             notes.append("Nightly backups are off in the backup, but stay on.")
         }
         return changed.filter { key in
-            guard !key.isProtection, !kept.contains(key) else { return false }
+            guard !key.isProtection, !key.isClosedPagesEntry, !kept.contains(key) else { return false }
             guard key.isFile else { return saved[key] != nil || !mode.isBlank }
             let isInternal = key.isHomeEntry || key.isReceipt || key.isProvisionalMarker || key == HeldSettings.key
             // The history leaves these keys out, so a running cluster couldn't get its own back.

@@ -59,7 +59,8 @@ extension SettingDefinition {
         Self(
             "protect", .sections("[[protect]]", SectionField.protectedArea, defaults: Configuration.ProtectedArea()),
             [.secret, .reloadable, .crosses], read: { $0.readProtectedAreas(&$1) },
-            format: { TOMLNode.list($0.protect.map(\.summary)) }, copy: { $0.protect = $1.protect },
+            format: { TOMLNode.list($0.protect.map(\.summary)) },
+            copy: { ($0.protect, $0.closedPaths) = ($1.protect, $1.closedPaths) },
             help: "[pages that need a name and a password](web-server.md#private-pages)",
             comment: "Pages that need a name and a password: everything below the path, or the whole site with \"/\". "
                 + "Easier than these\nlines: `sudo bramble password ann --protect /private`. Without --protect, it prints them.\n"

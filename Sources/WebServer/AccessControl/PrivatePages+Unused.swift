@@ -19,6 +19,13 @@ extension PrivatePages {
         }
         return hasFallback ? [] : all.filter { area in !contents.contains { $0.hasContent(area) } }.map(\.path)
     }
+
+    /// The closed paths at which the release that `site` serves has a page. This scans every path of the site.
+    public func closedPathsWithPages(in site: ServedSite) -> [String] {
+        guard case .active(let content) = site.effectiveState else { return [] }
+        return closedAreas(in: content.release).filter { site.options.fallback != nil || content.hasContent($0) }
+            .map(\.path)
+    }
 }
 
 extension ServedSite {

@@ -1,3 +1,4 @@
+public import Releases
 internal import ReverseProxy
 internal import Synchronization
 internal import Wire
@@ -9,15 +10,39 @@ public final class PrivatePages: Sendable {
     private let areas = Mutex<[PrivateArea]>([])
     /// Mirrors `!areas.isEmpty`, so that requests can skip the lock.
     private let hasAreasFlag = Atomic(false)
+    /// The areas without users that apply to single releases, by the prefix of the release's ID.
+    private let closedAreas = Mutex<[UInt64: [PrivateArea]]>([:])
+    /// Mirrors `!closedAreas.isEmpty`.
+    private let hasClosedAreas = Atomic(false)
     let verifier = PasswordVerifier()
 
     /// Creates a set that protects `areas`.
     public init(_ areas: [PrivateArea] = []) { setAreas(areas) }
 
-    /// Replaces all protected areas.
-    public func setAreas(_ areas: [PrivateArea]) {
+    /// Replaces all protected areas, and the paths that are closed in single releases.
+    public func setAreas(_ areas: [PrivateArea], closedPaths: [UInt64: [String]] = [:]) {
+        let closed = closedPaths.mapValues { $0.map { PrivateArea(path: $0, users: [:]) } }
+        // A path may move between the two kinds, so both the old and the new closed areas apply meanwhile.
+        setClosedAreas(closedAreas.withLock { $0.merging(closed, uniquingKeysWith: +) })
+        defer { setClosedAreas(closed) }
         self.areas.withLock { $0 = areas.sorted { $0.depth > $1.depth } }
         hasAreasFlag.store(!areas.isEmpty, ordering: .releasing)
+    }
+
+    private func setClosedAreas(_ areas: [UInt64: [PrivateArea]]) {
+        closedAreas.withLock { $0 = areas }
+        hasClosedAreas.store(!areas.isEmpty, ordering: .releasing)
+    }
+
+    /// The areas that are closed in a release.
+    public func closedAreas(in release: ReleaseID) -> [PrivateArea] {
+        hasClosedAreas.load(ordering: .acquiring) ? closedAreas.withLock { $0[release.prefix] ?? [] } : []
+    }
+
+    /// Whether nobody may get a decoded URL or file path from a release. A protected area decides instead, if it is at
+    /// least as specific.
+    func isClosed(_ path: String, in release: ReleaseID) -> Bool {
+        closedAreas(in: release).contains { $0.covers(path: path) && $0.depth > area(of: path)?.depth ?? -1 }
     }
 
     /// Whether any area is protected. Takes no lock.

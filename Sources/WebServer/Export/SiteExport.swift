@@ -27,9 +27,11 @@ public struct SiteExport: Sendable {
     ///   - host: The host name for rules that depend on it.
     ///   - settings: Returns the protected paths, and the path prefixes that apps get. It is called after the release
     ///     was taken, because a release can rely on settings that came just before it.
-    public init?(of site: ServedSite, host: HostName?, settings: () -> (privatePaths: [String], appPaths: [String])) {
+    public init?(
+        of site: ServedSite, host: HostName?, settings: (ReleaseID) -> (privatePaths: [String], appPaths: [String])
+    ) {
         guard case .active(let active) = site.effectiveState else { return nil }
-        let (privatePaths, appPaths) = settings()
+        let (privatePaths, appPaths) = settings(active.release)
         // The activation of the next release waits until the served content has no other owner.
         (content, self.host) = (active.withoutCaches, host?.description)
         areas = privatePaths.map { PrivateArea(path: $0, users: [:]) }

@@ -77,7 +77,9 @@ extension Responder {
         _ target: String, from origin: WebOrigin, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo,
         of content: SiteContent
     ) -> Response {
-        let hasPasswords = privatePages.hasAreas || content.headers.hasPasswords
+        let hasPasswords =
+            privatePages.hasAreas || content.headers.hasPasswords
+            || !privatePages.closedAreas(in: content.release).isEmpty
         guard let path = Self.routingPath(head.path, of: bytes),
             let checkedPath = Self.accessControlPath(head.path, of: bytes, requiresUTF8: hasPasswords)
         else {
@@ -91,6 +93,7 @@ extension Responder {
                 if let rejection = accessDeniedResponse(area, head, in: bytes, for: client) { return rejection }
                 proxyTarget.isPasswordProtected = true
             }
+            if privatePages.isClosed(path, in: content.release) { return unauthorizedResponse }
             if let credentials = content.headers.credentials(for: path, path: nil) {
                 if let rejection = accessDeniedResponse(credentials, head, in: bytes, for: client) { return rejection }
                 proxyTarget.isPasswordProtected = true

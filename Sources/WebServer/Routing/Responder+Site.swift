@@ -9,6 +9,7 @@ extension Responder {
     func serveRelease(
         _ head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent, at path: String?, for client: ClientInfo
     ) -> Response {
+        if privatePages.isClosed(path ?? "/", in: content.release) { return unauthorizedResponse }
         do throws(StoreError) {
             var resolution = SiteContent.Resolution.noMatch
             if let path {
@@ -81,7 +82,8 @@ extension Responder {
             }
             // Check the file's own path too, because a rewrite rule can serve it at another URL.
             return withAccessControl(file.identity.source.path, head, in: bytes, for: client) {
-                serveFile(file, to: head, in: bytes, from: content)
+                privatePages.isClosed(file.identity.source.path, in: content.release)
+                    ? unauthorizedResponse : serveFile(file, to: head, in: bytes, from: content)
             }
         case .redirect(let location, let status, let appendsQuery):
             return redirect(
@@ -97,6 +99,7 @@ extension Responder {
                 return rejection
             }
             let customPage = withAccessControl(page.identity.source.path, head, in: bytes, for: client) {
+                if privatePages.isClosed(page.identity.source.path, in: content.release) { return unauthorizedResponse }
                 let variant = page.variant(for: head.withoutRange, in: bytes)
                 var response = serveBytes(
                     variant, variant.errorPageHead(status, page.headers), 0..<variant.size, from: content,

@@ -144,12 +144,16 @@ struct Responder: Sendable {
         guard case .active(let published) = (virtualHostSite(for: head, in: bytes) ?? site).effectiveState else {
             return []
         }
-        let rules = (draft(for: head, in: bytes)?.content ?? published).headers
+        let content = draft(for: head, in: bytes)?.content ?? published
+        let rules = content.headers
         guard !rules.isEmpty else { return [] }
         let request = RuleRequest(head, in: bytes, isSecure: false)
         // A path that can't name a file may still be in a private area, so treat it as private.
         let isPrivate =
-            path.map { privatePages.area(of: $0) != nil || rules.credentials(for: $0, path: nil) != nil } ?? true
+            path.map {
+                privatePages.area(of: $0) != nil || privatePages.isClosed($0, in: content.release)
+                    || rules.credentials(for: $0, path: nil) != nil
+            } ?? true
         return rules.changes(for: request.path, host: request.host).fieldsForNonFileResponse(isPrivate: isPrivate)
     }
 

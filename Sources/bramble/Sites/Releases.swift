@@ -19,10 +19,12 @@ struct Releases: ParsableCommand {
               bramble releases remove 7
               bramble releases publish 3fa9c1d2
               bramble releases preview 3fa9c1d2
+              bramble releases open
               bramble releases download site.zip
               bramble releases --site blog.example.org
             """,
-        subcommands: [List.self, Remove.self, Publish.self, Preview.self, Download.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Remove.self, Publish.self, Preview.self, Open.self, Download.self],
+        defaultSubcommand: List.self)
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -107,6 +109,32 @@ extension Releases {
         @OptionGroup var options: DaemonOptions
 
         func run() throws { try ChangeMonitor(waitOptions, options).activate(draft, of: siteOption.site) }
+    }
+
+    struct Open: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "open",
+            abstract: "Make pages public that stay closed because they were private.",
+            discussion: """
+                When you remove a path's protection, it stays closed in earlier releases and drafts, so that a rollback \
+                shows nothing by accident. This opens it in one release. Paths that have a password now keep it.
+
+                EXAMPLES
+                  bramble releases open
+                  bramble releases open 5 --path /family
+                """)
+
+        @Argument(help: "The release's number, or the first digits of its ID. Default: the live one.")
+        var release: String?
+
+        @Option(name: .long, help: "Open only this path.")
+        var path: String?
+
+        @OptionGroup var siteOption: SiteOption
+
+        @OptionGroup var options: SettingsOptions
+
+        func run() throws { try options.change(.openPages(path: path, release: release, site: siteOption.site)) }
     }
 }
 

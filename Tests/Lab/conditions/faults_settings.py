@@ -49,6 +49,18 @@ def a_pi_cannot_save_new_settings(scene: Scene) -> Steps:
     scene.in_mounts("umount", path)
 
 
+@Fault("pages_closed", "advice", "private")
+def a_rollback_brings_back_a_page_that_was_private(scene: Scene) -> Steps:
+    scene.start(protection())
+    scene.publish({"index.html": "old", "private/index.html": "secret"})
+    scene.publish({"index.html": "new"})
+    config(scene.observer, "unset", "protect./private")
+    yield
+    scene.home.bramble("rollback")
+    yield
+    scene.home.bramble("releases", "open")
+
+
 @Fault("setting_unused", "advice", "settings")
 def a_fallback_page_does_not_exist(scene: Scene) -> Steps:
     scene.start()

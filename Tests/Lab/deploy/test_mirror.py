@@ -167,6 +167,20 @@ def test_a_page_that_becomes_private_while_it_is_being_sent_is_deleted(single, n
     assert writes(bucket) == ["team/a.txt", "-", "index.html"] and list(bucket.objects()) == ["index.html"]
 
 
+def test_a_rollback_sends_no_page_that_was_private_until_it_is_opened(single, node, bucket):
+    protect(node, "/team")
+    publish(node, {"index.html": "old", "old.html": "old", "team/a.txt": "a"})
+    publish(node, {"index.html": "new"})
+    config(node, "unset", "protect./team")
+    add(node, bucket)
+    succeed(node, "rollback")
+    single.wait_until(lambda: "old.html" in bucket.objects(), "the old release is sent")
+    wait_state(node)
+    assert "team/a.txt" not in writes(bucket)
+    succeed(node, "releases", "open")
+    single.wait_until(lambda: "team/a.txt" in bucket.objects(), "the opened page is sent")
+
+
 def test_changes_of_others_are_repaired_and_their_objects_are_never_deleted(single, node, bucket):
     files = {"index.html": "home", "a.css": "a", "b.css": "b", "c.css": "c"}
     publish(node, files)

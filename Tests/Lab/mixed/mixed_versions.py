@@ -11,7 +11,7 @@ from backups import creating as backups
 from deploy.bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
 from deploy.webhook_samples import github
 from harness.button import Button
-from harness.cluster_settings import config, wait_value
+from harness.cluster_settings import PLUM, add_pages, config, statuses, wait_value
 from harness.commands import command
 from harness.dashboard import PASSWORD
 from harness.dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
@@ -51,6 +51,27 @@ def test_publishing_and_rollback(mixed):
     all_serve(lab, "three", first)
     second.start()
     all_serve(lab, "three")
+
+
+def test_no_rollback_to_closed_pages_while_an_old_node_would_show_them(mixed, has_cluster_settings):
+    if not has_cluster_settings:
+        pytest.skip("the earlier version has no cluster settings")
+    lab, first, second = mixed
+    new = first if first.program == BRAMBLE else second
+    add_pages(*lab.nodes)
+    lab.start()
+    wait_shared(lab)
+    config(first, "set", "protect./private.users.ann", PLUM)
+    for text in ("one", "two"):
+        publish(first, text)
+        all_serve(lab, text)
+    config(first, "unset", "protect./private")
+    assert statuses(lab) == {200}
+    assert "earlier version" in " ".join(command(new, "rollback").stderr.split())
+    assert command(new, "releases", "open", "1").returncode == 0
+    assert command(new, "rollback").returncode == 0
+    all_serve(lab, "one")
+    assert statuses(lab) == {200}
 
 
 def test_settings(mixed, has_cluster_settings):

@@ -10,7 +10,7 @@ struct SiteExportTests {
         _ body: (SiteExport, TestServer) throws -> Void
     ) async throws {
         try await TestServer.with(files: files.mapValues { Array($0.utf8) }) { server in
-            try body(try #require(SiteExport(of: server.site, host: nil) { (paths, apps) }), server)
+            try body(try #require(SiteExport(of: server.site, host: nil) { _ in (paths, apps) }), server)
         }
     }
 
@@ -49,7 +49,7 @@ struct SiteExportTests {
     func suspended() async throws {
         try await withExport(["index.html": "x"]) { _, server in
             server.site.setSuspensionReason("It lacks the latest settings.")
-            #expect(SiteExport(of: server.site, host: nil) { ([], []) } == nil)
+            #expect(SiteExport(of: server.site, host: nil) { _ in ([], []) } == nil)
         }
     }
 }

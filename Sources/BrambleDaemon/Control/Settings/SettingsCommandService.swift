@@ -65,6 +65,7 @@ struct SettingsCommandService: Service {
                 file: state.file, store: state.store,
                 lacksProtection: access == .lacksPrivatePages || access == .settingsDamaged)
             commands.secondsLeft = await settings.undoTimers.secondsLeft
+            commands.site = daemonState.snapshot.node?.site
             switch try commands.evaluate(job.request) {
             case .reply(let reply): return reply
             case .submit(let plan):

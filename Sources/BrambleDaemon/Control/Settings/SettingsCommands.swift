@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import Publishing
 internal import Settings
 
 /// The logic of `bramble config` for one state of the settings. It turns a request into a reply or into a planned
@@ -26,6 +27,8 @@ struct SettingsCommands {
     let history: SettingsHistory
     /// The time until this node undoes each provisional change.
     var secondsLeft: [ProvisionalChange: Int] = [:]
+    /// The releases; nil while the node is starting.
+    var site: SiteReport?
     /// Whether the node serves nothing because it may lack private pages.
     private let lacksProtection: Bool
 
@@ -57,6 +60,9 @@ struct SettingsCommands {
         case .apply(let document, let original): return .submit(try plan(applying: document, original: original))
         case .protect(let path, let user, let hash):
             return .submit(try plan(editor.setPassword(hash: hash, user: user, protecting: path)))
+        case .openPages(let path, let release, let host):
+            return .submit(
+                try ClosedRelease.plan(opening: path, in: release, of: host, site: site, values: store.values))
         case .undo(let id): return .submit(try plan(undoing: id))
         case .confirm: return .submit(try planConfirmation())
         case .table: reply.settingsTable = table

@@ -55,7 +55,9 @@ struct FollowerRule {
         let (registers, values) = (SettingRegisters(store), store.values)
         let refused = edits.first { edit in
             // A path that is private only here can be opened here.
-            let opensOwnPath = edit.key.isProtection && edit.value == nil && !registers.isReceived(edit.key)
+            let opensOwnPath =
+                (edit.key.isProtection && edit.value == nil || edit.key.isClosedPagesEntry)
+                && !registers.isReceived(edit.key)
             return homes.own.shares(edit.key) && values[edit.key] != edit.value && !opensOwnPath
         }
         return refused.map { "this home, which only follows. Change \($0.key) in \(otherHomes)." }

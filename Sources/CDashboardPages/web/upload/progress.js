@@ -9,6 +9,7 @@ import { format, h, icon, meter } from "../ui/index.js";
  * @property {number} [number]
  * @property {boolean} current
  * @property {boolean} [draft]
+ * @property {string[]} [closed_paths]
  * @property {number} [time]
  * @property {string} origin
  * @property {string} [commit] its first digits, if a source has built the release

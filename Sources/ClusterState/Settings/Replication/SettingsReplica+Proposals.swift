@@ -58,8 +58,37 @@ extension SettingsReplica {
         let stamp = ChangeStamp(
             number: store.shared.nextNumber, nonce: nonce, source: proposal.source, author: proposal.author ?? name,
             time: proposal.time)
-        store.shared.write(edits, stamp: stamp)
+        let closing = ClosedPages.edits(
+            from: values, to: values.applying(edits), by: proposal.author == nil ? .person(nonce: nonce) : .home,
+            inventory: inventory, writer: "\(session.node)")
+        store.shared.write(edits.filter { edit in !closing.contains { $0.key == edit.key } } + closing, stamp: stamp)
         return edits.isEmpty ? nil : stamp.number
+    }
+
+    /// After a merge has removed protections, keeps them closed in the releases that their remover didn't know.
+    ///
+    /// Settings travel before releases, so no release in the inventory was published with knowledge of the removal.
+    mutating func closePages(protectedIn before: SettingValues) {
+        let after = journal.working.store.shared.values
+        writeUnchecked(
+            ClosedPages.edits(from: before, to: after, by: .peer, inventory: inventory, writer: "\(session.node)"))
+    }
+
+    /// Closes paths in a release, unless a person has opened them. Returns its closed paths after the next commit.
+    public mutating func close(_ paths: [String], in release: ClosedPages.Release) -> [String] {
+        let pages = ClosedPages(journal.working.store.values)
+        writeUnchecked(
+            paths.flatMap { pages.edits(closing: [release], at: $0, by: "\(session.node)", listed: inventory.listed) })
+        return ClosedPages(journal.working.store.values).pathsByRelease[release] ?? []
+    }
+
+    /// Writes hidden settings that no peer may refuse.
+    private mutating func writeUnchecked(_ edits: [SettingEdit]) {
+        guard !edits.isEmpty else { return }
+        let shared = journal.working.store.shared
+        let stamp = ChangeStamp(
+            number: shared.nextNumber, nonce: random.next(), source: .command, author: name, time: 0)
+        journal.update { $0.shared.write(edits, stamp: stamp) }
     }
 
     private mutating func finish(_ request: ChangeCoordinator.Request, _ outcome: ProposalOutcome, at now: Instant) {

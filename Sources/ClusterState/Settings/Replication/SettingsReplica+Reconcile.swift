@@ -40,6 +40,10 @@ extension SettingsReplica {
         guard journal.working.blob.digest == digest || journal.nextDeadline != nil, !store.hasUnsharedProtection else {
             return false
         }
+        // The peer may have removed a protection, in which case this node has yet to close its releases.
+        if let theirs = peer.status?.digest, journal.generation(including: theirs) == nil, store.shared.hasProtection {
+            return false
+        }
         return digest == Blob.emptySettings.digest || digest == peer.status?.digest
             || peer.status?.committedRevision == journal.revision
     }

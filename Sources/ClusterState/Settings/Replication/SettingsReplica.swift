@@ -43,6 +43,8 @@ public struct SettingsReplica: Sendable {
     public var hasPublishedRelease = false
     /// The node's latest release. Damaged settings are replaced only by those of a peer that has it, or a later one.
     public var release = ReleaseMark()
+    /// The node's releases, in which a path stays closed when its protection is removed.
+    public var inventory = ClosedPages.Inventory()
 
     var session: Session
     let name: String
@@ -145,7 +147,9 @@ public struct SettingsReplica: Sendable {
             trials.start(nonce, at: now)
             actions.append(.daemon(.check(edits, id: blob.digest)))
         } else if peers.contains(where: { isCompatible($0) && $0.status?.digest == blob.digest }) {
+            let before = journal.working.store.shared.values
             journal.merge(try SharedSettings(decoding: blob.bytes), digest: blob.digest)
+            closePages(protectedIn: before)
         }
     }
 

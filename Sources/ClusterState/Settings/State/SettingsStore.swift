@@ -93,6 +93,8 @@ public struct SettingsStore: Hashable, Sendable {
             guard shared.stamp(of: key) == nil,
                 !key.isProtection || shared.stamp(of: area) == nil || shared.registers[area]?.value != nil
             else { return false }
+            // A node brings its releases along to another cluster.
+            if key.isClosedPagesEntry { return true }
             return !isJoining || offer.kind != .admitted && (offer.kind != .newKey || key.isProtection)
         }
         func stamp(_ source: ChangeStamp.Source, after number: UInt64) -> ChangeStamp {

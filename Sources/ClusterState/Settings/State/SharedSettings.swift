@@ -64,6 +64,9 @@ public struct SharedSettings: Hashable, Sendable {
     /// The settings that are not at their defaults.
     public var values: SettingValues { registers.compactMapValues(\.value) }
 
+    /// Whether any path is protected.
+    var hasProtection: Bool { registers.contains { $0.key.isProtection && $0.value.value != nil } }
+
     /// The upgrade conflicts that no person has decided yet, sorted.
     public var openConflicts: [SettingKey] { conflicts.filter { stamp(of: $0)?.source == .firstFile }.sorted() }
 
@@ -92,7 +95,7 @@ public struct SharedSettings: Hashable, Sendable {
     /// Adds a change to the history without writing any setting.
     mutating func record(_ differences: [SettingsChange.Difference], stamp: ChangeStamp) {
         let differences = differences.filter { !$0.key.isReceipt && !$0.key.isHomeEntry && !$0.key.isProvisionalMarker }
-            .filter { !$0.key.isDeployKey && !$0.key.isHostKey && !$0.key.isBackupEntry }
+            .filter { !$0.key.isDeployKey && !$0.key.isHostKey && !$0.key.isBackupEntry && !$0.key.isClosedPagesEntry }
         guard !differences.isEmpty else { return }
         mergeHistory([SettingsChange(stamp: stamp, differences: differences.sorted { $0.key < $1.key })])
     }

@@ -1,6 +1,6 @@
 /// Orders updates so that private pages fail closed.
 ///
-/// - A home takes a release only when it has all private paths and changes of users that the sender has.
+/// - A home takes a release only when it has all private paths, closed pages and changes of users that the sender has.
 /// - A path becomes public only when the home serves the same releases as the sender.
 ///
 /// So a home that has opened a path also has the releases of the home that decided it. If it then meets a new release
@@ -35,7 +35,7 @@ struct ProtectionOrder {
         }
         plan.updates.removeAll { update in restored.contains { update.key == .area($0) } }
         plan.updates += restored.sorted().map(restore)
-        plan.isReleaseHeld = hasRelease && plan.updates.contains { $0.key.protectedPath != nil && $0.changesValue }
+        plan.isReleaseHeld = hasRelease && plan.updates.contains { $0.key.restrictsPages && $0.changesValue }
         if plan.isReleaseHeld { plan.updates.removeAll(where: Self.servesRelease) }
         return plan
     }

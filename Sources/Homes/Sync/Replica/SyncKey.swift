@@ -53,6 +53,9 @@ public enum SyncKey: Hashable, Comparable, Sendable {
     /// The path that the key makes private while it has a value.
     var protectedPath: String? { setting.flatMap { $0.isProtection && $0.parts.count >= 2 ? $0.parts[1] : nil } }
 
+    /// Whether the key makes a path private, or keeps it closed in some releases.
+    var restrictsPages: Bool { protectedPath != nil || setting?.isClosedPagesEntry == true }
+
     /// Whether a value wins over a concurrent removal, which would open pages or delete a release.
     var isAddWins: Bool { isSite || setting?.isProtectedArea == true }
 

@@ -29,7 +29,7 @@ public struct SyncReplica: Sendable {
         }
         // A release from this home needs the private paths that only this home has.
         if entries.contains(where: { $0.key.isSite && $0.value.stamp.isShared && $0.value.stamp.home == home }) {
-            for (key, entry) in entries where key.protectedPath != nil && entry.value != nil && !entry.stamp.isShared {
+            for (key, entry) in entries where key.restrictsPages && entry.value != nil && !entry.stamp.isShared {
                 entries[key] = SyncEntry(value: entry.value, stamp: entry.stamp.advanced(in: home))
             }
         }
@@ -66,7 +66,7 @@ public struct SyncReplica: Sendable {
         plan.servesAllSites = !lacksSite(of: incoming)
         plan.isBehind = updates.contains { update in
             let isSite = update.key.isSite && update.key.host.flatMap(AppSite.app) == nil
-            return update.changesValue && (isSite || update.key.protectedPath != nil && update.entry.value != nil)
+            return update.changesValue && (isSite || update.key.restrictsPages && update.entry.value != nil)
         }
         // A connector brings visitors, who must not get the site that this home had before.
         if !plan.servesAllSites { plan.updates.removeAll(where: addsTunnel) }

@@ -19,7 +19,7 @@ struct UnsharedValues {
     /// Whether the key has an unshared value that stays although the other home has none.
     func isKept(_ key: SyncKey) -> Bool {
         guard let entry = replica.entries[key], entry.value != nil, !entry.stamp.isShared else { return false }
-        guard let path = key.protectedPath else { return key.isSite || key.isSuperseded }
+        guard let path = key.protectedPath else { return key.isSite || key.isSuperseded || key.restrictsPages }
         // This home's users must not get into the other home's private pages.
         return key.isAddWins || !theirPaths.contains(path.lowercased())
     }

@@ -116,7 +116,9 @@ struct SettingsDaemon: Sendable {
     }
 
     private mutating func putInForce(_ store: SettingsStore) {
-        (observation.values, observation.history) = (store.values, store.shared.history)
+        (observation.values, observation.history) = (
+            store.values.filter { !$0.key.isClosedPagesEntry }, store.shared.history
+        )
     }
 }
 

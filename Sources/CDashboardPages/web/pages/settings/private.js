@@ -1,6 +1,8 @@
 // Pages that need a name and a password, and their users.
 import { api } from "../../api.js";
-import { badge, button, card, emptyState, field, formDialog, h, row, update } from "../../ui/index.js";
+import { latest, subscribe } from "../../stream.js";
+import { badge, button, card, confirmDialog, emptyState, field, formDialog, h, row, update } from "../../ui/index.js";
+import { releaseName } from "../sites/releases.js";
 import { entryPath } from "./entries.js";
 import { reportSaved, saveSettings } from "./save.js";
 import { settingAt, settingsView } from "./store.js";
@@ -40,18 +42,55 @@ function area(path, users) {
   return card({ title: path, level: 3, key: path, actions }, users.length > 0 ? h("ul", { class: "plain-list items" }, users.map(item)) : row(badge("Nobody can open it", "warn")));
 }
 
+/** The closed paths of each release, once for all its numbers. */
+function closedPages() {
+  /** @type {import("../../types.js").Status | undefined} */
+  const status = latest("status");
+  /** @type {{name?: string, releases: import("../../upload/progress.js").Release[]}[]} */
+  const sites = [{ releases: status?.site.releases ?? [] }, ...(status?.site.hosts ?? [])];
+  return sites.flatMap(({ name: site, releases }) =>
+    releases
+      .filter((release) => release === releases.find((other) => other.release === release.release))
+      .flatMap((release) => (release.closed_paths ?? []).map((path) => ({ site, release, path }))),
+  );
+}
+
+/** @param {ReturnType<typeof closedPages>[number]} closed */
+function closedItem({ site, release, path }) {
+  const name = `${path} in ${releaseName(release).toLowerCase()}${site ? ` of ${site}` : ""}`;
+  const action = async () => reportSaved(await api.post(`/api/site/releases/${release.release}/open`, undefined, { query: { site, path } }));
+  const open = () => confirmDialog({ title: `Make ${name} public?`, text: "Everybody can see these pages while this release is live.", confirm: "Make public", danger: true, action });
+  return h(
+    "li",
+    { key: name },
+    row(
+      h("span", { class: "grow" }, name),
+      release.current && badge("Live", "warn"),
+      button("Add user", { small: true, icon: "plus", label: `Add user to ${name}`, onclick: () => setPassword(`New user for ${path}`, { path }) }),
+      button("Make public", { small: true, label: `Make public: ${name}`, onclick: open }),
+    ),
+  );
+}
+
 /** @param {import("../../router.js").Page} page */
 export function show({ root, signal }) {
   const view = settingsView(signal, (table) => {
     const areas = Object.entries(settingAt(table, "protect")?.value ?? {}).sort(([a], [b]) => a.localeCompare(b));
     const actions = button("Protect a path", { kind: "primary", icon: "plus", onclick: () => setPassword("Protect a path", {}) });
+    const closed = closedPages();
     return [
       card(
         { title: "Private pages", icon: "lock", text: "Visitors need a name and a password for these paths.", actions },
-        areas.length === 0 && emptyState({ icon: "eye", title: "All pages are public", text: "Protect a path to keep photos or drafts for your family." }),
+        areas.length === 0 && !closed.some(({ release }) => release.current) && emptyState({ icon: "eye", title: "All pages are public", text: "Protect a path to keep photos or drafts for your family." }),
       ),
       areas.map(([path, { users }]) => area(path, Object.keys(users).sort())),
+      closed.length > 0 &&
+        card(
+          { title: "Closed pages", key: "closed", icon: "lock", text: "These paths were private, so nobody can open them in these releases." },
+          h("ul", { class: "plain-list items" }, closed.map(closedItem)),
+        ),
     ];
   });
+  subscribe("status", view.render, signal);
   update(root, view.element);
 }

@@ -1,0 +1,84 @@
+internal import Alerting
+internal import ClusterState
+internal import ControlAPI
+internal import Membership
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// A release with paths that stay closed, what the owner is told about it, and the change that opens it.
+struct ClosedRelease {
+    let id: ReleaseID
+    /// Nil for the main site.
+    let host: HostName?
+    let paths: [String]
+
+    private var list: String { HumanFormat.list(paths.map { TOMLNode.quoted($0) }) }
+    private var subject: String { "release \(id.short)\(host.map { " of \($0)" } ?? "")" }
+
+    private var advice: String {
+        "To let people in with a password, run `bramble password NAME --protect PATH`. To make the pages public, run "
+            + "`bramble releases open \(id.short)\(host.siteOption)`"
+    }
+
+    /// What is closed and what to do, without the last period.
+    var note: String { "The pages at \(list) were private, so they stay closed to everybody in \(subject). \(advice)" }
+
+    /// The condition while the release is live.
+    var condition: Condition {
+        Condition(.pagesClosed, message: note + ".").with(\.severity, paths.contains("/") ? .outage : .advice)
+    }
+
+    /// Returns why the release can't go live among these members, without the last period; nil if it can.
+    func refusal(among members: [Member]) -> String? {
+        let older = members.filter { $0.state.isPresent && !$0.info.keepsPagesClosed }
+        guard !older.isEmpty else { return nil }
+        let names = HumanFormat.list(older.map { TerminalText.escape($0.info.name) }.sorted(by: NameOrder.isBefore))
+        return
+            "nothing was changed. The pages at \(list) were private in \(subject), and the earlier version of Bramble "
+            + "on \(names) would show them to everybody. Update it, or decide about these pages first. \(advice)"
+    }
+
+    /// Returns a release if it has closed paths under these settings.
+    static func find(_ id: ReleaseID, of host: HostName?, in values: SettingValues) -> ClosedRelease? {
+        guard host.flatMap(AppSite.app) == nil else { return nil }
+        return ClosedPages(values).pathsByRelease[id.prefix].map { ClosedRelease(id: id, host: host, paths: $0) }
+    }
+
+    /// Plans the change that opens closed paths.
+    /// - Parameters:
+    ///   - path: Nil for all of them.
+    ///   - name: The release's number or the start of its ID; nil for the live one.
+    static func plan(
+        opening path: String?, in name: String?, of host: HostName?, site: SiteReport?, values: SettingValues
+    ) throws(SettingsRefusal) -> SettingsCommands.Plan {
+        guard let site else { throw SettingsRefusal("Nothing was changed, because this node is starting.") }
+        // Until the first publication, the main site is served from its folder and is on no list.
+        var id = site.currentEdition(of: host)?.release ?? (host == nil ? site.folderRelease : nil)
+        if let name, name != id?.short {
+            switch ReleaseLookup.find(name, in: site, of: host) {
+            case .found(let release): id = release.edition.release
+            case .failed(let reason): throw SettingsRefusal("Nothing was changed: \(reason).")
+            }
+        }
+        guard let id else { throw SettingsRefusal("Nothing was changed, because that site has no live release.") }
+        let pages = ClosedPages(values)
+        let (all, parts) = (pages.pathsByRelease[id.prefix] ?? [], path?.lowercased().split(separator: "/"))
+        let opened = ClosedRelease(
+            id: id, host: host, paths: all.filter { parts == nil || $0.split(separator: "/") == parts })
+        if let path, opened.paths.isEmpty, !all.isEmpty {
+            throw SettingsRefusal(
+                "Nothing was changed, because \(opened.subject) is closed at "
+                    + "\(ClosedRelease(id: id, host: host, paths: all).list), and not at \(TOMLNode.quoted(path)).")
+        }
+        let report = SettingsChangeReport(
+            differences: opened.paths.map {
+                SettingDifference(
+                    path: "\(TOMLNode.quoted($0)) in \(opened.subject)", before: "closed", after: "open", lost: nil)
+            }, notes: all.isEmpty ? ["No pages are closed in \(opened.subject)."] : [])
+        let edits = opened.paths.map { pages.edit(opening: $0, in: id.prefix) }
+        return SettingsCommands.Plan(proposal: SettingsProposal(edits, source: .command), report: report)
+    }
+}

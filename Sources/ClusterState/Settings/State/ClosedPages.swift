@@ -1,0 +1,150 @@
+/// The paths that stay closed in some releases, although their protection has been removed.
+///
+/// They are hidden settings, written in the same commit as the removal. Each node lists the releases that it knew then
+/// under a key of its own, so concurrent lists add up. One more key per path lists the releases that a person has opened.
+public struct ClosedPages: Hashable, Sendable {
+    /// The first eight bytes of a release's ID.
+    public typealias Release = UInt64
+
+    /// The releases of all sites that a node knows.
+    public struct Inventory: Hashable, Sendable {
+        /// All releases and drafts.
+        public let listed: Set<Release>
+        /// The current release of each site.
+        public let live: Set<Release>
+
+        /// Creates an inventory.
+        public init(listed: Set<Release> = [], live: Set<Release> = []) {
+            (self.listed, self.live) = (listed.union(live), live)
+        }
+    }
+
+    /// Who has removed a protection.
+    enum Remover {
+        /// A person at this node, in the change with this nonce.
+        case person(nonce: UInt64)
+        /// A linked home, which serves the same releases as this one.
+        case home
+        /// Another node, which may not have known this node's releases.
+        case peer
+    }
+
+    /// The value of one key: a TOML string of hexadecimal numbers, the first of which is `removal`.
+    private struct Entry: Hashable {
+        /// For the opened releases, the nonce of the change that removed the protection; otherwise 0.
+        var removal: UInt64 = 0
+        /// Oldest first.
+        var releases: [Release] = []
+    }
+
+    private static let openedName = "opened"
+    private static let restoredName = "restored"
+    /// How many releases an entry keeps that its writer no longer lists. Another home may still list them.
+    private static let maxUnlisted = 32
+
+    /// The entries by lowercased path and name.
+    private var entries: [String: [String: Entry]] = [:]
+    private let protectedPaths: Set<String>
+
+    /// Reads the hidden settings. Words that aren't numbers are ignored.
+    public init(_ values: SettingValues) {
+        protectedPaths = Self.protectedPaths(in: values)
+        for (key, value) in values where key.isClosedPagesEntry {
+            let numbers = value.split { $0 == " " || $0 == "\"" }.compactMap { UInt64($0, radix: 16) }
+            entries[key.parts[2], default: [:]][key.parts[3]] = Entry(
+                removal: numbers.first ?? 0, releases: Array(numbers.dropFirst()))
+        }
+    }
+
+    /// The sorted closed paths of each release that has any. A path that is protected again belongs to its users.
+    public var pathsByRelease: [Release: [String]] {
+        var paths: [Release: [String]] = [:]
+        for path in entries.keys.sorted() where !protectedPaths.contains(path) {
+            for release in marked(at: path).subtracting(opened(at: path).releases) {
+                paths[release, default: []].append(path)
+            }
+        }
+        return paths
+    }
+
+    /// Returns the edit that opens one of a release's closed paths.
+    public func edit(opening path: String, in release: Release) -> SettingEdit {
+        var entry = opened(at: path)
+        entry.releases.append(release)
+        return Self.edit(path, Self.openedName, entry)
+    }
+
+    /// Returns the edits that keep a backup's releases closed. They open nothing.
+    /// - Parameters:
+    ///   - saved: The backup's closed pages.
+    ///   - releases: The backup's releases.
+    ///   - listed: The cluster's releases.
+    public func edits(restoring saved: ClosedPages, releases: Set<Release>, into listed: Set<Release>) -> [SettingEdit]
+    {
+        Set(entries.keys).union(saved.entries.keys).sorted().flatMap { path -> [SettingEdit] in
+            guard entries[path] != nil else {
+                return (saved.entries[path] ?? [:]).sorted { $0.key < $1.key }.map { Self.edit(path, $0.key, $0.value) }
+            }
+            var closed = saved.marked(at: path).subtracting(saved.opened(at: path).releases).intersection(releases)
+            // The path has been private since the backup, perhaps in releases that the cluster has dropped.
+            if saved.entries[path] == nil || saved.opened(at: path).removal != opened(at: path).removal {
+                closed.formUnion(releases.subtracting(listed))
+            }
+            return edits(closing: closed, at: path, by: Self.restoredName, listed: listed.union(releases))
+        }
+    }
+
+    /// Returns the edits that keep a node's releases closed at the paths that are protected `before`, but not `after`.
+    static func edits(
+        from before: SettingValues, to after: SettingValues, by remover: Remover, inventory: Inventory, writer: String
+    ) -> [SettingEdit] {
+        let removed = protectedPaths(in: before).subtracting(protectedPaths(in: after))
+        guard !removed.isEmpty, !inventory.listed.isEmpty else { return [] }
+        let (old, new) = (ClosedPages(before), ClosedPages(after))
+        return removed.sorted().flatMap { path -> [SettingEdit] in
+            var (open, edits) = (inventory.live, [SettingEdit]())
+            switch remover {
+            case .person(let nonce): edits = [edit(path, openedName, Entry(removal: nonce, releases: open.sorted()))]
+            case .home: break
+            case .peer:
+                // Older versions don't say what was live, and another home's list may be older than its releases.
+                let (opened, receipt) = (new.opened(at: path), key(path, openedName).receipt)
+                if opened.removal != old.opened(at: path).removal, before[receipt] == after[receipt] {
+                    open = Set(opened.releases)
+                }
+            }
+            let listed = inventory.listed
+            return edits + new.edits(closing: listed.subtracting(open), at: path, by: writer, listed: listed)
+        }
+    }
+
+    /// Returns the edits that add releases to a writer's entry, unless another entry has them.
+    func edits(closing releases: Set<Release>, at path: String, by writer: String, listed: Set<Release>)
+        -> [SettingEdit]
+    {
+        let added = releases.subtracting(marked(at: path))
+        guard !added.isEmpty else { return [] }
+        let own = entries[path]?[writer]?.releases ?? []
+        let unlisted = Array(own.filter { !listed.contains($0) }.suffix(Self.maxUnlisted))
+        return [Self.edit(path, writer, Entry(releases: unlisted + own.filter(listed.contains) + added.sorted()))]
+    }
+
+    private func opened(at path: String) -> Entry { entries[path]?[Self.openedName] ?? Entry() }
+
+    private func marked(at path: String) -> Set<Release> {
+        Set((entries[path] ?? [:]).filter { $0.key != Self.openedName }.flatMap(\.value.releases))
+    }
+
+    private static func protectedPaths(in values: SettingValues) -> Set<String> {
+        Set(values.keys.filter { $0.isProtection && $0.parts.count >= 2 }.map { $0.parts[1].lowercased() })
+    }
+
+    private static func key(_ path: String, _ name: String) -> SettingKey {
+        SettingKey(SettingKey.closedPagesPrefix + [path, name])
+    }
+
+    private static func edit(_ path: String, _ name: String, _ entry: Entry) -> SettingEdit {
+        let words = ([entry.removal] + entry.releases).map { String($0, radix: 16) }
+        return SettingEdit(key(path, name), to: "\"\(words.joined(separator: " "))\"")
+    }
+}
