@@ -18,7 +18,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures unit scenarios simulate simulate-failover simulate-update fuzz \
-        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -152,6 +152,10 @@ test-update: setup-lab program ## updates of a cluster, with stand-ins for the c
 test-soak: setup-lab $(if $(BRAMBLE),,release) ## everything at once for two hours, with a fault each minute (ROUNDS=120 SEED=7)
 	@.ci/setup-tools browser
 	@exec $(BENCH) -m tools.soak $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(SEED),--seed $(SEED))
+
+test-year: setup-lab $(if $(BRAMBLE),,release) ## an owner's random actions and faults in two homes, against a model (STEPS=1000 SEED=7 JOBS=8)
+	@exec $(BENCH) -m year $(if $(STEPS),--steps $(STEPS)) $(if $(SEED),--seed $(SEED)) $(if $(JOBS),--jobs $(JOBS)) \
+	    $(if $(EPISODES),--episodes $(EPISODES)) $(if $(WITHOUT),--without $(WITHOUT))
 
 # The earlier versions that today's must work with. Each is built once, without optimization and with today's packages.
 # They take turns in one folder, so the packages are compiled once.

@@ -1,0 +1,80 @@
+"""One episode: `python3 -m year.episode SEED STEPS FOLDER [KIND…]`, in a mount namespace of its own.
+
+The KINDs of steps are left out. FOLDER gets the steps, and after a failure its reason and each node's log and card.
+"""
+
+import random
+import shutil
+import sys
+import traceback
+from pathlib import Path
+
+from harness.internet import Internet
+from year import faults, owner
+from year.checks import settle
+from year.world import MAIN, Violation, World
+
+KINDS = owner.ACTIONS | faults.FAULTS | faults.REPAIRS
+
+
+def play(world: World, seed: int, steps: int, without: list[str]) -> None:
+    """Sets up a site, takes random steps, and repairs everything in the last one."""
+    # Swarm testing: each episode lacks some kinds and has more of others, so that rare sequences occur.
+    weights = {kind: weight * world.random.choice([0, 1, 1, 3]) for kind, weight in KINDS.items()}
+    weights |= faults.REPAIRS | {owner.publish: KINDS[owner.publish]}
+    weights = {kind: weight for kind, weight in weights.items() if kind.__name__ not in without}
+    world.start()
+    first = world.pis[0]
+    owner.protect(world, first)
+    owner.publish_release(world, first, MAIN, is_private=True)
+    owner.new_token(world, first)
+    settle(world)
+    for world.step in range(1, steps):
+        # A race with another outcome must not shift the random numbers of all later steps.
+        world.random = random.Random(f"{seed}/{world.step}")
+        while True:
+            kind = world.random.choices(list(weights), list(weights.values()))[0]
+            pi = world.random.choice(world.running if kind in owner.ACTIONS else world.pis)
+            if kind(world, pi):
+                break
+        if kind in owner.ACTIONS and weights.get(faults.power_cycle) and world.random.random() < 0.06:
+            # Right after the acknowledgement.
+            faults.power_cycle(world, pi)
+        settle(world)
+    world.step = steps
+    world.say("everything is repaired")
+    faults.repair_all(world)
+    settle(world)
+
+
+def keep_evidence(world: World) -> None:
+    """Saves each node's status, log and data folder."""
+    for pi in world.running:
+        done = pi.run("status")
+        world.say(f"{pi}: status exits with {done.returncode}")
+        shown = "".join(f"{key}: {value}\n" for key, value in pi.view.items())
+        (world.folder / f"{pi}.status").write_text(done.stdout + done.stderr + shown + pi.run("releases").stdout)
+    for pi in world.pis:
+        pi.node.kill()
+        (world.folder / f"{pi}.log").write_text(pi.node.log())
+        shutil.make_archive(str(world.folder / f"{pi}.data"), "gztar", pi.data)
+
+
+def main(seed: int, steps: int, folder: Path, without: list[str]) -> int:
+    """Prints the number of steps taken, and returns the exit status."""
+    with Internet() as internet:
+        world = World(internet, seed, folder)
+        try:
+            play(world, seed, steps, without)
+        except Exception as error:
+            reason = str(error) if isinstance(error, Violation) else f"test: {traceback.format_exc()}"
+            (folder / "failure").write_text(reason + "\n")
+            keep_evidence(world)
+            return 1
+        finally:
+            print(world.step)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(int(sys.argv[1]), int(sys.argv[2]), Path(sys.argv[3]), sys.argv[4:]))
