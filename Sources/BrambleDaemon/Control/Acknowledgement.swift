@@ -23,10 +23,11 @@ struct Acknowledgement {
     }
 
     /// Returns the reply to a request that has succeeded in memory.
-    func reply(_ original: ControlReply, to request: ControlRequest) -> ControlReply {
+    func reply(_ original: ControlReply, to request: ControlRequest, hasLinkedHomes: Bool = false) -> ControlReply {
         var reply = original
         if case .rollBack = request, receipt.stored.isEmpty, !receipt.silent.isEmpty {
-            reply.message = reply.message.map { $0 + ". That isn't finished or stored yet" }
+            let cause = receipt.failed.isEmpty ? "" : ", and \(Self.cannotWrite(receipt.failed))"
+            reply.message? += ". That isn't finished or stored yet\(cause)"
             return reply
         }
         if let failure { return .failure(failure) }
@@ -46,7 +47,8 @@ struct Acknowledgement {
         }
         let exception = exceptions.joined(separator: ", and ")
         if let change {
-            reply.message = change + (exception.isEmpty ? " on every node" : ", but \(exception)")
+            let everywhere = hasLinkedHomes ? " on every node of this home" : " on every node"
+            reply.message = change + (exception.isEmpty ? everywhere : ", but \(exception)")
         } else if !exception.isEmpty {
             let message = reply.message ?? "The change is made."
             reply.message = message.hasSuffix(".") ? "\(message) But \(exception)." : "\(message). But \(exception)"

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Homes
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -172,12 +173,13 @@ private final class ControlSocketWorker {
     private func whenStored(_ request: ControlRequest, _ respond: @escaping @Sendable (ControlReply) -> Void)
         -> @Sendable (ControlReply) -> Void
     {
-        { [mailbox = setup.mailbox, fileWriter = setup.fileWriter] reply in
+        { [mailbox = setup.mailbox, fileWriter = setup.fileWriter, links = setup.daemonState.homeLinks] reply in
             if reply.ok, request.changesRecords {
                 let awaitsActivation = if case .rollBack = request { true } else { false }
+                let isLinked = links.homes?.others.isEmpty == false
                 mailbox.post(
                     .confirmStorage(awaitsActivation: awaitsActivation) {
-                        respond(Acknowledgement($0).reply(reply, to: request))
+                        respond(Acknowledgement($0).reply(reply, to: request, hasLinkedHomes: isLinked))
                     })
             } else if reply.ok, request.changesNodeFiles {
                 fileWriter.confirmMembership { respond($0 ? reply : .failure(Acknowledgement.localFailure)) }
