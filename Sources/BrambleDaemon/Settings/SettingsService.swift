@@ -132,6 +132,7 @@ actor SettingsService: Service {
 
     private func commit(_ newStore: SettingsStore, generation: UInt64) async {
         guard await fileWriter.save(settings: newStore.encoded) else {
+            await sharedFiles.applySSHKeys(ofUnstored: newStore)
             return mailbox.post(.updateSettings { $0.commitFailed(generation, at: $1) })
         }
         verification?.cancel()

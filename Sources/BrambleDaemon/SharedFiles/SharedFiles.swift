@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import LinuxPlatform
 internal import Logging
 internal import Settings
 
@@ -20,6 +21,8 @@ actor SharedFiles {
     /// Nil unless this node is a card.
     private var sshInput: SSHKeyInput?
     private var store: SettingsStore
+    /// Later settings that this node has failed to store.
+    private var unstored: SettingsStore?
     private var clusterCertificate: OwnCertificate?
     /// Why the last changes weren't sent or recorded.
     private var sendProblem: String?
@@ -68,11 +71,17 @@ actor SharedFiles {
     func apply(_ configuration: Configuration, store newStore: SettingsStore) async {
         let value = newStore.values[.certificate]
         if value != store.values[.certificate] { clusterCertificate = OwnCertificate(value: value) }
-        store = newStore
+        (store, unstored) = (newStore, nil)
         if !certificateInput.hasPaths(of: configuration.https) {
             certificateInput = CertificateInput(configuration.https)
             readRequests.continuation.yield()
         }
+        await publish()
+    }
+
+    /// Puts the SSH keys of settings in force that this node can't store, so that a removed key stops working.
+    func applySSHKeys(ofUnstored newStore: SettingsStore) async {
+        unstored = newStore
         await publish()
     }
 
@@ -123,11 +132,17 @@ actor SharedFiles {
     /// On a card, writes the keys that sshd accepts. Returns why that failed.
     private func saveSSHKeys() -> String? {
         guard sshKeyPath != nil else { return nil }
+        let list = SSHKeyInput.list(of: unstored ?? store, baseline: baseline.ssh)
+        // `list-ssh-keys` prefers this file, which is in memory.
+        let override = daemonState.snapshot.configuration.node.controlSocket + ".ssh-keys"
         do throws(NodeFilesError) {
-            try files.save(sshKeys: SSHKeyInput.list(of: store, baseline: baseline.ssh))
+            try files.save(sshKeys: list)
+            try? AtomicFile.remove(override)
             return nil
         } catch {
-            return "The SSH keys on this node are out of date, so a removed key may still work: \(error)"
+            let isInForce = (try? AtomicFile.write(Array((list ?? "").utf8), to: override)) != nil
+            return "The SSH keys on this node's card are out of date, so a removed key may "
+                + "\(isInForce ? "work again after a restart" : "still work"): \(error)"
         }
     }
 }
