@@ -251,6 +251,9 @@ class Card:
 
     def _verify(self, digest: str) -> System:
         path = Path(self.node.data_path, "updates", f"{digest}.raucb")
+        if not path.exists() and self.node.running:
+            # The data folder may be a mount that only the daemon sees.
+            path = Path(f"/proc/{self.node.pid}/root{path}")
         if not path.is_file() or path.is_symlink():
             raise Refusal("There is no such bundle.")
         content = path.read_bytes()
