@@ -35,9 +35,10 @@ extension AppHealthMonitor {
         let present = Set(members.filter(\.state.isPresent).map(\.id))
         defer { sendPrograms() }
         return state.withLock { state in
-            let peers = state.programs(of: app, except: node).filter { present.contains($0.key) }
+            let now = MonotonicClock.now()
+            let peers = state.lockPeers(of: app, except: node, at: now).filter { present.contains($0.key) }
             return state.locks[app, default: RestartLock(node: node)]
-                .acquire(for: owner, peers: peers, peerCount: members.count - 1, at: MonotonicClock.now())
+                .acquire(for: owner, peers: peers, peerCount: members.count - 1, at: now)
         }
     }
 

@@ -100,7 +100,10 @@ final class AppHealthMonitor: Service {
             registry.recordReports(reports, of: node, at: address, MonotonicClock.now())
         case .nodeRemoved(let node):
             registry.markUnreachable(node)
-            state.withLock { $0.programs[node] = nil }
+            state.withLock { state in
+                guard let programs = state.programs.removeValue(forKey: node) else { return }
+                state.silentPrograms[node] = (programs, MonotonicClock.now())
+            }
         case .programs(let programs, let node):
             state.withLock { $0.programs[node] = programs }
             sendPrograms()

@@ -27,6 +27,8 @@ struct AppHealthState {
     var locks: [String: RestartLock] = [:]
     /// The programs that each node runs.
     var programs: [NodeID: [ProgramReport]] = [:]
+    /// The last programs of nodes whose reports have timed out. Such a node may still hold a lock.
+    var silentPrograms: [NodeID: (programs: [ProgramReport], since: Instant)] = [:]
     /// The ports that this node's programs were started with.
     var programPorts: [String: UInt16] = [:]
 
@@ -42,6 +44,15 @@ struct AppHealthState {
     /// What the nodes other than `node` report about an app's program.
     func programs(of app: String, except node: NodeID) -> [NodeID: ProgramReport] {
         programs.filter { $0.key != node }.compactMapValues { $0.first { $0.app == app } }
+    }
+
+    /// Adds the nodes that have been silent for less than two minutes to `programs(of:except:)`.
+    mutating func lockPeers(of app: String, except node: NodeID, at now: Instant) -> [NodeID: ProgramReport] {
+        silentPrograms = silentPrograms.filter {
+            programs[$0.key] == nil && $0.value.since.duration(to: now) < .seconds(120)
+        }
+        let silent = silentPrograms.compactMapValues { $0.programs.first { $0.app == app } }
+        return programs(of: app, except: node).merging(silent) { current, _ in current }
     }
 
     /// Whether `other` has the same apps, and checks them with the same requests.
