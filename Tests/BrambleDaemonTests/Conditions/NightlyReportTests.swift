@@ -54,6 +54,11 @@ import Testing
         }
     }
 
+    @Test func aCopyThatMayBeInconsistentIsReported() {
+        let report = report(hoursLater: 0) { $0.lastGood?.inconsistency = "The app shop changed its files." }
+        #expect(report.conditions.map(\.code) == [.backupInconsistent])
+    }
+
     @Test func anIncompleteBackupIsReportedAndTheLastCompleteOneIsRemembered() {
         var backup = NightlyStatus.Backup(name: "next", destination: "", node: "", bytes: 1, time: 1_800_000_000)
         (backup.complete, backup.warning) = (false, String(repeating: "\"\u{1b}", count: 5000))

@@ -5,8 +5,10 @@ from pathlib import Path
 
 from conditions.rows import Fault, Steps
 from conditions.scene import NO_ANSWER, Scene
+from harness.commands import command
 from harness.programs import SETTINGS, Program
 from harness.published_programs import System, make_program, publish
+from harness.storage_helper import StorageHelper
 from namespace import firewall
 
 
@@ -82,3 +84,34 @@ def an_app_passes_its_check_but_its_page_hangs(scene: Scene) -> Steps:
     yield
     scene.configure("app.guestbook.path", "/guestbook")
     scene.visit_path("/guestbook/")
+
+
+def start_with_state_folder(scene: Scene) -> Path:
+    helper = scene.enter_context(StorageHelper(scene.victim))
+    scene.start_options[scene.victim] = {"environment": helper.environment}
+    Program(scene.observer)
+    scene.start(SETTINGS)
+    folder = Path(helper.state_of("guestbook"))
+    folder.mkdir(parents=True)
+    return folder
+
+
+@Fault("app_state_unsaved", "advice", "backups", exit_code=0)
+def an_app_stores_something_without_a_nightly_backup(scene: Scene) -> Steps:
+    folder = start_with_state_folder(scene)
+    yield
+    (folder / "entries").touch()
+    yield
+    scene.configure("app.guestbook.save_state", "false")
+
+
+@Fault("app_state_lost", "risk", "restore", delay=5)
+def a_card_with_an_apps_state_is_forgotten(scene: Scene) -> Steps:
+    folder = start_with_state_folder(scene)
+    yield
+    (folder / "entries").touch()
+    scene.home.wait_until(lambda: scene.observer.status().report.get("card_warnings"), "the state is known")
+    scene.victim.stop()
+    scene.home.wait_until(lambda: command(scene.observer, "forget", scene.victim.name).returncode == 0, "forgotten")
+    yield
+    assert command(scene.observer, "dismiss", "app_state_lost").returncode == 0
