@@ -1,5 +1,6 @@
 public import ClusterState
 public import Membership
+public import Publishing
 public import Releases
 public import Wire
 
@@ -28,6 +29,8 @@ extension Node {
         public var settings = SettingsStore()
         /// The bytes last written by `Action.storeSite`; nil if the node has never stored replicated state.
         public var storedSiteState: [UInt8]?
+        /// Nil unless that state was lost, and isn't back yet.
+        public var recordLoss: RecordLoss?
         /// The last active release, according to the object store.
         public var activeRelease: ReleaseID?
 

@@ -66,6 +66,7 @@ extension Node {
         site = SiteReplication(
             session, keyFingerprints: keys.ring.fingerprintValues, persisted: configuration.storedSiteState,
             active: configuration.activeRelease)
+        site.loss = configuration.recordLoss
         membership = SWIM(
             session: session, info: info, configuration: configuration.membership, known: known,
             seeds: configuration.seeds, random: random, at: now)
@@ -90,6 +91,7 @@ extension Node {
         successor.privatePagesFingerprint = privatePagesFingerprint
         // The active release only corrects state from a disk. This state is current.
         (successor.storedSiteState, successor.activeRelease) = (storedSiteState, nil)
+        successor.recordLoss = site.loss
         return successor
     }
 

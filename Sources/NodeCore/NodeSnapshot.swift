@@ -91,6 +91,8 @@ public struct NodeSnapshot: Sendable {
     public internal(set) var health: Health
     /// Whether the node serves the site to clients.
     public internal(set) var siteAccess: SiteAccess
+    /// Whether the stored records were lost, and aren't back yet.
+    public internal(set) var hasLostRecords = false
     /// Whether the node is draining or drained.
     public let isDraining: Bool
     /// Whether an operator has drained the node. Otherwise a drain is for an update.
@@ -141,6 +143,9 @@ public struct NodeSnapshot: Sendable {
     /// Whether the node is healthy and serves the site to clients, regardless of draining.
     public var isServing: Bool { health.isServing && siteAccess == .open }
 
+    /// Whether the records or the settings were lost. Nothing may be concluded from what they lack.
+    public var hasLostState: Bool { hasLostRecords || settings.isDamaged }
+
     /// The fingerprint of the sealing key. Derived on demand, because snapshots are taken many times per second.
     public var keyFingerprint: String { groupKey.fingerprint }
 }
@@ -152,7 +157,8 @@ extension Node {
             session: session, keyRing: keys.ring, groupKey: keys.groupKey, keysAreConverged: keys.isConverged,
             keysArePending: keys.pending != nil, membersLackingKey: membersLackingKey, startedAt: startup.time,
             health: health,
-            siteAccess: siteAccess ?? .awaitingPeers, isDraining: isDraining, isDrainedByOperator: isDrainedByOperator,
+            siteAccess: siteAccess ?? .awaitingPeers, hasLostRecords: site.loss != nil, isDraining: isDraining,
+            isDrainedByOperator: isDrainedByOperator,
             drainedAbsentMembers: Set(
                 membership.members.lazy.filter {
                     !$0.state.isPresent && site.records[.drain(of: $0.id)]?.isDrained == true

@@ -72,16 +72,19 @@ extension NodeSnapshot {
     /// Which node does the outside work. An open pairing window doesn't interrupt it. A node that lacks settings
     /// does none, because it may have missed the removal of a home.
     public var workerStatus: WorkerStatus {
-        WorkerStatus(
+        var status = WorkerStatus(
             members: members, claim: records[WorkerClaim.key]?.node,
             node: [.awaitingPeers, .settingsBehind].contains(siteAccess) ? nil : session.node)
+        // Links and alerts go on, because they bring the state back.
+        if hasLostState { status.runsJobs = false }
+        return status
     }
 
     /// Returns the number of nodes ahead of this one for work that one node does for all; nil while this node is
     /// pairing or syncing.
     /// - Parameter isCapable: Whether a member's version can do the work.
     public func workRank(among isCapable: (MemberInfo) -> Bool) -> Int? {
-        guard pairing?.closesAt == nil, siteAccess != .awaitingPeers else { return nil }
+        guard pairing?.closesAt == nil, siteAccess != .awaitingPeers, !hasLostState else { return nil }
         return Member.ranked(members, among: isCapable).firstIndex { $0.id == session.node }
     }
 }

@@ -19,7 +19,9 @@ extension Condition.Code {
                 .risk, .nodes, "% can't serve your site", of: .node, fix: .logs, traits: [.local, .noLight],
                 ownCauses: [.isolated, .cardReadOnly, .cardFailing])
         case .noNodeServes:
-            .init(.outage, .nodes, "No Pi serves your site", traits: .noLight, causes: [.notServing, .settingsDamaged])
+            .init(
+                .outage, .nodes, "No Pi serves your site", traits: .noLight,
+                causes: [.notServing, .settingsDamaged, .stateLost])
         case .networkFault:
             .init(
                 .risk, .nodes, "The network between the Pis is faulty", traits: [.local, .noLight], causes: [.isolated])
@@ -97,6 +99,11 @@ extension Condition.Code {
             .init(
                 .risk, .settings, "% doesn't know what is private", of: .node, fix: .confirmSettings,
                 traits: [.local, .replication])
+        case .stateLost:
+            .init(
+                .risk, .settings, "% has lost its list of sites", of: .node, fix: .confirmSettings,
+                traits: [.local, .replication])
+        case .stateRepaired: .init(.advice, .nodes, "The card of % had a damaged file", of: .node, traits: .local)
         case .sharedFile: .init(.risk, .settings, "Check a key or certificate on %", of: .node, traits: .local)
         case .tunnelDown:
             .init(.outage, .tunnels, "The tunnel % is down", of: .tunnel, causes: [.offline, .isolated, .noNodeServes])

@@ -53,6 +53,8 @@ extension Condition {
         case settingsBehind = "settings_behind"
         case settingsDiffer = "settings_differ"
         case settingsDamaged = "settings_damaged"
+        case stateLost = "state_lost"
+        case stateRepaired = "state_repaired"
         case sharedFile = "shared_file"
 
         // The way from the Internet.

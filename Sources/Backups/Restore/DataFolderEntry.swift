@@ -16,7 +16,8 @@ public enum DataFolderEntry: Hashable, Sendable {
     /// The max number of components before the names that are known.
     private static let maxDepth = 8
     private static let fileNames: Set = [
-        "bramble.toml", "bramble.toml.last", "identity", "lease", "settings", "shared",
+        "bramble.toml", "bramble.toml.last", "identity", "lease", "settings", "shared", "inventory", "recovering",
+        "events", "files.last",
     ]
 
     /// Classifies the components of a name; nil if a restore doesn't need the entry.
@@ -28,11 +29,14 @@ public enum DataFolderEntry: Hashable, Sendable {
             return
         }
         let store = path.prefix(Self.maxDepth).lastIndex(of: "store").map { Array(path[($0 + 1)...]) } ?? []
-        if store.count == 3 && store[0] == "objects" || store.count == 2 && store[0] == "releases" {
+        if store.count == 3 && store[0] == "objects"
+            || store.count == 2 && ["releases", "release-copies"].contains(store[0])
+        {
             guard let id = ObjectID(store.dropFirst().joined()) else { return nil }
             self = .object(id)
-        } else if store == ["format"] || store == ["active"]
-            || path.count <= Self.maxDepth && Self.fileNames.contains(path.last ?? "")
+        } else if store == ["format"] || store == ["format.copy"] || store == ["active"]
+            || path.count <= Self.maxDepth
+                && Self.fileNames.contains(where: { path.last == $0 || path.last == $0 + ".copy" })
         {
             self = .file
         } else {

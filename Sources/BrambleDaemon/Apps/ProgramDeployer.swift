@@ -92,6 +92,9 @@ final class ProgramDeployer: ThreadService {
             updates[app] = RollingUpdate(current: programDirectory(app).lastKnownGood)
         }
         reportPrograms(updates)
+        for app in updates.keys where (try? programDirectory(app).repair()) == true {
+            logger.warning("a file of the program of \(app) was damaged on this node, and is repaired")
+        }
         while true {
             wakeUp.clear()
             let state = state.withLock { $0 }

@@ -73,7 +73,10 @@ struct ProgramDirectory: Sendable {
     /// Extracts the first of these archives that a release has, unless that is already done. Blocks for a while.
     func unpack(_ release: ReleaseID, archives: [String] = [AppSite.archiveName]) throws(Failure) {
         let (destination, staging) = ("\(appDirectory)/\(release)", "\(appDirectory)/new")
-        guard access(destination, F_OK) != 0 else { return }
+        guard access(destination, F_OK) != 0 else {
+            _ = try? repairFiles(of: release, archives: archives)
+            return
+        }
         try create()
         try remove(staging)
         try makeDirectory(staging)
@@ -86,11 +89,7 @@ struct ProgramDirectory: Sendable {
             throw Failure(description: "release \(release.short) has no program for this node", isReleaseAtFault: true)
         }
         do throws(Failure) {
-            // The app runs as its own user, who must be able to read the files. Fresh modification times invalidate
-            // browser caches.
-            try run(
-                "/usr/bin/tar", "-x", "--touch", "--no-same-owner", "--preserve-permissions", "-C", staging, "-f",
-                archive)
+            try extract(archive, to: staging)
             guard access("\(staging)/run", X_OK) == 0 else {
                 throw Failure(description: "it has no executable file called run", isReleaseAtFault: true)
             }
@@ -101,6 +100,41 @@ struct ProgramDirectory: Sendable {
             throw error
         }
         try Self.attempt { () throws(SystemError) in try AtomicFile.move(staging, to: destination) }
+    }
+
+    /// Repairs the last known good release, and has systemd restart it if it was damaged. Returns whether it was.
+    func repair() throws(Failure) -> Bool {
+        guard let release = lastKnownGood else { return false }
+        var wasDamaged = try repairFiles(of: release, archives: [AppSite.archiveName])
+        if access("\(appDirectory)/current/run", F_OK) != 0 {
+            try updateSymlink("current", to: release)
+            wasDamaged = true
+        }
+        if wasDamaged, let text = Self.readFile(environmentFile) { try writeEnvironmentFile(text + "\n") }
+        return wasDamaged
+    }
+
+    /// Extracts an intact archive again if the unpacked files differ from it. Returns whether they did.
+    private func repairFiles(of release: ReleaseID, archives: [String]) throws(Failure) -> Bool {
+        let (folder, files) = ("\(appDirectory)/\(release)", (try? store.manifest(release))?.files)
+        guard let archive = archives.compactMap({ name in files?.first { $0.path == name } }).first?.object else {
+            return false
+        }
+        // Times and owners always differ.
+        let compare = #"tar --compare -C "$0" -f "$1" 2>&1 | grep -qE ': (Size|Contents|Symlink) differ|: Cannot '"#
+        guard (try? run("/bin/sh", "-c", compare, folder, store.filePath(of: archive))) != nil,
+            (try? store.verify(archive) { _ in true }) == .valid
+        else { return false }
+        try makeDirectory(folder)
+        try extract(store.filePath(of: archive), to: folder)
+        return true
+    }
+
+    /// The app runs as its own user, who must be able to read the files. Fresh modification times invalidate browser
+    /// caches.
+    private func extract(_ archive: String, to folder: String) throws(Failure) {
+        try run(
+            "/usr/bin/tar", "-x", "--touch", "--no-same-owner", "--preserve-permissions", "-C", folder, "-f", archive)
     }
 
     /// Asks systemd to run this release.

@@ -38,9 +38,13 @@ final class BackupCreator: Sendable {
     /// Returns the node's state and the key. Throws if no backup can be made now.
     @discardableResult
     func checkReadiness() throws(BackupError) -> (node: NodeSnapshot, key: RecoveryKey) {
-        guard let node = daemonState.snapshot.node, node.hasCurrentSettings else {
+        // A node that is behind without a release is blank, and its backups would displace the good ones.
+        guard let node = daemonState.snapshot.node, node.hasCurrentSettings,
+            node.siteAccess != .behind || node.site.served != nil
+        else {
             throw .failed(
-                "This node doesn't have the cluster's settings yet. Try again in a moment, or on another node.")
+                "This node doesn't have the cluster's settings and sites yet. Try again in a moment, or on another node."
+            )
         }
         guard let key = StoredRecoveryKey(node.settings.values).key else {
             throw .failed("The cluster has no recovery key yet. Make one with `sudo bramble backup key`, and save it.")

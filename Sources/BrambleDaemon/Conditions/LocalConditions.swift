@@ -23,6 +23,7 @@ struct LocalConditions {
                 case .behind: .releaseBehind
                 case .settingsBehind: .settingsBehind
                 case .lacksPrivatePages, .settingsDamaged: .settingsDamaged
+                case .recordsLost: .stateLost
                 }
             found.append(node.condition(code, message))
         }

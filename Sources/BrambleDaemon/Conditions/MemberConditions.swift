@@ -47,7 +47,7 @@ struct MemberConditions {
         // A node of an older version doesn't tell its reason. Others may be starting, or are about to tell it.
         let unexplained = node.members.filter {
             $0.state == .alive && !$0.info.isServing && !$0.info.isDraining && $0.id != node.session.node
-                && !has($0.id, [.notServing, .releaseBehind, .settingsBehind, .settingsDamaged])
+                && !has($0.id, [.notServing, .releaseBehind, .settingsBehind, .settingsDamaged, .stateLost])
         }
         var found = unexplained.map {
             node.condition(.notServing, of: $0.id, "Its log says why.").with(\.isExpected, true)

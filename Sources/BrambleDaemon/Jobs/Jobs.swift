@@ -15,6 +15,7 @@ final class Jobs: Service, SettingsSubscriber {
             BackupJob(context),
             CardStateJob(context),
             RestoreJob(context),
+            RecoveryJob(context),
             NightlyJob(context),
             BundleService(context),
             UpdateFeedJob(context),

@@ -34,7 +34,7 @@ struct Bootstrap {
         let daemonState = DaemonState()
         startup.publish(to: daemonState, logger: logger)
         let site = ServedSite()
-        let savedSiteState = files.loadSharedState()
+        let savedSiteState = startup.records.bytes
         // Until the node has heard from its peers, it doesn't know whether its release is current.
         site.setSuspensionReason(SiteAccess.awaitingPeers.unavailableMessage)
         site.setHoldsRequests(true)
@@ -58,14 +58,14 @@ struct Bootstrap {
         let telemetry: TelemetryServices
         do throws(SystemError) {
             mailbox = try Mailbox()
-            fileWriter = try NodeFileWriter(files, logger: logger)
+            fileWriter = try NodeFileWriter(files, logger: logger) { daemonState.recovery?.report($0) }
             accessLog = try AccessLog(configuration.http, daemonState: daemonState, logger: logger)
             hooks = try HookRunner(
                 configuration.hooks, nodeName: configuration.node.name, daemonState: daemonState, logger: logger)
             mdns = try MDNSService(
                 label: configuration.floating.publishedName, port: configuration.http.port, daemonState: daemonState,
                 logger: logger)
-            let legacyHistory = savedSiteState.map(SiteReplication.isIntact) ?? false ? nil : try? store.history
+            let legacyHistory = savedSiteState == nil && startup.records.loss == nil ? try? store.history : nil
             activator = try ReleaseActivator(
                 releaseManager, legacyHistory: legacyHistory ?? [], mailbox: mailbox, logger: logger)
             scrubber = try StoreScrubber(releaseManager, mailbox: mailbox, logger: logger)
@@ -177,6 +177,7 @@ struct Bootstrap {
                 publisher: folderPublisher, backups: backups, site: site, webhooks: webhooks, files: files,
                 logger: logger))
         jobSettings.set(jobs)
+        daemonState.recovery?.report(startup.repair)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)
         let reload = ReloadService(
             reloader: reloader, file: file, files: files, settings: settingsService, mailbox: mailbox,

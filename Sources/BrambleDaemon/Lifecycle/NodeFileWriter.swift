@@ -15,6 +15,9 @@ final class NodeFileWriter: ThreadService {
     private let logger: Logger
     private let pending = Mutex(PendingWrites())
     private let wakeUp: EventFD
+    private let onRepair: @Sendable (StateRepair) -> Void
+    /// How often the files are checked, so that one copy is repaired before the other is damaged too.
+    private static let repairInterval = Duration.seconds(60)
     /// A failed write of the settings is retried every few seconds, but logged once.
     private let hasLoggedSettingsFailure = Atomic(false)
     private let isPairingSaved = Atomic(true)
@@ -59,7 +62,10 @@ final class NodeFileWriter: ThreadService {
         let onFailure: @Sendable () -> Void
     }
 
-    init(_ files: NodeFiles, logger: Logger) throws(SystemError) {
+    init(_ files: NodeFiles, logger: Logger, onRepair: @escaping @Sendable (StateRepair) -> Void = { _ in })
+        throws(SystemError)
+    {
+        self.onRepair = onRepair
         self.files = files
         self.logger = logger
         wakeUp = try EventFD()
@@ -134,11 +140,18 @@ final class NodeFileWriter: ThreadService {
     func requestStop() { enqueue { $0.isStopping = true } }
 
     func threadMain() {
+        var repairAt = Instant.zero
         while true {
             StateReserve(dataDirectory: files.directory).fill()
-            _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: StateReserve.refillInterval))
+            _ = wakeUp.wait(until: min(repairAt, MonotonicClock.now().advanced(by: StateReserve.refillInterval)))
             wakeUp.clear()
-            if flush() { return }
+            let isStopping = flush()
+            // The next start may be that of an earlier version, which reads no copies.
+            if isStopping || repairAt <= MonotonicClock.now() {
+                onRepair(StateRepair(files))
+                repairAt = MonotonicClock.now().advanced(by: Self.repairInterval)
+            }
+            if isStopping { return }
         }
     }
 

@@ -17,6 +17,8 @@ struct StartupState {
     let keys: StartupKeys
     let files: NodeFiles
     let store: ObjectStore
+    let repair: StateRepair
+    let records: StartupRecords
 
     /// Reads the configuration, opens the node's files and increments the boot counter.
     ///
@@ -24,7 +26,7 @@ struct StartupState {
     /// retries this indefinitely.
     init(_ file: ConfigurationFile, threshold: LogThreshold, logger: Logger) throws(StartupError) {
         let readResult = file.read()
-        guard let settings = StartupSettings(readResult) else { throw StartupError(readResult) }
+        guard var settings = StartupSettings(readResult) else { throw StartupError(readResult) }
         let configuration = settings.resolved.configuration
         for problem in readResult.problems {
             logger.log(level: problem.severity == .warning ? .warning : .error, "\(problem)")
@@ -40,14 +42,19 @@ struct StartupState {
         }
         self.configuration = configuration
         self.readResult = readResult
-        self.settings = settings
         files = NodeFiles(directory: configuration.node.dataDirectory)
         do {
             try Self.checkSocketsAvailable(configuration)
+            repair = StateRepair(files)
+            try repair.discardLostFiles()
+            if !repair.lost.isEmpty { settings = StartupSettings(readResult) ?? settings }
+            self.settings = settings
             settings.saveIfNew(in: files)
-            session = try files.startSession()
+            session = try files.startSession(hasCurrentCopies: repair.isComplete)
             keys = try StartupKeys(configuration, files)
-            store = try ObjectStore(directory: configuration.node.dataDirectory + "/store")
+            store = try ObjectStore(directory: configuration.node.dataDirectory + "/store", copiesManifests: true)
+            records = try StartupRecords(files, store: store)
+            store.setCollectsGarbage(records.loss == nil && !settings.store.isDamaged)
             if let text = readResult.text, !readResult.isRejected { try files.save(configuration: text) }
         } catch {
             throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
@@ -99,7 +106,8 @@ struct StartupState {
         node.keyRing = keys.ring
         node.pairing = keys.pairing
         node.privatePagesFingerprint = configuration.privatePagesFingerprint
-        (node.storedSiteState, node.activeRelease) = (files.loadSharedState(), try? store.active)
+        (node.storedSiteState, node.activeRelease) = (records.bytes, try? store.active)
+        node.recordLoss = records.loss
         return node
     }
 }

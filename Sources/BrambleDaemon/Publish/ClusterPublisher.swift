@@ -31,8 +31,11 @@ struct ClusterPublisher: Sendable {
         mailbox.post(.updateSite { $0.setLocalSite(site, at: $1) })
     }
 
-    /// Reports that the release this node should serve is damaged.
-    func reportLost(_ release: ReleaseID) { mailbox.post(.updateSite { $0.releaseLost(release, at: $1) }) }
+    /// Has the node fetch the releases that have turned out to be damaged.
+    func reportIntactReleases() {
+        let intact = releaseManager.intactReleases
+        mailbox.post(.updateSite { $0.setStoredReleases(intact, at: $1) })
+    }
 
     /// Records the release that the site folder corresponds to. Later changes to the folder are compared with it.
     func setFolderBaseline(_ release: ReleaseID) {
@@ -43,9 +46,13 @@ struct ClusterPublisher: Sendable {
             })
     }
 
+    private var lossRefusal: String? {
+        daemonState.snapshot.node?.hasLostRecords == true ? SiteAccess.recordsLost.unavailableMessage : nil
+    }
+
     /// Publishes a release on all nodes, without waiting for the result.
     func publish(_ manifest: Manifest, origin: String) {
-        guard FollowerRule(daemonState) == nil else { return }
+        guard FollowerRule(daemonState) == nil, lossRefusal == nil else { return }
         releaseManager.pin(manifest.id)
         guard ClosedPageInheritance(publisher: self).apply(to: manifest, of: nil) else {
             return releaseManager.unpin(manifest.id)
@@ -78,7 +85,7 @@ struct ClusterPublisher: Sendable {
         _ site: ImportedSite, _ options: PublishOptions, isSiteFolder: Bool,
         reportProgress: @Sendable (PublishProgress) -> Bool
     ) -> PublishOutcome {
-        if let reason = FollowerRule(daemonState)?.publishRefusal {
+        if let reason = FollowerRule(daemonState)?.publishRefusal ?? lossRefusal {
             return reject(site.manifest.id, reason.prefix(1).uppercased() + reason.dropFirst())
         }
         let (inheritance, host) = (ClosedPageInheritance(publisher: self), options.site.flatMap { HostName($0) })

@@ -25,6 +25,7 @@ extension ReleaseManager {
             // A release with a damaged manifest is removed by `collectGarbage`.
             if let path = try? store.firstMissingPath(in: release) { incomplete[release] = path }
         }
+        if let release = unloadedRelease { incomplete[release] = "its list of files" }
         let previous = daemonState.snapshot.incompleteReleases
         guard Set(incomplete.keys) != Set(previous.keys) else { return false }
         let found = incomplete
@@ -41,8 +42,9 @@ extension ReleaseManager {
     func markRepaired(by release: ReleaseID) {
         let damaged = daemonState.snapshot.incompleteReleases
         guard !damaged.isEmpty else { return }
-        let repaired = damaged.keys.filter { $0 == release || (try? store.firstMissingPath(in: $0)) == nil }
+        let repaired = damaged.keys.filter { $0 == release || (try? store.firstMissingPath(in: $0) == nil) == true }
         daemonState.update { snapshot in for release in repaired { snapshot.incompleteReleases[release] = nil } }
+        if release == unloadedRelease { restoreActiveRelease() }
         for release in repaired.sorted() {
             logger.notice("release \(release.short) is whole again on this node's disk")
         }

@@ -52,30 +52,38 @@ final class ReleaseManager: Sendable {
     /// Whether anything has been published in this cluster.
     var isPublished: Bool { state.withLock { $0.published != nil } }
 
+    /// The published release while it can't be loaded.
+    var unloadedRelease: ReleaseID? { site.release == nil ? state.withLock { $0.published } : nil }
+
     /// Serves the release that was active before the restart, without waiting for anything else. Damaged files are left
     /// out.
-    /// - Returns: The ID of the published release if it cannot be loaded. Other nodes can supply it; without them, the
-    ///   site folder is served again.
-    func restoreActiveRelease() -> ReleaseID? {
+    /// - Returns: False if the release is damaged. If it can't be loaded at all, nothing is served in its place.
+    @discardableResult
+    func restoreActiveRelease() -> Bool {
         state.withLock { state in
             // A newer release may have been activated in the meantime.
-            guard site.release == nil else { return nil }
+            guard site.release == nil else { return true }
             do throws(StoreError) {
                 var id = state.published
                 if id == nil { id = try store.active }
-                guard let id else { return nil }
+                guard let id else { return true }
                 let manifest = try store.manifest(id)
+                var isIntact = true
                 do throws(StoreError) {
                     site.activate(try load(manifest).site)
                 } catch .objectMissing, .objectCorrupt {
+                    isIntact = false
                     try site.activateAllowingMissingObjects(of: manifest, in: store)
                 }
                 recordActive(manifest, skippedFiles: SkipSummary())
-                return nil
+                // This rewrites the store's own record if it is damaged.
+                try? store.activate(id)
+                return isIntact
             } catch {
                 logger.warning("the site from before the restart can't be served: \(error)")
-                defer { state.published = nil }
-                return state.published
+                guard state.published != nil else { return true }
+                markUnavailable("the site is damaged on this node's card. If no other node has it, publish it again")
+                return false
             }
         }
     }

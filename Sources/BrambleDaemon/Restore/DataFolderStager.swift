@@ -61,16 +61,26 @@ struct DataFolderStager {
         return try cluster(try stager.commit())
     }
 
-    private func cluster(_ objects: StagedObjects) throws -> SavedCluster {
-        let roots = files.keys.filter { $0.suffix(2) == ["store", "format"] }.map { Array($0.dropLast(2)) }
+    private mutating func cluster(_ objects: StagedObjects) throws -> SavedCluster {
+        let roots = files.keys.filter { [["store", "format"], ["store", "format.copy"]].contains($0.suffix(2)) }.map {
+            Array($0.dropLast(2))
+        }
         guard let root = roots.min(by: Self.isBefore) else {
             throw RestoreFailure(.notABackup, "This tar has no data folder of Bramble, such as var/lib/bramble.")
+        }
+        let archive = Dictionary(files.map { ((["."] + $0.key).joined(separator: "/"), $0.value) }) { $1 }
+        for kind in [StateFileKind.settings, .shared, .identity, .lease, .configuration, .storeFormat] {
+            let path = root + kind.rawValue.split(separator: "/").map(String.init)
+            do { files[path] = try kind.read(from: archive, in: (["."] + root).joined(separator: "/")) } catch {
+                // An empty file is refused below. A missing one would look like that of an earlier version.
+                files[path] = kind == .configuration ? nil : []
+            }
         }
         guard files[root + ["store", "format"]] == Array("bramble-store 1\n".utf8) else {
             throw RestoreFailure(.refused, "A newer version of Bramble made this data folder. Update Bramble.")
         }
         let shared = files[root + ["shared"]]
-        guard shared.map(SiteReplication.isIntact) != false else {
+        guard shared.map(SiteReplication.isIntact) != false, files[root + ["recovering"]] == nil else {
             throw RestoreFailure.damagedTar("the file `shared`, with the list of releases, can't be read")
         }
         let file = configurationFile(in: root)

@@ -41,6 +41,9 @@ struct RestoreExecutor {
             try await updateSite { site, now in ((), site.updateRecords(at: now) { $0.markRestored() }) }
             try await restoreCredentials()
             for site in plan.saved.sites where !site.isProgram { try await restore(site) }
+            guard await context.daemonState.recovery?.giveUp() != false else {
+                throw RestoreFailure(message: "This node can't write to its card.")
+            }
             try await restoreState()
             for site in plan.saved.sites where site.isProgram { try await restore(site) }
             if let links = plan.links { try await updateSite { ((), links.storeReceipts(in: &$0, at: $1)) } }
@@ -85,9 +88,11 @@ struct RestoreExecutor {
     }
 
     private mutating func restoreSettings(_ edits: [SettingEdit], _ name: String) async throws(RestoreFailure) {
-        guard !edits.isEmpty else { return }
+        let isDamaged = await context.settings.store.isDamaged
+        guard !edits.isEmpty || isDamaged else { return }
         reportStep("restoring the \(name)")
-        let proposal = SettingsProposal(edits, source: .command, time: SettingsProposal.now)
+        var proposal = SettingsProposal(edits, source: .command, time: SettingsProposal.now)
+        proposal.acceptsMissingProtection = isDamaged
         let outcome = await context.settings.submit(proposal)
         guard case .applied(let number, _) = outcome else {
             throw RestoreFailure(message: "The \(name) aren't restored. \(outcome.problem ?? "")")

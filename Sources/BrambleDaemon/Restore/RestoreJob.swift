@@ -147,7 +147,10 @@ final class RestoreJob: Job {
     /// A node that is behind would take a running cluster for a blank one.
     private func currentNode() async throws(RestoreFailure) -> NodeSnapshot {
         for _ in 0..<Self.catchUpAttempts {
-            if let node = context.daemonState.snapshot.node, node.hasCurrentSettings, !node.hasUnsyncedPeers {
+            if let node = context.daemonState.snapshot.node,
+                node.hasCurrentSettings || [.settingsDamaged, .recordsLost].contains(node.siteAccess),
+                !node.hasUnsyncedPeers
+            {
                 return node
             }
             guard await sleepUnlessCancelled(.milliseconds(100)) else { break }

@@ -39,20 +39,22 @@ struct RestorePlan: Sendable {
         let isLinked = StoredHomes(values).linked?.others.isEmpty == false
         // A site that is only served from its folder counts once the owner has changed a setting.
         let isBlank =
-            node.site.target == nil && node.site.allReleases.isEmpty && node.records.tokens.isEmpty && !isLinked
+            !node.hasLostState && node.site.target == nil && node.site.allReleases.isEmpty
+            && node.records.tokens.isEmpty && !isLinked
             && (!node.site.hasOwnLocalSite || store.shared.changedKeys.isEmpty)
             && !store.shared.changedKeys.contains { ["app", "service"].contains($0.parts.first) && values[$0] != nil }
-        let credentials = options.credentials ?? isBlank
+        let credentials = options.credentials ?? (isBlank || node.hasLostRecords)
         (self.saved, self.node, self.values, self.isBlank) = (saved, node, values, isBlank)
         (restoresCredentials, keepsAdded) = (credentials, options.keepAdded)
         restoresState = options.appState ?? (isBlank || options.nodes?.isEmpty == false)
         adminPassword = options.credentials != true ? .kept : isFromDashboard ? .replacedKeepingSessions : .replaced
+        let restoresSecrets = options.credentials ?? (isBlank || store.isDamaged)
         let settings = SettingsRestore(
             saved.values, editor: SettingsEditor(file: file, oldestFirst: store.orderedValues),
             mode: .init(
-                isBlank: isBlank, restoresCredentials: credentials, keepsDashboardAccess: isFromDashboard,
+                isBlank: isBlank, restoresCredentials: restoresSecrets, keepsDashboardAccess: isFromDashboard,
                 keepsAdded: options.keepAdded == true))
-        let links = credentials && !isLinked ? saved.links : nil
+        let links = restoresSecrets && !isLinked ? saved.links : nil
         (self.settings, self.links) = (settings, links)
 
         let releases = saved.sites.filter { !$0.isProgram }.flatMap { [$0.current].compactMap { $0 } + $0.others }

@@ -56,6 +56,7 @@ extension NodeSnapshot {
     /// Whether keys, pairing and records have settled, and this is the live node with the lowest ID.
     fileprivate var isResponsibleForCA: Bool {
         keysAreConverged && pairing?.closesAt == nil && siteAccess != .awaitingPeers && !hasUnsyncedPeers
+            && !hasLostRecords
             && members.filter { $0.state == .alive }.map(\.id).min() == session.node
     }
 }

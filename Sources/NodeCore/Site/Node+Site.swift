@@ -87,6 +87,7 @@ extension Node {
         // A new or restarted node does not know yet which release its peers serve.
         let access: SiteAccess =
             settings.hold.map(SiteAccess.init)
+            ?? site.loss.map { _ in .recordsLost }
             ?? (site.isBehind ? .behind : isAwaitingPeerStatus(at: now) ? .awaitingPeers : .open)
         if access == .open { settings.hasServed = true }
         if access != siteAccess {

@@ -14,6 +14,8 @@ public enum SiteAccess: Hashable, Sendable {
     case lacksPrivatePages
     /// No: the stored settings are damaged, so the node doesn't know which pages are private.
     case settingsDamaged
+    /// No: the stored records are lost, so the node doesn't know its sites and their releases.
+    case recordsLost
 
     init(_ hold: SettingsReplica.Hold) {
         self =

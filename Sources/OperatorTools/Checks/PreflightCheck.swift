@@ -46,7 +46,7 @@ public enum PreflightCheck {
         findings += serviceUser.withFilePermissions {
             CertificateCheck.findings(
                 configuration.https, isShared: settings.preview?.hasOwnCertificate == true,
-                storedState: NodeFiles(directory: configuration.node.dataDirectory).loadSharedState(),
+                storedState: try? NodeFiles(directory: configuration.node.dataDirectory).loadSharedState(),
                 now: WallClock.isSynchronized ? Int64(time(nil)) : nil)
         }
         findings += checkPeerReleasePorts(daemon.report, configuration)

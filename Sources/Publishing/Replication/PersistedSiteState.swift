@@ -39,8 +39,6 @@ struct PersistedSiteState: Hashable, Sendable {
     init() {}
 
     /// Decodes the file contents; nil if they are corrupt.
-    ///
-    /// A node without this state gets it from its peers later; a lone node keeps serving its last release.
     init?(decoding file: [UInt8]) {
         guard file.count > Self.fileHeader.count + 8, file.starts(with: Self.fileHeader) else { return nil }
         var sum = ByteReader(file.suffix(8))

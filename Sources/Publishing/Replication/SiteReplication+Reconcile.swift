@@ -118,7 +118,7 @@ extension SiteReplication {
     ///
     /// Among the nodes with an up-to-date, user-made site, the leader is chosen, or else the lowest node ID.
     private mutating func publishLocalSite(at now: Instant, into actions: inout [Action]) {
-        guard served == nil, target == nil, let localSite, !localSite.isPackaged else {
+        guard loss == nil, served == nil, target == nil, let localSite, !localSite.isPackaged else {
             return localSitesDifferSince = nil
         }
         let peerSites = compatiblePeers.filter(\.isAlive).map { (node: $0.node, site: $0.status.localSite) }

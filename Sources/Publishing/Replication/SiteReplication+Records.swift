@@ -43,6 +43,12 @@ extension SiteReplication {
         return discardFormerCluster(joining: fingerprint) + reconcile(at: now)
     }
 
+    /// Makes the present records count in place of the lost ones.
+    public mutating func endLoss(at now: Instant) -> [Action] {
+        loss = nil
+        return reconcile(at: now)
+    }
+
     /// Purges old tombstones, and runs anti-entropy with each peer.
     mutating func synchronizeRecords(at now: Instant, into actions: inout [Action]) {
         // A current or unnumbered release may have been published during a partition.

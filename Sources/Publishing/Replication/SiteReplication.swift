@@ -32,6 +32,9 @@ public struct SiteReplication: Sendable {
     /// The user's later edits to the folder are detected against this baseline.
     public var folderRelease: ReleaseID?
 
+    /// Set from the loss of the persisted state until `endLoss`. The node serves and publishes nothing meanwhile.
+    public var loss: RecordLoss?
+
     /// The releases that are completely on this node's disk.
     var storedReleases: Set<ReleaseID> = []
     /// The background fetch of releases other than the target.
@@ -148,7 +151,9 @@ public struct SiteReplication: Sendable {
         }
         restore(state, active: active)
         // The node's card was given the key of another cluster.
-        if !keyFingerprints.contains(state.keyFingerprint) { _ = joinCluster(withKey: keyFingerprint, at: .zero) }
+        if state.keyFingerprint != 0, !keyFingerprints.contains(state.keyFingerprint) {
+            _ = joinCluster(withKey: keyFingerprint, at: .zero)
+        }
     }
 
     private mutating func restore(_ state: PersistedSiteState, active: ReleaseID?) {
@@ -178,6 +183,13 @@ public struct SiteReplication: Sendable {
     /// Whether the persisted state is intact. If not, only the object store's history knows earlier releases.
     public static func isIntact(_ persisted: [UInt8]) -> Bool { PersistedSiteState(decoding: persisted) != nil }
 
+    /// Makes the persisted state valid under any cluster key, because the node has lost its key.
+    public static func detachedFromKey(_ persisted: [UInt8]) -> [UInt8]? {
+        var state = PersistedSiteState(decoding: persisted)
+        state?.keyFingerprint = 0
+        return state?.encoded
+    }
+
     /// Returns the shared records in the persisted state; none if it is missing or corrupt.
     public static func records(in persisted: [UInt8]?) -> SharedRecords {
         persisted.flatMap { PersistedSiteState(decoding: $0) }?.records ?? SharedRecords()
@@ -202,6 +214,9 @@ public struct SiteReplication: Sendable {
 
     /// The current state, encoded as for `Action.persist`.
     public var encodedState: [UInt8] { stateToPersist.encoded }
+
+    /// Whether the last requested write has reached the disk.
+    public var isPersisted: Bool { stateWrites.persistedSequence == stateWrites.requestedSequence }
 
     /// Whether no peer has sent its status yet.
     public var hasNoPeerStatus: Bool { !peers.values.contains { $0.status != nil } }

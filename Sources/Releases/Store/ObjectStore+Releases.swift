@@ -13,8 +13,10 @@ extension ObjectStore {
     public func save(_ manifest: Manifest) throws(StoreError) -> ReleaseID {
         let file = "releases/\(manifest.id)"
         // An unreadable or corrupt manifest is rewritten.
-        if (try? verifyManifest(manifest.id)) != nil { return manifest.id }
-        try directory.writeAtomically(file, in: "releases", with: manifest.encoded)
+        if (try? verifyManifest(manifest.id)) == nil {
+            try directory.writeAtomically(file, in: "releases", with: manifest.encoded)
+        }
+        try manifestCopies?.save(manifest)
         return manifest.id
     }
 
@@ -25,6 +27,19 @@ extension ObjectStore {
             try verifyManifest(id)
             return shared
         }
+        return try repairing(id) { () throws(StoreError) in try readManifest(id) }
+    }
+
+    /// Runs `read`, and if it fails, once more with the manifest's copy in its place.
+    private func repairing<Value>(_ id: ReleaseID, _ read: () throws(StoreError) -> Value) throws(StoreError) -> Value {
+        do throws(StoreError) { return try read() } catch {
+            guard let manifestCopies else { throw error }
+            manifestCopies.restore(id)
+            return try read()
+        }
+    }
+
+    private func readManifest(_ id: ReleaseID) throws(StoreError) -> Manifest {
         guard let text = try directory.read("releases/\(id)", limit: UInt64(Manifest.maximumEncodedBytes)) else {
             throw .releaseMissing(id)
         }
@@ -41,7 +56,10 @@ extension ObjectStore {
 
     /// Throws unless the release's manifest exists and hashes to `id`. The file is streamed, not loaded into memory.
     func verifyManifest(_ id: ReleaseID) throws(StoreError) {
-        let name = "releases/\(id)"
+        try repairing(id) { () throws(StoreError) in try verifyManifest(id, at: "releases/\(id)") }
+    }
+
+    func verifyManifest(_ id: ReleaseID, at name: String) throws(StoreError) {
         guard let file = try directory.open(name) else { throw .releaseMissing(id) }
         let hash = try directory.withStoreError("read", name) {
             try ObjectBatch(directory).hash(file.fd, limit: UInt64(Manifest.maximumEncodedBytes) + 1)
@@ -127,6 +145,11 @@ extension ObjectStore {
         try directory.releasesLock.withLock { _ throws(StoreError) in try removeUnreferencedLocked(keeping: releases) }
     }
 
+    /// Suspends or resumes all garbage collection. A caller that has lost its list of releases can't say what to keep.
+    public func setCollectsGarbage(_ collects: Bool) {
+        directory.collectsGarbage.store(collects, ordering: .sequentiallyConsistent)
+    }
+
     /// Like ``removeUnreferenced(keeping:)``, for callers that hold `releasesLock`.
     func removeUnreferencedLocked(keeping wanted: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
         try directory.activationLock.withLock { _ throws(StoreError) in try removeAll(except: wanted) }
@@ -134,6 +157,8 @@ extension ObjectStore {
 
     /// Performs the garbage collection. The caller holds `releasesLock` and `activationLock`.
     private func removeAll(except wanted: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
+        guard directory.collectsGarbage.load(ordering: .sequentiallyConsistent) else { return GarbageCollectionStats() }
+        manifestCopies?.restoreMissing()
         let present = try releases
         var kept = Set(wanted)
         if let active = try active { kept.insert(active) }
@@ -143,7 +168,12 @@ extension ObjectStore {
         let transfers = directory.transfers.withLock { $0 }
         if let latest = transfers.lastCompleted, (try? verifyManifest(latest)) != nil { kept.insert(latest) }
         for transfer in transfers.active { referenced.add(transfer.manifest) }
-        for id in present where kept.contains(id) { referenced.add(try manifest(id)) }
+        for id in present where kept.contains(id) {
+            let manifest = try manifest(id)
+            referenced.add(manifest)
+            try? manifestCopies?.save(manifest)
+        }
+        try manifestCopies?.removeAll(except: kept.intersection(present))
         var removed = GarbageCollectionStats()
         let partialObjects = directory.transfers.withLock { transfers in
             defer { transfers.partialObjects = [:] }

@@ -9,19 +9,27 @@ internal import SystemPackage
 /// active             the active release's ID, then the previously active ones, newest first
 /// objects/ab/cdef…   a file's content, by its SHA-256
 /// releases/…         a manifest, by its SHA-256
+/// release-copies/…   its second copy
 /// import-cache       the metadata and hashes of the site folder's files at the last import
 /// tmp/               files being written; emptied when the store is opened
 /// ```
 /// Calls block on disk I/O, so don't make them on an event loop. They are thread-safe.
 public struct ObjectStore: Sendable {
     let directory: StoreDirectory
+    private var copiesManifests = false
+    var manifestCopies: ManifestCopies? { copiesManifests ? ManifestCopies(store: self) : nil }
 
     static let formatMarker = Array("bramble-store 1\n".utf8)
     /// The maximum number of releases listed in the `active` file.
     static let maxHistoryLength = 32
 
     /// Opens the store in a directory, creating it if needed. Temporary files left by a crash are removed.
-    public init(directory path: String) throws(StoreError) { try self.init(directory: path, faultInjector: nil) }
+    /// - Parameter copiesManifests: Whether to keep each manifest twice. A store that only caches a folder needn't.
+    public init(directory path: String, copiesManifests: Bool = false) throws(StoreError) {
+        try self.init(directory: path, faultInjector: nil)
+        self.copiesManifests = copiesManifests
+        manifestCopies?.restoreMissing()
+    }
 
     init(directory path: String, faultInjector: StoreFaultInjector?) throws(StoreError) {
         directory = try StoreDirectory(path, faultInjector: faultInjector)

@@ -35,6 +35,8 @@ final class StoreDirectory: Sendable {
     let incompressibleObjects = Mutex<[Compression.Effort: Set<UInt64>]>([:])
     /// Whether a corrupt object has been removed since the store was opened.
     let hasDiscardedObjects = Atomic(false)
+    /// Whether garbage collection removes anything.
+    let collectsGarbage = Atomic(true)
     /// The inbound transfers from other nodes.
     let transfers = Mutex(TransferRegistry())
 

@@ -4,6 +4,7 @@ internal import Glibc
 internal import LinuxPlatform
 public import Membership
 public import NodeCore
+public import Publishing
 public import Wire
 
 /// A node's persistent state on the data partition: its ID, boot counter, known peers, DHCP lease, cluster keys and
@@ -32,6 +33,7 @@ public struct NodeFiles: Sendable {
     private var cardPasswordFile: StateFile { StateFile(.cardPassword, in: directory) }
     private var drainingFile: StateFile { StateFile(.draining, in: directory) }
     private var drainedAppsFile: StateFile { StateFile(.drainedApps, in: directory) }
+    private var recoveringFile: StateFile { StateFile(.recovering, in: directory) }
     private var eventsPath: String { directory + "/events" }
 
     /// Loads the node ID, or creates one on first start, and durably increments the boot counter. No datagram may be
@@ -198,8 +200,19 @@ public struct NodeFiles: Sendable {
     /// Saves the pairing state, owner-only.
     public func save(_ file: PairingFile) throws(NodeFilesError) { try pairingFile.write(file.text) }
 
-    /// Loads the encoded state that all nodes replicate; nil if there is none. The caller checks its integrity.
-    public func loadSharedState() -> [UInt8]? { (try? sharedStateFile.readBytes()).flatMap { $0 } }
+    /// Loads the encoded state that all nodes replicate; nil if there is none. Throws if it is lost.
+    public func loadSharedState() throws(NodeFilesError) -> [UInt8]? { try sharedStateFile.readBytes() }
+
+    /// Loads what the node knew when it lost that state; nil unless it still waits for it.
+    public func loadRecordLoss() throws(NodeFilesError) -> RecordLoss? {
+        try recoveringFile.read().map(RecordLoss.init)
+    }
+
+    /// Saves the loss of the replicated state. Nil ends it.
+    public func save(recordLoss: RecordLoss?) throws(NodeFilesError) {
+        guard let recordLoss else { return try recoveringFile.remove() }
+        try recoveringFile.write(recordLoss.text)
+    }
 
     /// Saves the encoded replicated state, owner-only.
     public func save(sharedState bytes: [UInt8]) throws(NodeFilesError) {

@@ -14,11 +14,15 @@ internal import Synchronization
 struct StateFile {
     let kind: StateFileKind
     private let directory: String
+    /// The files by path, if they are read from an archive instead of the disk.
+    private let archive: [String: [UInt8]]?
 
     /// Serializes writes and repairs. Reads take no lock.
     private static let lock = Mutex(())
 
-    init(_ kind: StateFileKind, in directory: String) { (self.kind, self.directory) = (kind, directory) }
+    init(_ kind: StateFileKind, in directory: String, archive: [String: [UInt8]]? = nil) {
+        (self.kind, self.directory, self.archive) = (kind, directory, archive)
+    }
 
     var path: String { directory + "/" + kind.rawValue }
     private var copyPath: String { path + ".copy" }
@@ -49,11 +53,11 @@ struct StateFile {
     }
 
     private func inspect() throws(NodeFilesError) -> Inspection {
-        var found = Inspection(primary: try Self.load(path), copy: try Self.load(copyPath))
+        var found = Inspection(primary: try load(path), copy: try load(copyPath))
         let copy = found.copy.flatMap(Self.unframe)
         // A matching temporary copy is left by a power cut between the two renames.
         if let primary = found.primary,
-            primary == copy || primary == (try? Self.load(copyPath + ".new")).flatMap(Self.unframe)
+            primary == copy || primary == (try? load(copyPath + ".new")).flatMap(Self.unframe)
         {
             found.contents = primary
             return found
@@ -74,11 +78,12 @@ struct StateFile {
     private var lastWriter: LastWriter {
         let identity = StateFile(.identity, in: directory)
         return LastWriter(
-            identity: try? Self.load(identity.path), copy: (try? Self.load(identity.copyPath)).flatMap(Self.unframe))
+            identity: try? load(identity.path), copy: (try? load(identity.copyPath)).flatMap(Self.unframe))
     }
 
     /// Returns a file's bytes; nil if it is missing, and a zero byte if the disk can't deliver them.
-    private static func load(_ path: String) throws(NodeFilesError) -> [UInt8]? {
+    private func load(_ path: String) throws(NodeFilesError) -> [UInt8]? {
+        if let archive { return archive[path] }
         do throws(SystemError) { return try WholeFile.read(path, limit: 1 << 26) } catch {
             if error.code == ENOENT { return nil }
             guard [EIO, EUCLEAN, EBADMSG, ESTALE].contains(error.code) else { throw NodeFilesError(error) }
@@ -122,7 +127,7 @@ struct StateFile {
     /// file must fit in one sector, which an SD card writes atomically.
     func overwrite(with text: String) throws(NodeFilesError) {
         let copies = [(copyPath, Self.frame(Array(text.utf8))), (path, Array(text.utf8))].filter {
-            (try? Self.load($0.0))?.isEmpty == false
+            (try? load($0.0))?.isEmpty == false
         }
         guard !copies.isEmpty else { throw .system("write \(path)", ENOSPC) }
         for (path, bytes) in copies {
@@ -190,7 +195,9 @@ struct StateFile {
     // MARK: Inventory
 
     private var inventory: Set<String>? {
-        (try? StateFile(.inventory, in: directory).read()).map { Set($0.split(separator: "\n").map(String.init)) }
+        (try? StateFile(.inventory, in: directory, archive: archive).read()).map {
+            Set($0.split(separator: "\n").map(String.init))
+        }
     }
 
     /// Whether the file has been written, according to other files.
@@ -200,7 +207,7 @@ struct StateFile {
         let names = inventory ?? []
         if names.contains(kind.rawValue) { return true }
         return !names.contains(StateFileKind.identity.rawValue)
-            && kind.isImplied { access("\(directory)/\($0)", F_OK) == 0 }
+            && kind.isImplied { (try? load("\(directory)/\($0)")) != nil }
     }
 
     private func setListed(_ isListed: Bool) throws(SystemError) {

@@ -17,6 +17,11 @@ public enum StateFileKind: String, CaseIterable, Sendable {
     /// Last, because it tells whether the other files' copies are current.
     case identity
 
+    /// Reads the file as a node would, from the files of an archived data directory. Throws if it is lost.
+    public func read(from archive: [String: [UInt8]], in directory: String) throws(NodeFilesError) -> [UInt8]? {
+        try StateFile(self, in: directory, archive: archive).readBytes()
+    }
+
     /// Files with secrets are owner-only.
     var mode: UInt32 {
         if self == .storeFormat { return 0o644 }

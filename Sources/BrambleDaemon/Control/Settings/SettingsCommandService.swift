@@ -71,6 +71,11 @@ struct SettingsCommandService: Service {
             case .submit(let plan):
                 var reply = ControlReply.success()
                 reply.change = try await commit(plan, by: job.userID)
+                if case .confirm = job.request, daemonState.snapshot.node?.hasLostRecords == true {
+                    let note = try await giveUpRecords()
+                    if plan.isEmpty { reply.change?.notes = [] }
+                    reply.change?.notes.append(note)
+                }
                 return reply
             }
         } catch {
@@ -79,6 +84,16 @@ struct SettingsCommandService: Service {
             if error is SettingsUpdatePlanner.Conflict { reply.rejection = .conflict }
             return reply
         }
+    }
+
+    /// Returns what the owner has to do next.
+    private func giveUpRecords() async throws(SettingsRefusal) -> String {
+        guard await daemonState.recovery?.giveUp() == true else {
+            throw SettingsRefusal(
+                "This node can't write to its card, so it still serves nothing. `bramble status` says more.")
+        }
+        return "This node serves the main site again. Publish your other sites and apps again, and make new tokens and "
+            + "passwords. The sites that were found on the card are among the main site's releases."
     }
 
     /// Waits until this node has the settings of its peers, and no edit of its file is on its way.
@@ -96,7 +111,7 @@ struct SettingsCommandService: Service {
                     "Nothing was changed, because the other nodes have newer settings than this one. Use one of them. "
                         + "`bramble status` says more.")
             case nil, .awaitingPeers?, .settingsBehind?: continue
-            case .open?, .behind?, .lacksPrivatePages?, .settingsDamaged?:
+            case .open?, .behind?, .lacksPrivatePages?, .settingsDamaged?, .recordsLost?:
                 if await !settings.state.isChanging { return }
             }
         } while await sleepUnlessCancelled(.milliseconds(20))

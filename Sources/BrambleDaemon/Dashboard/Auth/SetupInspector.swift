@@ -44,7 +44,7 @@ enum SetupInspector {
     /// What only adapts one machine to its place, such as its name or interface, doesn't count.
     private static func isConfigured(_ node: NodeSnapshot, _ configuration: Configuration) -> Bool {
         node.settings.values.keys.contains { !cardSettings.contains($0) }
-            || !node.settings.shared.changedKeys.isEmpty || node.settings.isDamaged
+            || !node.settings.shared.changedKeys.isEmpty || node.hasLostState
             || !configuration.node.ownSettings.isEmpty || configuration.hooks != Configuration(nodeName: "").hooks
             || !node.records.tokens.isEmpty || DashboardRole.allCases.contains(where: node.records.hasEverHadPassword)
     }

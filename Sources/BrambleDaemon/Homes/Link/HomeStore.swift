@@ -89,5 +89,5 @@ actor HomeStore {
 
 extension NodeSnapshot {
     /// Whether the node has caught up with the settings of its peers.
-    var hasCurrentSettings: Bool { ![.awaitingPeers, .settingsBehind, .settingsDamaged].contains(siteAccess) }
+    var hasCurrentSettings: Bool { ![.awaitingPeers, .settingsBehind].contains(siteAccess) && !hasLostState }
 }

@@ -30,7 +30,7 @@ struct SyncStores: Sendable {
     /// - Parameter needsSameRecords: Whether to wait until the records of all nodes are equal.
     func read(_ homes: LinkedHomes, needsSameRecords: Bool) async -> Snapshot? {
         let store = await settings.store
-        guard daemonState.snapshot.node?.siteAccess == .open, store.startupProposal == nil,
+        guard [.open, .recordsLost].contains(daemonState.snapshot.node?.siteAccess), store.startupProposal == nil,
             let site = await mailbox.updateSite({ site, _ in (site, []) }),
             !needsSameRecords || !site.replica.hasUnsyncedPeers,
             site.served != nil || site.localSite != nil || daemonState.snapshot.siteProblem != nil,
@@ -80,6 +80,12 @@ struct SyncStores: Sendable {
         case .outdatedNode: "A node of this home has an earlier version of Bramble. Update it."
         case .tooManyRecords: "The nodes can't keep track of more sites and tokens."
         }
+    }
+
+    /// Serves a damaged release again, whose files have come from another home.
+    func markRepaired(_ release: ReleaseID) async {
+        try? await DiskThreads.run { releaseManager.markRepaired(by: release) }
+        await mailbox.updateSite { ((), $0.prefetchCompleted(release, at: $1)) }
     }
 
     /// Publishes the site from this node's folder, unless something has been published meanwhile.

@@ -29,6 +29,8 @@ actor SyncWorker {
     private var results: [ReleaseID: Result<Manifest, DownloadError>] = [:]
     /// Whether this node has had the same records as the others since it became the worker.
     private var hasCaughtUp = false
+    /// When to ask the other homes again for a release that is damaged here.
+    private var repairRetryAt = Instant.zero
     private var loggedProblems: [String] = []
 
     /// How soon to look again while something is outstanding that no event announces. It starts short, because a
@@ -103,12 +105,14 @@ actor SyncWorker {
             return true
         }
         // A site from the folder is only published if the other homes have none.
-        if let site = local.unpublishedSite, local.replica.sharedEntries != nil, !connected.isEmpty,
+        if let site = local.unpublishedSite, local.site.loss == nil, local.replica.sharedEntries != nil,
+            !connected.isEmpty,
             connected.allSatisfy({ $0.value.state.release.isEmpty || homes.other($0.key)?.followsOnly == true })
         {
             await stores.publishLocalSite(site)
         }
-        return !failures.isEmpty || downloads.hasInherited || local.site.served == nil
+        return !failures.isEmpty || !damagedReleases(local).isEmpty || downloads.hasInherited
+            || local.site.served == nil || local.site.loss != nil
             || local.site.siteVersions.contains(where: \.isChanging)
     }
 
@@ -119,7 +123,7 @@ actor SyncWorker {
         _ local: SyncStores.Snapshot, offers: [Offer], connected: [HomeID: SyncPeers.Peer], homes: LinkedHomes
     ) {
         // A joining home must not conclude that this one has no site.
-        let entries = local.unpublishedSite == nil ? local.replica.sharedEntries : nil
+        let entries = local.unpublishedSite == nil && local.site.loss == nil ? local.replica.sharedEntries : nil
         let listed = local.site.report.allReleases.filter { !$0.isDraft }.map(\.edition.release)
         server.share(Set(entries?.values.compactMap(\.value?.release?.edition.release) ?? []), bases: Set(listed))
         let release = local.replica.isJoining ? "" : local.site.served.map { "\($0)" } ?? ""
@@ -166,6 +170,13 @@ actor SyncWorker {
     /// Stores some of one home's updates. Returns false if there were none to try.
     private func storeNext(of offers: [Offer], local: SyncStores.Snapshot, homes: LinkedHomes) async -> Bool {
         results.merge(downloads.takeResults()) { $1 }
+        for release in damagedReleases(local) {
+            switch results[release] {
+            case .success: await stores.markRepaired(release)
+            case .failure: repairRetryAt = MonotonicClock.now().advanced(by: .seconds(60))
+            case nil: break
+            }
+        }
         let now = MonotonicClock.now()
         for offer in offers {
             let due = offer.plan.updates.filter { !failures.isWaiting($0, at: now) }
@@ -250,6 +261,17 @@ actor SyncWorker {
             }
             wanted[index].request.sources[offer.home.id] = offer.channel
         }
+        let sources = Dictionary(offers.map { ($0.home.id, $0.channel) }) { $1 }
+        for release in damagedReleases(local)
+        where repairRetryAt <= now && !wanted.contains(where: { $0.release == release }) {
+            wanted.append((release, SyncDownloads.Request(base: nil, sources: sources)))
+        }
         downloads.update(wanted, connected: Set(offers.map(\.home.id)))
+    }
+
+    /// The sites' current releases that lack a file on this node.
+    private func damagedReleases(_ local: SyncStores.Snapshot) -> [ReleaseID] {
+        let incomplete = stores.daemonState.snapshot.incompleteReleases
+        return local.site.siteVersions.compactMap(\.release?.edition.release).filter { incomplete[$0] != nil }
     }
 }

@@ -102,9 +102,9 @@ final class FolderPublisher: Service {
     }
 
     private func runImportLoop() {
-        if let lost = releaseManager.restoreActiveRelease() {
+        if !releaseManager.restoreActiveRelease() {
             _ = releaseManager.scanForMissingObjects()
-            clusterPublisher.reportLost(lost)
+            clusterPublisher.reportIntactReleases()
         }
         do {
             let poller = try Poller()

@@ -8,10 +8,13 @@ import { dashboardOf } from "../pages/nodes/members.js";
 import { button, confirmDialog, toast } from "../ui/index.js";
 import { fragmentOf } from "./state.js";
 
-const confirmSettings = () =>
+/** @param {boolean} hasLostSites */
+const confirmSettings = (hasLostSites) =>
   confirmDialog({
-    title: "Go on without these settings?",
-    text: "Private pages that are missing become public, and a missing address stops working. If that is a mistake, put them back instead.",
+    title: hasLostSites ? "Go on without the other sites?" : "Go on without these settings?",
+    text: hasLostSites
+      ? "The main site is served again. Other sites, apps and tokens are lost. If you have a backup or another Pi, use that instead."
+      : "Private pages that are missing become public, and a missing address stops working. If that is a mistake, put them back instead.",
     confirm: "Go on without them",
     danger: true,
     action: async () => toast((await api.post("/api/settings/confirm")).notes?.join(" ") || "Confirmed."),
@@ -44,7 +47,9 @@ export function fixButton(condition, status, style, current) {
     case "save_key":
       return run(showKey);
     case "confirm_settings":
-      return node.id === status.node.id ? run(confirmSettings) : member && button(`${label} on ${member.name}`, { ...style, href: dashboardOf(member) });
+      return node.id === status.node.id
+        ? run(() => confirmSettings(condition.code === "state_lost"))
+        : member && button(`${label} on ${member.name}`, { ...style, href: dashboardOf(member) });
     default: {
       const href = fragmentOf(condition, status);
       return !current?.startsWith(href) && button(label, { ...style, href });

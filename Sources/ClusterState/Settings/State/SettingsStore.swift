@@ -76,6 +76,9 @@ public struct SettingsStore: Hashable, Sendable {
             || startupProposal?.edits.contains { $0.key.isProtection && $0.value != nil } == true
     }
 
+    /// Makes the settings valid under any cluster key, because the node has lost its key.
+    public mutating func detachFromKey() { keyFingerprint = 0 }
+
     /// Marks `shared` as the settings of a cluster.
     mutating func establish(nonce: UInt64) {
         shared.isEstablished = true

@@ -1,0 +1,117 @@
+internal import Alerting
+internal import ClusterState
+internal import ControlAPI
+internal import HomeLink
+internal import LinuxPlatform
+internal import Logging
+internal import Membership
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Synchronization
+internal import Wire
+
+/// Reports damaged state files, and ends the hold of a node that has lost its records or settings.
+final class RecoveryJob: Job {
+    private let context: JobContext
+    /// What has happened to the files, and when.
+    private let notices = Mutex<[String: Instant]>([:])
+
+    private static let pollInterval = Duration.milliseconds(100)
+    /// How often `finish` looks whether the records are on the disk.
+    private static let storageAttempts = 100
+    private static let noticeLifetime = Duration.seconds(7 * 86400)
+
+    init(_ context: JobContext) { self.context = context }
+
+    /// Waits until the node has its state, and then allows garbage collection.
+    func run() async {
+        let daemonState = context.daemonState
+        while daemonState.snapshot.node?.hasLostState != false {
+            guard await sleepUnlessCancelled(Self.pollInterval) else { return }
+            guard let node = daemonState.snapshot.node, node.siteAccess == .recordsLost else { continue }
+            let serving = node.members.filter { $0.state == .alive && $0.info.isServing }.map(\.id)
+            let hasLinkedHome = !daemonState.homeLinks.caughtUp.value.isEmpty
+            let isOver = await context.mailbox.updateSite { site, _ in
+                let sources = serving.filter(site.replica.confirmedPeers.contains)
+                let isOver = site.loss?.isOver(site.report, sources: sources, hasLinkedHome: hasLinkedHome) == true
+                return (isOver && !site.replica.hasUnsyncedPeers, [])
+            }
+            guard isOver == true, await finish() else { continue }
+            note(
+                serving.isEmpty
+                    ? "This node got its sites and tokens back from another home. Set the dashboard's password again."
+                    : "This node got its sites, passwords and tokens back from another node.")
+        }
+        context.releaseManager.store.setCollectsGarbage(true)
+    }
+
+    /// Goes on without the lost records, because the owner says so. The releases on the disk are listed under the main
+    /// site, so that they can be downloaded. Returns false if that can't be saved.
+    func giveUp() async -> Bool {
+        guard let site = await context.mailbox.updateSite({ site, _ in (site, []) }) else { return false }
+        guard let loss = site.loss else { return true }
+        let (store, listed) = (context.releaseManager.store, site.report.allReleases.map(\.edition.release))
+        let orphans = try? await DiskThreads.run { () throws(StoreError) in
+            let others = try store.releases.filter { id in
+                !loss.history.contains(id)
+                    && (try? store.manifest(id))?.files.contains { $0.path == AppSite.archiveName } == false
+            }.map { (id: $0, time: (try? store.savedAt($0)) ?? 0) }.sorted { $0.time > $1.time }.map(\.id)
+            let all = Array(loss.history.prefix(1)) + others + loss.history.dropFirst()
+            return LegacyReleases.list(all.filter { !listed.contains($0) }, in: store)
+        }
+        await context.mailbox.updateSite { ((), $0.importReleases(orphans ?? [], at: $1)) }
+        return await finish()
+    }
+
+    /// Ends the hold once the present records are durable.
+    private func finish() async -> Bool {
+        for _ in 0..<Self.storageAttempts {
+            if await context.mailbox.updateSite({ site, _ in (site.isPersisted, []) }) == true {
+                let files = context.files
+                guard (try? await DiskThreads.run { (try? files.save(recordLoss: nil)) != nil }) == true else { break }
+                return await context.mailbox.updateSite { ((), $0.endLoss(at: $1)) } != nil
+            }
+            guard await sleepUnlessCancelled(Self.pollInterval) else { break }
+        }
+        return false
+    }
+
+    /// Tells the owner what a repair has found.
+    func report(_ repair: StateRepair) {
+        for kind in repair.repaired {
+            note("The file \(kind.rawValue) was damaged, and is repaired from its second copy.")
+        }
+        for kind in repair.lost {
+            note("Both copies of the file \(kind.rawValue) were damaged.\(Self.effect(of: kind))")
+        }
+    }
+
+    private static func effect(of kind: StateFileKind) -> String {
+        switch kind {
+        case .identity: " This node has a new ID."
+        case .keys, .pairing: " If this node no longer finds the others, let it join them again."
+        case .drainedApps: " Apps that were drained on this node may be in service again."
+        case .cardPassword: " Put admin-password.txt on the card again."
+        default: ""
+        }
+    }
+
+    private func note(_ text: String) {
+        guard notices.withLock({ $0.updateValue(MonotonicClock.now(), forKey: text) }) == nil else { return }
+        context.logger.warning("\(text)")
+    }
+
+    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+        let recent = notices.withLock { $0 }.filter { $0.value.duration(to: now) < Self.noticeLifetime }.keys.sorted()
+        guard let node = snapshot.node, !recent.isEmpty, !node.hasLostState else { return [] }
+        let sentences = recent + ["If this happens again, replace the card."]
+        return [node.condition(.stateRepaired, sentences.joined(separator: " ")).withoutWarning]
+    }
+}
+
+extension DaemonState {
+    /// The job that recovers lost state; nil until the jobs are created.
+    var recovery: RecoveryJob? { snapshot.jobs.lazy.compactMap { $0 as? RecoveryJob }.first }
+}
