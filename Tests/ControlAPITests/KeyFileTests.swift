@@ -51,7 +51,7 @@ struct KeyFileTests {
         let directory = try TemporaryFolder()
         try TestFiles.write(text, to: directory.file("keys"))
         let error = #expect(throws: NodeFilesError.self) { try NodeFiles(directory: directory.path).loadKeyRing() }
-        #expect(error?.description.contains("bramble key show") == true)
+        #expect(error?.description.contains("is damaged") == true)
     }
 
     @Test("what the keys in a file are to those on the disk", arguments: [false, true])

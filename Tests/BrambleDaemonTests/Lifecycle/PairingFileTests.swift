@@ -57,8 +57,10 @@ struct PairingFileTests {
         var status = stat()
         #expect(stat(directory.file("pairing"), &status) == 0 && status.st_mode & 0o777 == 0o600)
         try TestFiles.write("secret 00\n", to: directory.file("pairing"))
+        #expect(try files.loadPairing() == file)
+        unlink(directory.file("pairing.copy"))
         let error = #expect(throws: NodeFilesError.self) { try files.loadOrCreatePairing() }
-        #expect(error?.description.contains("bramble admit") == true)
+        #expect(error?.description.contains("is damaged") == true)
         #expect(try TestFiles.read(directory.file("pairing")) == "secret 00\n", "nothing was changed")
         // Where the cluster's keys are there, nothing of it is needed.
         var random = SeededGenerator(seed: 8)

@@ -1,10 +1,12 @@
 """Faults of the settings, and of alerting itself."""
 
+import os
 import socket
 
 from conditions.rows import Fault, Steps
 from conditions.scene import Scene
 from harness.cluster_settings import config, protection, reload_file
+from harness.damage import lose
 from namespace import within
 
 
@@ -59,6 +61,26 @@ def a_rollback_brings_back_a_page_that_was_private(scene: Scene) -> Steps:
     scene.home.bramble("rollback")
     yield
     scene.home.bramble("releases", "open")
+
+
+@Fault("state_lost", "risk", "confirm_settings", exit_code=3, delay=10)
+def a_pi_loses_its_records_and_knows_no_other(scene: Scene) -> Steps:
+    scene.start()
+    yield
+    for name in ("shared", "peers"):
+        lose(scene.victim, name)
+    scene.boot(scene.victim)
+    yield
+    scene.press_button("state_lost")
+
+
+@Fault("state_repaired", "advice", "nodes", delay=10)
+def a_state_file_is_missing(scene: Scene) -> Steps:
+    scene.start()
+    yield
+    os.remove(f"{scene.victim.data_path}/identity")
+    yield
+    scene.restart(scene.victim)
 
 
 @Fault("setting_unused", "advice", "settings")

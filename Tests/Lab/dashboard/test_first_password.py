@@ -128,6 +128,7 @@ def make_old(node: Node) -> None:
     """Gives a stopped node the random group number that versions without the dashboard chose."""
     file = Path(node.data_path) / "pairing"
     file.write_bytes(re.sub(rb"\ngroup \w+", b"\ngroup 1234", file.read_bytes()))
+    file.with_suffix(".copy").unlink()
 
 
 def test_a_new_pi_neither_is_claimed_beside_a_cluster_nor_opens_the_old_one_that_it_joins():

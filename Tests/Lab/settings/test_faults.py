@@ -31,6 +31,7 @@ from harness.cluster_settings import (
     wait_well,
 )
 from harness.floating import RATE
+from harness.damage import lose
 from harness.releases import all_serve, publish
 from harness.sharing import answering, wait_answering, wait_shared
 from lab import FLOATING, Lab
@@ -127,22 +128,13 @@ def test_a_rollback_keeps_the_protection():
         assert statuses(lab) == {401} and statuses(lab, login="ann:plum") == {200}
 
 
-def damage(node) -> None:
-    """Flips a bit in the middle of a stopped node's stored settings."""
-    with open(f"{node.data_path}/settings", "r+b") as file:
-        content = bytearray(file.read())
-        content[len(content) // 2] ^= 1
-        file.seek(0)
-        file.write(content)
-
-
 def test_a_node_with_damaged_settings_serves_nothing_until_it_gets_them_back():
     with cluster(nodes=2) as lab:
         first, second = lab.nodes
         config(first, "set", 'protect."/private".users.ann', PLUM)
         for node in lab.nodes:
             assert node.stop() == 0
-        damage(first)
+        lose(first, "settings", "flipped")
         for _ in ("when it finds them", "and after a restart"):
             first.kill()
             first.start()
@@ -157,7 +149,7 @@ def test_a_node_with_damaged_settings_serves_nothing_until_it_gets_them_back():
         # Without another node, a person decides.
         for node in lab.nodes:
             assert node.stop() == 0
-        damage(first)
+        lose(first, "settings", "flipped")
         first.start()
         wait_warning(first, "bramble config confirm")
         config(first, "confirm")

@@ -1,0 +1,1 @@
+"""Damaged and missing files in the data folder."""
