@@ -26,6 +26,11 @@ extension Node {
             replicas: members + unseenPeers.map { .init(name: $0.name, isRunning: false, summary: nil) })
     }
 
+    /// Sets the wall clock, in milliseconds since 1970. It only orders concurrent changes, so it may be wrong.
+    public mutating func setWallClock(_ milliseconds: UInt64) {
+        (site.clock.milliseconds, settings.clock.milliseconds) = (milliseconds, milliseconds)
+    }
+
     /// Changes shared records on every node.
     public mutating func updateRecords(at now: Instant, _ change: (inout RecordReplica) -> Void) -> [Action] {
         updateSite(at: now) { $0.updateRecords(at: now, change) }

@@ -13,8 +13,8 @@ struct DashboardRecordsTests {
     @Test("only the owner replaces a password, also one that was removed", arguments: ["old", nil])
     func replacing(hash: String?) {
         var replica = RecordReplica(node: node(1), keyFingerprint: 7)
-        let sources: [DashboardPassword.Source] = [.newCard, .firstInBrowser, .owner(time: 0)]
-        _ = replica.setPassword(Self.password(hash), for: .admin, source: .owner(time: 1_800_000_000))
+        let sources: [DashboardPassword.Source] = [.newCard, .firstInBrowser, .owner]
+        _ = replica.setPassword(Self.password(hash), for: .admin, source: .owner)
         #expect(replica.records.password(.admin)?.hash == hash && replica.records.hasEverHadPassword(.admin))
         let results = sources.map { replica.setPassword(Self.password("new"), for: .admin, source: $0) }
         #expect(results == [false, false, true] && replica.records.password(.admin)?.hash == "new")
@@ -24,7 +24,7 @@ struct DashboardRecordsTests {
     @Test(
         "after a partition, the owner wins over the browser, the browser over a new card, and the later change",
         arguments: [
-            (.owner(time: 0), .firstInBrowser), (.firstInBrowser, .newCard), (.owner(time: 200), .owner(time: 100)),
+            (.owner, .firstInBrowser), (.firstInBrowser, .newCard),
         ] as [(DashboardPassword.Source, DashboardPassword.Source)], [1, 2])
     func concurrent(sources: (winner: DashboardPassword.Source, loser: DashboardPassword.Source), winner: Int) {
         var network = ReplicaNetwork(2)
@@ -38,10 +38,10 @@ struct DashboardRecordsTests {
     @Test("a node that has missed many removals keeps the password and the sign-out that only it has")
     func staleNode() {
         var network = ReplicaNetwork(2)
-        network.change(1) { _ = $0.setPassword(Self.password("old"), for: .admin, source: .owner(time: 0)) }
+        network.change(1) { _ = $0.setPassword(Self.password("old"), for: .admin, source: .owner) }
         network.partition()
         network.change(2) {
-            _ = $0.setPassword(Self.password("new"), for: .admin, source: .owner(time: 0))
+            _ = $0.setPassword(Self.password("new"), for: .admin, source: .owner)
             _ = $0.signOut(9, role: .read, expiryHour: 5)
         }
         network.change(1) { replica in

@@ -23,7 +23,9 @@ struct RecordTests {
             records.merge(try #require(ReleaseList.record(of: new)))
             let brought = PublishedRelease(Edition(number: 0, publisher: node(1), release: release(100 + number)))
             records.merge(try #require(ReleaseList.record(of: brought.unnumbered)))
-            for name in records.expiredReleaseRecordNames { records.purge(name) }
+            for name in ReleaseList(records).entriesToPrune.map(ReleaseList.recordName)
+                + ReleaseList(records).obsoleteRecordNames
+            { records.purge(name) }
         }
         let list = ReleaseList(records)
         #expect(list.releases.map(\.edition.number) == (11...20).reversed() + Array(repeating: 0, count: 10))

@@ -197,6 +197,8 @@ extension Condition.Code {
             .init(.advice, .backups, "An app's backup may be inconsistent", of: .backup, traits: .notice)
         case .pagesClosed: .init(.advice, .private, "Pages that were private stay closed")
         case .settingUnused: .init(.advice, .settings, "A setting has no effect")
+        case .releaseConflict: .init(.advice, .sites, "% was changed in two places", traits: .notice)
+        case .changeConflict: .init(.advice, .history, "% was set in two places", traits: .notice)
         case .settingsTrial: .init(.advice, .history, "A change will be undone")
         case .portForwarding:
             .init(.advice, .outside, "The router refuses to open ports", traits: .local, causes: [.offline])

@@ -106,6 +106,8 @@ extension Condition {
         case backupInconsistent = "backup_inconsistent"
         case pagesClosed = "pages_closed"
         case settingUnused = "setting_unused"
+        case releaseConflict = "release_conflict"
+        case changeConflict = "change_conflict"
         case settingsTrial = "settings_trial"
         case portForwarding = "port_forwarding"
         case dnsRecord = "dns_record"

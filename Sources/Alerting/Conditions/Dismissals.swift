@@ -5,6 +5,8 @@ public import Wire
 public struct Dismissals: RecordValue {
     /// The first word of the record's name.
     public static let kind = "dismissed"
+    /// The later decision wins.
+    public static let isOrderedByTime = true
     /// The key of the only record of this kind.
     public static let key = RecordKey<Dismissals>("advice")
     /// The max number of entries. The oldest make room.

@@ -31,6 +31,7 @@ struct ConditionCollector {
         var all = LocalConditions(snapshot: snapshot, node: node, now: now).all
         all += AddressReporting.conditions(snapshot, node, at: now)
         all += ReleaseConditions(snapshot: snapshot, node: node).all
+        all += ConflictConditions(node: node).all
         all += snapshot.settingsWarnings.conditions(node)
         all += (AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? []).flatMap { AppConditions(app: $0).all }
         all += SharingReporting.conditions(snapshot, node)

@@ -17,7 +17,7 @@ enum AccessCommands {
                 return .failure("there is no \(name(of: role)). Nothing was changed")
             }
             let password = DashboardPassword(hash: hash, using: &random)
-            guard replica.setPassword(password, for: role, source: .owner(time: SettingsProposal.now)) else {
+            guard replica.setPassword(password, for: role, source: .owner) else {
                 return .failure(tooManyRecords)
             }
             events.record(.signIn, "The \(name(of: role)) was \(hash == nil ? "removed" : "changed").")

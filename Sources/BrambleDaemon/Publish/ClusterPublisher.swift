@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
@@ -170,11 +171,13 @@ struct ClusterPublisher: Sendable {
             })
         var (liveSince, supersededSince): (Instant?, Instant?)
         return waitForOutcome(reportProgress: reportProgress) {
-            guard let edition = result.value?.edition, let node = daemonState.snapshot.node else {
+            guard let published = result.value, let node = daemonState.snapshot.node else {
                 // The node thread may have stopped before it received the release.
                 return .waiting(.staged(nodes: 1, of: 1))
             }
             let site = node.site
+            // The release gets another number if a node with a higher one returns meanwhile.
+            let edition = site.target.flatMap { $0.stamp == published.stamp ? $0.edition : nil } ?? published.edition
             let now = MonotonicClock.now()
             let nodeCount = site.nodes.count
             if site.served == edition {

@@ -106,11 +106,10 @@ struct RestoreExecutor {
     private mutating func restoreCredentials() async throws(RestoreFailure) {
         guard plan.restoresCredentials else { return }
         let (credentials, password) = (SavedCredentials(plan.saved.records), plan.adminPassword)
-        let time = SettingsProposal.now
         let fits = try await updateSite { site, now in
             var (random, fits) = (SystemRandomNumberGenerator(), false)
             let actions = site.updateRecords(at: now) {
-                fits = credentials.restore(into: &$0, adminPassword: password, time: time, using: &random)
+                fits = credentials.restore(into: &$0, adminPassword: password, using: &random)
             }
             return (fits, actions)
         }

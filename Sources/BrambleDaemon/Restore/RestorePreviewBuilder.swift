@@ -102,6 +102,9 @@ struct RestorePreviewBuilder {
         var notes = SavedCredentials(saved.records).supersededTokens(in: plan.node.records).map {
             "There is a newer token with the name \($0), so the old one stays revoked."
         }
+        notes += SavedCredentials(saved.records).revokedTokens(in: plan.node.records).map {
+            "The token \($0) was revoked after the backup, and stays revoked."
+        }
         if let old = saved.records.password(.admin), let current = plan.node.records.password(.admin),
             old.hash != current.hash
         {

@@ -14,6 +14,8 @@ public protocol DrainRecord: RecordValue {
 extension DrainRecord {
     /// The value fits into one record.
     public static var isMultipart: Bool { false }
+    /// The later command wins.
+    public static var isOrderedByTime: Bool { true }
 
     /// Decodes a value.
     public init(from reader: inout ByteReader) throws(DecodeError) {

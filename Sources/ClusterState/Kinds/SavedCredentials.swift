@@ -25,11 +25,16 @@ public struct SavedCredentials: Sendable {
         }.map(\.name)
     }
 
-    /// Writes them to all nodes. It revokes no token, removes no password, and keeps a newer certificate.
-    /// - Parameter time: Seconds since 1970; 0 if the clock isn't set.
+    /// Returns the names of the saved tokens that aren't restored, because they have been revoked since.
+    public func revokedTokens(in records: SharedRecords) -> [String] {
+        let superseded = supersededTokens(in: records)
+        return saved.tokens.filter { records.isRevoked($0) && !superseded.contains($0.name) }.map(\.name)
+    }
+
+    /// Writes them to all nodes. Newer tokens, revocations, passwords of other roles and a newer certificate stay.
     /// - Returns: False if some didn't fit, because there are too many tokens or records.
     public func restore(
-        into replica: inout RecordReplica, adminPassword: AdminPassword, time: UInt64,
+        into replica: inout RecordReplica, adminPassword: AdminPassword,
         using random: inout some RandomNumberGenerator
     ) -> Bool {
         replica.establishOrigin()
@@ -43,7 +48,7 @@ public struct SavedCredentials: Sendable {
                 if adminPassword == .kept { continue }
                 if adminPassword == .replacedKeepingSessions { password.sessionKey = current.sessionKey }
             }
-            fits = replica.setPassword(password, for: role, source: .owner(time: time)) && fits
+            fits = replica.setPassword(password, for: role, source: .owner) && fits
         }
         restoreAuthority(into: &replica)
         return restoreIssuance(into: &replica) && fits
@@ -51,10 +56,13 @@ public struct SavedCredentials: Sendable {
 
     /// A token keeps its slot if that is free, because linked homes compare tokens by their slots.
     private func restoreTokens(into replica: inout RecordReplica) -> Bool {
+        replica.mergeRevocations(of: saved)
         var current = replica.records.tokens
         var fits = true
         for (key, token) in saved.values(of: UploadToken.self).sorted(by: { $0.key.id < $1.key.id }) {
-            guard !current.contains(where: { $0.digest == token.digest || $0.name == token.name }) else { continue }
+            guard !replica.records.isRevoked(token),
+                !current.contains(where: { $0.digest == token.digest || $0.name == token.name })
+            else { continue }
             let isFree = replica.records[key] == nil && current.count < UploadToken.slotCount
             if isFree ? replica.write(token, to: key) : replica.add(token) {
                 current.append(token)

@@ -32,6 +32,8 @@ extension UploadToken: RecordValue {
     public static let kind = "token"
     /// A token fits into one record.
     public static let isMultipart = false
+    /// A token's version is its place in the order of changes, in all homes.
+    public static let isOrderedByTime = true
 
     /// The maximum number of tokens. Each occupies a reusable slot, so tokens that are created and revoked with every
     /// site build never fill the records.
@@ -67,8 +69,8 @@ extension UploadToken: RecordValue {
 }
 
 extension SharedRecords {
-    /// The slots that were ever written, each with its token and the number of writes.
-    public var tokenSlots: [(slot: TokenSlot, token: UploadToken?, writeCount: UInt64)] {
+    /// The slots that were ever written, each with its token and its record's version.
+    public var tokenSlots: [(slot: TokenSlot, token: UploadToken?, version: UInt64)] {
         (values(of: UploadToken.kind).map(\.name) + tombstoneNames(of: UploadToken.kind)).compactMap { name in
             guard let slot = TokenSlot(id: name.dropFirst(UploadToken.kind.count + 1)), let version = version(of: name)
             else { return nil }
@@ -86,33 +88,36 @@ extension SharedRecords {
 
 extension RecordReplica {
     /// Adds a token on every node. Returns false if there are too many.
-    /// - Parameter home: The ID of this home, if it has one. Homes may be apart for months, so each of their nodes has
-    ///   slots of its own, in which no other node puts a token.
+    ///
+    /// Nodes may be apart for months, so each has slots of its own, in which no other node puts a token.
+    /// - Parameter home: The ID of this home, if it has one.
     public mutating func add(_ token: UploadToken, home: UInt64? = nil) -> Bool {
         guard records.tokens.count < UploadToken.slotCount else { return false }
-        let count = UInt64(UploadToken.slotCount)
-        let slots: [UInt64]
-        if let home {
-            var owner = ByteWriter()
-            for part in [home, node.high, node.low] { owner.writeInteger(part) }
-            // The lowest free slot is used, because each slot leaves a tombstone in all homes.
-            let first = (Checksum64.of(owner.bytes) | 1 << 63) & ~0xFF
-            slots = Array(first..<(first + count))
-        } else {
-            // The search starts at a slot derived from the digest, so tokens from both sides of a partition rarely collide.
-            let first = UInt64(token.digest[0]) << 8 | UInt64(token.digest[1])
-            slots = (0..<count).map { (first + $0) % count }
-        }
+        var owner = ByteWriter()
+        for part in [home ?? 0, node.high, node.low] { owner.writeInteger(part) }
+        // The lowest free slot is used, because each slot leaves a tombstone in all homes.
+        let first = (Checksum64.of(owner.bytes) | 1 << 63) & ~0xFF
+        let slots = first..<(first + UInt64(UploadToken.slotCount))
         let keys = slots.lazy.map { TokenSlot(token.group, $0).key }
         guard let key = keys.first(where: { records[$0] == nil }) else { return false }
         return write(token, to: key)
     }
 
+    /// Stores another home's token or revocation under this version.
+    public mutating func store(_ token: UploadToken?, in slot: TokenSlot, version: UInt64) {
+        var (earlier, writer) = (records, ByteWriter())
+        token?.write(to: &writer)
+        let record = SharedRecord(slot.key.name, .init(count: version, node: node), token == nil ? nil : writer.bytes)
+        if let record, insert(record) { recordRevocations(since: earlier) }
+    }
+
     /// Revokes all tokens with this name on every node; a partition may have produced two. Returns false if there is
     /// none.
     public mutating func revokeToken(named name: String) -> Bool {
+        let earlier = records
         let slots = records.values(of: UploadToken.self).filter { $0.value.name == name }.keys
         for slot in slots.sorted(by: { $0.id < $1.id }) { write(nil, to: slot) }
+        recordRevocations(since: earlier)
         return !slots.isEmpty
     }
 }

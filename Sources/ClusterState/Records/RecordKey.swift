@@ -8,6 +8,11 @@ public protocol RecordValue: Hashable, Sendable {
     ///
     /// The default is true. It decides the records' names, so it can never change for a kind.
     static var isMultipart: Bool { get }
+    /// Whether the later of two concurrent writes wins, as it must for a person's decisions.
+    ///
+    /// The default is false, for values that a node derives and corrects itself. They are removed often, and
+    /// ``Tombstones`` needs their versions to be a logical clock.
+    static var isOrderedByTime: Bool { get }
 
     /// Decodes a value. Trailing bytes come from a newer version and are ignored.
     init(from reader: inout ByteReader) throws(DecodeError)
@@ -18,6 +23,8 @@ public protocol RecordValue: Hashable, Sendable {
 extension RecordValue {
     /// Values may be large, unless a kind opts out.
     public static var isMultipart: Bool { true }
+    /// Versions count the writes, unless a kind opts in.
+    public static var isOrderedByTime: Bool { false }
 }
 
 /// The key of one replicated value, which also fixes the value's type.

@@ -7,7 +7,7 @@ public import Wire
 public struct SharedRecord: Hashable, Sendable {
     /// A logical timestamp that orders the writes of a record: by count, then by the writer's node ID.
     public struct Version: Hashable, Comparable, Sendable {
-        /// The write counter, higher than that of the previous version.
+        /// Higher than that of the previous version: a write counter, or the milliseconds of a ``HybridTime``.
         public let count: UInt64
         /// The node that wrote this version.
         public let node: NodeID

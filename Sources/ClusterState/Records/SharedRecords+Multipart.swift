@@ -40,7 +40,9 @@ extension SharedRecords {
 
     /// Writes a multipart value, or deletes it if `value` is nil. No part of the previous value remains.
     /// - Returns: The records to broadcast; empty if nothing changed or the value is too long.
-    mutating func set(_ name: String, toMultipart value: [UInt8]?, by node: NodeID) -> [SharedRecord] {
+    mutating func set(_ name: String, toMultipart value: [UInt8]?, by node: NodeID, minCount: UInt64 = 0)
+        -> [SharedRecord]
+    {
         if value == multipartValue(name), value != nil, !hasOrphanedParts(of: name) { return [] }
         let parts = value.map(Self.parts) ?? []
         guard parts.count <= Self.maxParts else { return [] }
@@ -51,7 +53,7 @@ extension SharedRecords {
         // As in `set(_:to:by:)`: tombstones advance the clock, and new parts must win over purged tombstones.
         let clock = Tombstones.isPurgeable(name) ? tombstones.clock : 0
         let nextVersion = SharedRecord.Version(
-            count: oldVersions.reduce(clock) { max($0, $1?.count ?? 0) } + 1, node: node)
+            count: max(oldVersions.reduce(clock) { max($0, $1?.count ?? 0) } + 1, minCount), node: node)
         return names.indices.compactMap { index in
             let part = index < parts.count ? parts[index] : nil
             guard part != nil || self[names[index]] != nil,

@@ -42,13 +42,14 @@ public struct SharedRecords: Hashable, Sendable {
 
     /// Writes a value, or a tombstone if `value` is nil.
     /// - Returns: The record to broadcast; nil if nothing changed or the record does not fit.
-    public mutating func set(_ name: String, to value: [UInt8]?, by node: NodeID) -> SharedRecord? {
+    public mutating func set(_ name: String, to value: [UInt8]?, by node: NodeID, minCount: UInt64 = 0) -> SharedRecord?
+    {
         let existing = byName[name]
         guard existing?.value != value else { return nil }
         // A name that is new here must also win over its purged tombstone, which an offline node may still have.
         let usesClock = Tombstones.isTombstone(name, value) || existing == nil && Tombstones.isPurgeable(name)
         let count = max(existing?.version.count ?? 0, usesClock ? tombstones.clock : 0) + 1
-        let version = SharedRecord.Version(count: count, node: node)
+        let version = SharedRecord.Version(count: max(count, minCount), node: node)
         guard let record = SharedRecord(name, version, value), merge(record) else { return nil }
         return record
     }

@@ -12,6 +12,8 @@ public struct RecordReplica: Sendable {
     public private(set) var lineage: Lineage
     /// The fingerprint of the cluster key. It becomes the lineage's origin when the first record is written.
     public var keyFingerprint: UInt64
+    /// Stamps this node's changes of records and releases.
+    public var clock: HybridClock
 
     let node: NodeID
     private var peers: [NodeID: RecordPeer] = [:]
@@ -27,6 +29,7 @@ public struct RecordReplica: Sendable {
         node: NodeID, keyFingerprint: UInt64, records: SharedRecords = SharedRecords(), lineage: Lineage = .none
     ) {
         (self.node, self.keyFingerprint, self.records, self.lineage) = (node, keyFingerprint, records, lineage)
+        clock = HybridClock(node)
     }
 
     // MARK: - Writing
@@ -41,11 +44,13 @@ public struct RecordReplica: Sendable {
             value.write(to: &writer)
             return writer.bytes
         }
+        // A removal comes directly after the value that its author has seen.
+        let minCount = Value.isOrderedByTime && value != nil ? clock.count(after: 0) : 0
         guard Value.isMultipart else {
-            set(key.name, to: bytes)
+            if let record = records.set(key.name, to: bytes, by: node, minCount: minCount) { broadcast([record]) }
             return records[key.name] == bytes
         }
-        broadcast(records.set(key.name, toMultipart: bytes, by: node))
+        broadcast(records.set(key.name, toMultipart: bytes, by: node, minCount: minCount))
         return records.multipartValue(key.name) == bytes
     }
 
@@ -75,11 +80,12 @@ public struct RecordReplica: Sendable {
     /// Marks the records as originating in the current cluster, unless they have an origin.
     public mutating func establishOrigin() { lineage.establishOrigin(from: keyFingerprint) }
 
-    /// Replaces all records, because this node's cluster has joined the one with this key fingerprint.
+    /// Replaces all records but the revocations, because this node's cluster has joined the one with this key fingerprint.
     public mutating func reset(joining fingerprint: UInt64, keeping kept: [SharedRecord]) {
         lineage.markAbsorbed(by: fingerprint)
+        let revocations = records.all.filter { record in Revocations.keys.contains { $0.name == record.name } }
         records = SharedRecords()
-        for record in kept { records.merge(record) }
+        for record in kept + revocations { records.merge(record) }
     }
 
     private mutating func broadcast(_ changed: [SharedRecord]) {
@@ -123,7 +129,11 @@ public struct RecordReplica: Sendable {
     public mutating func receive(_ batch: RecordBatch) -> Bool {
         guard isCompatible(with: batch.lineage) else { return false }
         lineage.adopt(batch.lineage)
-        return batch.records.reduce(false) { didChange, record in records.merge(record) || didChange }
+        let earlier = records
+        let merged = batch.records.filter { records.merge($0) }
+        if merged.contains(where: { $0.name.hasPrefix(UploadToken.kind) }) { recordRevocations(since: earlier) }
+        if merged.contains(where: { $0.name.hasPrefix(DashboardPassword.kind) }) { recordLostPasswords(since: earlier) }
+        return !merged.isEmpty
     }
 
     /// Returns the batches to send, and clears the queue.
@@ -221,9 +231,11 @@ public struct RecordReplica: Sendable {
         tombstoneCache = (tombstones, records.digest)
         let horizons = peers.values.compactMap(\.summary).filter { isCompatible(with: $0.lineage) }
             .map(\.tombstoneHorizon)
-        if horizons.contains(where: { ($0 ?? 0) > tombstoneCache.tombstones.latestCount }) {
+        if let horizon = horizons.compactMap({ $0 }).max(), horizon > tombstoneCache.tombstones.latestCount {
             let retained = retained(records)
-            purge(records.all.filter { Tombstones.isDroppedWhenStale($0) && !retained.contains($0.name) }.map(\.name))
+            // No purged tombstone would win over a record above the horizon.
+            let dropped = records.all.filter { $0.version.count <= horizon && Tombstones.isDroppedWhenStale($0) }
+            purge(dropped.map(\.name).filter { !retained.contains($0) })
         } else if !horizons.contains(nil) {
             purge(tombstoneCache.tombstones.excess)
         }

@@ -61,6 +61,9 @@ public struct SettingKey: Hashable, Comparable, Sendable {
     /// Whether the key belongs to ``ClosedPages``. The history leaves these keys out, so no undo opens a release.
     public var isClosedPagesEntry: Bool { parts.count == 4 && parts.starts(with: Self.closedPagesPrefix) }
 
+    /// Whether the history has this key's changes.
+    var isInHistory: Bool { !isReceipt && !isProvisionalMarker && !isGenerated && !isClosedPagesEntry }
+
     /// Orders keys by their parts.
     public static func < (left: SettingKey, right: SettingKey) -> Bool {
         left.parts.lexicographicallyPrecedes(right.parts)
@@ -76,6 +79,8 @@ public struct SettingEdit: Hashable, Sendable {
     public let key: SettingKey
     /// The new value; nil to go back to the default.
     public let value: String?
+    /// The place of a change that was made in another home; nil for a new change.
+    public var order: CausalStamp?
 
     /// Creates an edit.
     public init(_ key: SettingKey, to value: String?) { (self.key, self.value) = (key, value) }

@@ -63,7 +63,7 @@ public struct SettingsHistoryEntry: Codable, Hashable, Sendable {
     public var time: UInt64?
     /// The name of the node that made the change.
     public var node: String
-    /// `command`, `file`, `first_file` or `join`.
+    /// `command`, `file`, `first_file`, `join` or `conflict`.
     public var source: String
     /// What changed. For a join, `before` is what the node had, and `after` is the cluster's value that it took.
     public var differences: [SettingDifference]

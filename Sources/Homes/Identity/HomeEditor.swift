@@ -4,13 +4,15 @@ public struct HomeEditor: Sendable {
     public private(set) var stored: StoredHomes
     /// The identity that this home gets if it needs a new one.
     private let spareIdentity: HomeIdentity
+    /// The wall clock in seconds since 1970, which orders concurrent changes.
+    private let time: UInt32
 
     /// The name of a first home that nobody has named.
     public static let defaultName = "home"
 
     /// Creates an editor. `spareIdentity` must be new and random.
-    public init(_ stored: StoredHomes, spareIdentity: HomeIdentity) {
-        (self.stored, self.spareIdentity) = (stored, spareIdentity)
+    public init(_ stored: StoredHomes, spareIdentity: HomeIdentity, time: UInt32 = 0) {
+        (self.stored, self.spareIdentity, self.time) = (stored, spareIdentity, time)
     }
 
     // MARK: Commands
@@ -29,7 +31,7 @@ public struct HomeEditor: Sendable {
         guard linked.list.active.count + stored.openInvitations.count < HomeList.maxCount else { throw .full }
         guard linked.list.all.count < HomeList.maxEntryCount else { throw .tooManyEntries }
         stored.invitations.append(invitation)
-        if !addresses.isEmpty { updateList { $0.setAddresses(of: linked.own.id, to: addresses) } }
+        if !addresses.isEmpty { updateList { [time] in $0.setAddresses(of: linked.own.id, to: addresses, at: time) } }
         let dialed = addresses.isEmpty ? linked.own.addresses : addresses
         guard !dialed.isEmpty || !invitation.guestAddresses.isEmpty else {
             throw .other(
@@ -46,13 +48,13 @@ public struct HomeEditor: Sendable {
         guard stored.linked?.isFollowing == false else { throw .followsOnly }
         guard home.name != newName else { return }
         guard !names.contains(newName) else { throw .nameTaken(newName) }
-        updateList { $0.rename(home.id, to: newName) }
+        updateList { [time] in $0.rename(home.id, to: newName, at: time) }
     }
 
     /// Replaces the addresses of a home; of this one for nil. In a follow-only home, a change for another home stays local.
     public mutating func setAddresses(of name: String?, to addresses: [HomeAddress]) throws(HomeProblem) {
         let home = try home(named: name)
-        updateList { $0.setAddresses(of: home.id, to: addresses) }
+        updateList { [time] in $0.setAddresses(of: home.id, to: addresses, at: time) }
     }
 
     /// Removes a home, which may be this one. Returns nil if the name belonged to an open invitation, which is withdrawn.

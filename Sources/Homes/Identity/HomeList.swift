@@ -63,17 +63,22 @@ public struct HomeList: Hashable, Sendable {
     }
 
     /// Gives a home another name.
-    mutating func rename(_ id: HomeID, to name: String) {
+    mutating func rename(_ id: HomeID, to name: String, at time: UInt32 = 0) {
         guard var home = entries[id] else { return }
-        (home.name, home.nameVersion) = (name, min(home.nameVersion, .max - 1) + 1)
+        (home.name, home.nameVersion) = (name, Self.version(after: home.nameVersion, at: time))
         entries[id] = home
     }
 
     /// Gives a home other addresses.
-    mutating func setAddresses(of id: HomeID, to addresses: [HomeAddress]) {
+    mutating func setAddresses(of id: HomeID, to addresses: [HomeAddress], at time: UInt32 = 0) {
         guard var home = entries[id], home.addresses != addresses else { return }
-        (home.addresses, home.addressVersion) = (addresses, min(home.addressVersion, .max - 1) + 1)
+        (home.addresses, home.addressVersion) = (addresses, Self.version(after: home.addressVersion, at: time))
         entries[id] = home
+    }
+
+    /// A hybrid logical time in seconds since 1970. The top of the range is reserved for its logical part.
+    private static func version(after known: UInt32, at time: UInt32) -> UInt32 {
+        max(min(known, .max - 1) + 1, min(time, .max - 1 << 24))
     }
 
     /// Removes a home, or records that its removal is known on both sides.

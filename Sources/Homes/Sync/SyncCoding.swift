@@ -67,6 +67,12 @@ extension ByteWriter {
         writeSyncValue(receipt.value)
     }
 
+    /// Writes the last fields of a receipt, which older versions ignore.
+    mutating func writeOrder(of receipt: SyncReceipt) {
+        writeInteger(receipt.localTime?.rawValue ?? 0)
+        receipt.order?.write(to: &self)
+    }
+
     private mutating func writeLongString(_ text: String) {
         writeInteger(UInt32(text.utf8.count))
         writeBytes(text.utf8)
@@ -136,6 +142,12 @@ extension ByteReader {
         SyncReceipt(
             stamp: try readSyncStamp(), fingerprint: try readInteger(), revision: try readInteger(),
             value: try readSyncValue(of: key))
+    }
+
+    /// Reads the last fields of a receipt, which older versions don't write.
+    mutating func readOrder(into receipt: inout SyncReceipt) {
+        receipt.localTime = (try? readInteger(UInt64.self)).flatMap { $0 == 0 ? nil : HybridTime(rawValue: $0) }
+        receipt.order = try? CausalStamp(from: &self)
     }
 
     mutating func readReleaseID() throws(DecodeError) -> ReleaseID {

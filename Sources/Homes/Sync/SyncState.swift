@@ -42,6 +42,7 @@ public struct SyncState: Hashable, Sendable {
                 fields.writeSyncKey(key)
                 fields.writeSyncStamp(entry.stamp)
                 fields.writeSyncValue(entry.value)
+                entry.order?.write(to: &fields)
                 writer.writeInteger(UInt32(fields.bytes.count))
                 writer.writeBytes(fields.bytes)
             }
@@ -79,7 +80,7 @@ public struct SyncState: Hashable, Sendable {
             guard let key = try fields.readSyncKey() else { continue }
             let (stamp, value) = (try fields.readSyncStamp(), try fields.readSyncValue(of: key))
             guard stamp.isShared, value != nil || key != .mainSite && !key.isSuperseded else { throw .badValue }
-            entries[key] = SyncEntry(value: value, stamp: stamp)
+            entries[key] = SyncEntry(value: value, stamp: stamp, order: try? CausalStamp(from: &fields))
         }
         return entries
     }

@@ -22,10 +22,13 @@ public enum WallClock {
     }
 
     /// The milliseconds since 1970; nil if the clock is not synchronized.
-    public static var unixMilliseconds: Int64? {
+    public static var unixMilliseconds: Int64? { isSynchronized ? Int64(clamping: uncheckedMilliseconds) : nil }
+
+    /// The milliseconds since 1970, even if the clock is not synchronized.
+    public static var uncheckedMilliseconds: UInt64 {
         var now = timespec()
-        guard isSynchronized, clock_gettime(CLOCK_REALTIME, &now) == 0 else { return nil }
-        return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
+        clock_gettime(CLOCK_REALTIME, &now)
+        return UInt64(clamping: Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000)
     }
 
     /// The seconds since 1970 plus the offset of the local time zone; nil if the clock is not synchronized.

@@ -1,10 +1,11 @@
+public import ClusterState
 public import Releases
 public import Wire
 
 /// A release (one version of a site) together with the number under which it was published.
 ///
-/// The highest known edition is the current one on every node (last writer wins). There is no vote: a single node can
-/// publish, and both sides of a partition converge afterwards. A rollback publishes an old release under a new number.
+/// The highest known edition is the current one on every node. There is no vote: a single node can publish, and after a
+/// partition `ReleaseOrder` gives the latest publication the highest number. A rollback publishes an old release again.
 public struct Edition: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// One more than the highest number that the publisher knew; 0 for a release that is not published in this cluster.
     public let number: UInt64
@@ -20,7 +21,10 @@ public struct Edition: Hashable, Comparable, Sendable, CustomStringConvertible {
         self.release = release
     }
 
-    /// Whether `right` wins over `left`.
+    /// Whether no node has published it under this number: it is from a former cluster, or has lost against another.
+    var isAnonymous: Bool { publisher == NodeID(high: 0, low: 0) }
+
+    /// Whether `right` has the higher number, or breaks the tie.
     public static func < (left: Edition, right: Edition) -> Bool {
         (left.number, left.publisher, left.release) < (right.number, right.publisher, right.release)
     }
@@ -45,6 +49,8 @@ public struct PublishedRelease: Hashable, Sendable {
     public var draftKey: DraftKey?
     /// The host whose site this is; nil for the main site, which all other hosts serve.
     public var site: HostName?
+    /// The publication's place in the order of changes; nil without a number, or from an older version.
+    public var stamp: CausalStamp?
 
     /// Whether the release is an unpublished draft.
     public var isDraft: Bool { draftKey != nil }
@@ -72,12 +78,17 @@ public struct PublishedRelease: Hashable, Sendable {
     /// This release without number and publisher, so that every node that imports it creates the same entry.
     public var unnumbered: PublishedRelease { renumbered(0, by: NodeID(high: 0, low: 0)) }
 
-    /// Returns this release with another number and publisher, and without a draft key.
-    func renumbered(_ number: UInt64, by publisher: NodeID) -> PublishedRelease {
+    /// Returns this release at the place in the list directly after the current edition.
+    func listed(below current: Edition) -> PublishedRelease {
+        renumbered(current.number - (current.isAnonymous ? 1 : 0), by: NodeID(high: 0, low: 0), stamp: stamp)
+    }
+
+    /// Returns this release with another number, publisher and stamp, and without a draft key.
+    func renumbered(_ number: UInt64, by publisher: NodeID, stamp: CausalStamp? = nil) -> PublishedRelease {
         var new = PublishedRelease(
             Edition(number: number, publisher: publisher, release: edition.release), time: time, files: files,
             bytes: bytes, origin: origin)
-        new.site = site
+        (new.site, new.stamp) = (site, number == 0 ? nil : stamp)
         return new
     }
 }

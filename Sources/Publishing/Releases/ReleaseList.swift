@@ -24,6 +24,9 @@ public struct ReleaseList: Hashable, Sendable {
     let obsoleteRecordNames: [String]
     /// The highest number ever used, according to the records and tombstones.
     let highestNumber: UInt64
+    /// The last removal of the whole site, and the entries in its range that aren't purged yet, lowest first.
+    let removal: SiteRemoval?, removedReleases: [PublishedRelease]
+    let order: ReleaseOrder
 
     /// Decodes a site's list, skipping malformed records and removed releases.
     ///
@@ -32,9 +35,9 @@ public struct ReleaseList: Hashable, Sendable {
         self.site = site
         let kind = Self.recordKind(of: site)
         let removedNumbers = Self.highestRemovedNumbers(of: kind, in: records)
-        let removedUpTo =
-            site == nil
-            ? 0 : records[HostedSites.rangeTombstoneName(kind)].flatMap(HostedSites.decodeRangeTombstone) ?? 0
+        removal = site.flatMap { SiteRemoval(of: $0, in: records) }
+        let removedUpTo = removal?.number ?? 0
+        var inRange: [PublishedRelease] = []
         // A hosted site's range tombstone covers all numbers up to this one.
         let isInRemovedRange = { (number: UInt64) in number > 0 && number <= removedUpTo }
         var removed = records.tombstoneNames(of: kind).filter { isInRemovedRange(Self.number(in: $0, kind)) }
@@ -49,6 +52,7 @@ public struct ReleaseList: Hashable, Sendable {
             let isRemoved = !canBeReadded && removedNumbers[release.edition.release.short].map { number < $0 } ?? false
             if isRemoved || isInRemovedRange(number) {
                 removed.append(record.name)
+                if !isRemoved { inRange.append(release) }
                 return nil
             }
             return release
@@ -57,7 +61,8 @@ public struct ReleaseList: Hashable, Sendable {
             let (left, right) = ($0.edition.number == 0 ? $0.time : 0, $1.edition.number == 0 ? $1.time : 0)
             return ($0.edition.number, left, $0.edition) > ($1.edition.number, right, $1.edition)
         }
-        self.obsoleteRecordNames = removed
+        (obsoleteRecordNames, removedReleases) = (removed, inRange.sorted { $0.edition < $1.edition })
+        order = ReleaseOrder(releases)
         highestNumber = max(releases.first?.edition.number ?? 0, removedNumbers.values.max() ?? 0, removedUpTo)
     }
 
@@ -80,6 +85,15 @@ public struct ReleaseList: Hashable, Sendable {
 
     /// The release with the highest number; nil if none is numbered.
     public var current: PublishedRelease? { releases.first.flatMap { $0.edition.number > 0 ? $0 : nil } }
+
+    /// The latest release that has lost against the current one, whose author didn't know of it.
+    public var lostRelease: PublishedRelease? { order.latest == current ? order.unseen : nil }
+
+    /// Whether the site was removed by someone who didn't know of the current release, nor its author of the removal.
+    public var hasSurvivedRemoval: Bool { removal?.stamp.flatMap { current?.stamp?.includesAll(of: $0) } == false }
+
+    /// The stamps that the next change of the site has to follow.
+    var stamps: [CausalStamp] { order.all + [removal?.stamp].compactMap { $0 } }
 
     // MARK: - Records
 
@@ -108,6 +122,8 @@ public struct ReleaseList: Hashable, Sendable {
         if let site = release.site { writer.writeString(site.description) }
         writer.writePublishedRelease(release)
         if let draft = release.draftKey { writer.writeInteger(draft.number) }
+        // An older version writes the same record without it. Of equal versions, the longer value wins.
+        release.stamp?.write(to: &writer)
         return writer.bytes
     }
 
@@ -116,7 +132,11 @@ public struct ReleaseList: Hashable, Sendable {
         var reader = ByteReader(value)
         if let site { guard (try? reader.readString()) == site.description else { return nil } }
         guard var release = try? reader.readPublishedRelease() else { return nil }
-        if release.edition.number == 0 { release.draftKey = (try? reader.readInteger()).map(DraftKey.init) }
+        if release.edition.number == 0 {
+            release.draftKey = (try? reader.readInteger()).map(DraftKey.init)
+        } else {
+            release.stamp = try? CausalStamp(from: &reader)
+        }
         release.site = site
         return release
     }
@@ -157,14 +177,5 @@ public struct ReleaseList: Hashable, Sendable {
             }
         }
         return excess
-    }
-}
-
-extension SharedRecords {
-    /// The names of the entries that are obsolete or beyond the retention limits, in all release lists.
-    var expiredReleaseRecordNames: [String] {
-        ([ReleaseList(self)] + HostedSites(self).listsIncludingRemoved).flatMap { list in
-            list.entriesToPrune.map(ReleaseList.recordName) + list.obsoleteRecordNames
-        }
     }
 }

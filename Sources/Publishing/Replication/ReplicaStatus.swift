@@ -112,6 +112,7 @@ extension ReplicaStatus {
         guard let storage = records.storage else { return }
         writer.writeInteger(storage.digest)
         writer.writeInteger(UInt8(storage.isFailing ? 1 : 0))
+        target?.stamp?.write(to: &writer)
     }
 
     /// Decodes a status. Trailing bytes come from a newer version and are ignored.
@@ -140,6 +141,7 @@ extension ReplicaStatus {
         guard reader.readableBytes >= 9 else { return }
         records.storage = RecordStorage(
             digest: try reader.readInteger(), isFailing: try reader.readInteger(UInt8.self) != 0)
+        target?.stamp = try? CausalStamp(from: &reader)
     }
 
     private static func readPrefixes(

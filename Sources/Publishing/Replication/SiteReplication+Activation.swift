@@ -17,7 +17,8 @@ extension SiteReplication {
     mutating func activateIfReady(at now: Instant, into actions: inout [Action]) {
         guard let target, targetState == .ready, served != target.edition, activating == nil else { return }
         let isServedByPeer = compatiblePeers.contains { $0.status.served == target.edition }
-        if !isServedByPeer {
+        // A new number changes nothing for visitors, and shows the peers which node has the latest release.
+        if !isServedByPeer, served.map({ mainOrder.isSame($0, target.edition) }) != true {
             let alive = peers.filter(\.value.member.isAlive)
             let lagging = alive.filter { !isCaughtUp($0.value, with: target.edition) }
             updateQuorum(ready: alive.count - lagging.count + 1, of: alive.count + 1, at: now)

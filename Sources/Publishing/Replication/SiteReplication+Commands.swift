@@ -1,4 +1,4 @@
-internal import ClusterState
+public import ClusterState
 public import Releases
 public import Wire
 
@@ -13,11 +13,12 @@ extension SiteReplication {
 
     /// Publishes a release that is completely on this node's disk, for all nodes to serve.
     /// - Parameter release: The release. Its number is assigned here.
+    /// - Parameter stamp: The place of a change that no person is making on this node now.
     /// - Returns: The release with its number.
     public mutating func publish(
-        _ release: PublishedRelease, at now: Instant
+        _ release: PublishedRelease, stamp: CausalStamp? = nil, at now: Instant
     ) -> (release: PublishedRelease, actions: [Action]) {
-        let new = release.renumbered(highestNumber + 1, by: node)
+        let new = release.renumbered(highestNumber + 1, by: node, stamp: stamp ?? clock.stamp(after: mainOrder.all))
         var actions: [Action] = []
         setTarget(to: new, isOnDisk: true, at: now, into: &actions)
         return (new, actions + reconcile(at: now))
@@ -27,7 +28,7 @@ extension SiteReplication {
     public mutating func rollBack(
         to release: PublishedRelease, at now: Instant
     ) -> (release: PublishedRelease, actions: [Action]) {
-        let new = release.renumbered(highestNumber + 1, by: node)
+        let new = release.renumbered(highestNumber + 1, by: node, stamp: clock.stamp(after: mainOrder.all))
         var actions: [Action] = []
         setTarget(to: new, isOnDisk: false, at: now, into: &actions)
         return (new, actions + reconcile(at: now))

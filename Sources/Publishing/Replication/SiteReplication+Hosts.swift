@@ -1,4 +1,4 @@
-internal import ClusterState
+public import ClusterState
 public import Releases
 public import Wire
 
@@ -7,12 +7,13 @@ public import Wire
 /// Each hosted site has its own release list. The release with the highest number is the current one.
 ///
 /// A new release is first listed without a number, so that all nodes fetch it. Once they have it, the publishing node
-/// assigns the next number, and that record makes every node activate it. After a partition the higher number wins, as
-/// for the main site.
+/// assigns the next number, and that record makes every node activate it. After a partition, `ListRepair` gives the
+/// latest publication the highest number.
 extension SiteReplication {
     /// A hosted site's release that is being replicated before it becomes current.
     struct Rollout: Hashable, Sendable {
         let release: PublishedRelease
+        let stamp: CausalStamp?
         let startedAt: Instant
     }
 
@@ -58,7 +59,10 @@ extension SiteReplication {
 
     /// Starts publishing a release as the site of the host `release.site`. The release must be on this node's disk or
     /// listed. Does nothing if there are too many sites, or if a peer's version lacks hosted sites.
-    public mutating func startRollout(_ release: PublishedRelease, at now: Instant) -> [Action] {
+    /// - Parameter stamp: The place of a change that no person is making on this node now.
+    public mutating func startRollout(_ release: PublishedRelease, stamp: CausalStamp? = nil, at now: Instant)
+        -> [Action]
+    {
         guard let host = release.site, HostedSites.hasCapacity(lists.hosted.lists, forHost: host),
             compatiblePeers.allSatisfy(\.status.supportsHostedSites)
         else {
@@ -68,7 +72,7 @@ extension SiteReplication {
         storedReleases.insert(release.edition.release)
         // The new rollout replaces one that is still pending.
         let superseded = rollouts[host]?.release.renumbered(0, by: node)
-        rollouts[host] = Rollout(release: release, startedAt: now)
+        rollouts[host] = Rollout(release: release, stamp: stamp, startedAt: now)
         if let superseded, superseded.edition.release != release.edition.release {
             replica.set(ReleaseList.recordName(of: superseded), to: nil)
         }
@@ -85,12 +89,13 @@ extension SiteReplication {
         guard list.current?.edition.release == release,
             let earlier = list.releases.first(where: { $0.edition.release == earlier })
         else { return [] }
-        return startRollout(earlier, at: now)
+        return startRollout(earlier, stamp: clock.logical.stamp(after: list.stamps), at: now)
     }
 
     /// Removes a host's own site on every node, so that the host serves the main site again.
+    /// - Parameter stamp: The place of a removal from another home.
     /// - Returns: Nil if the host has no site of its own.
-    public mutating func removeSite(of host: HostName, at now: Instant) -> [Action]? {
+    public mutating func removeSite(of host: HostName, stamp: CausalStamp? = nil, at now: Instant) -> [Action]? {
         let (before, list) = (refreshedListedIDs(), releaseList(of: host))
         guard !list.releases.isEmpty else { return nil }
         rollouts[host] = nil
@@ -99,8 +104,8 @@ extension SiteReplication {
         for release in list.releases where release.edition.number == 0 {
             replica.set(ReleaseList.recordName(of: release), to: nil)
         }
-        let tombstoneName = HostedSites.rangeTombstoneName(ReleaseList.recordKind(of: host))
-        replica.set(tombstoneName, to: HostedSites.encodeRangeTombstone(list.highestNumber, of: host))
+        SiteRemoval(host: host, number: list.highestNumber, stamp: stamp ?? clock.stamp(removing: list.stamps)).write(
+            to: &replica)
         pruneReleases()
         return deleteUnlisted(since: before) + reconcile(at: now)
     }
@@ -125,7 +130,9 @@ extension SiteReplication {
                 continue
             }
             rollouts[host] = nil
-            let new = rollout.release.renumbered(releaseList(of: host).highestNumber + 1, by: node)
+            let list = releaseList(of: host)
+            let new = rollout.release.renumbered(
+                list.highestNumber + 1, by: node, stamp: rollout.stamp ?? clock.stamp(after: list.stamps))
             let before = refreshedListedIDs()
             guard let record = ReleaseList.record(of: new), replica.insert(record) else { continue }
             pruneReleases()

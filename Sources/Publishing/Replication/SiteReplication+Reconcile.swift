@@ -41,28 +41,39 @@ extension SiteReplication {
     /// Makes sure that `reconcile` runs again no later than `instant`.
     mutating func scheduleReconcile(at instant: Instant) { reconcileAt = min(reconcileAt ?? instant, instant) }
 
-    /// The highest edition that a peer has completely.
-    private var highestPeerRelease: PublishedRelease? {
-        var best: PublishedRelease?
-        for (_, _, status) in compatiblePeers {
-            if let target = status.target, status.canServe(target.edition),
-                best.map({ $0.edition < target.edition }) ?? true
-            {
-                best = target
-            }
-            // The peer may serve one release while it fetches another.
-            guard let served = status.served, served != status.target?.edition else { continue }
-            if best.map({ $0.edition < served }) ?? true { best = resolveRelease(served) }
+    /// The order of all editions of the main site that this node knows of.
+    var mainOrder: ReleaseOrder {
+        let (list, statuses) = (releaseList, compatiblePeers.map(\.status))
+        let bare = (statuses.map(\.served) + [served]).compactMap { $0.map { PublishedRelease($0) } }
+        let unlisted = ((statuses.map(\.target) + [target]).compactMap { $0 } + bare).filter { other in
+            !list.releases.contains { $0.edition == other.edition && (other.stamp == nil || $0.stamp != nil) }
         }
-        return best
+        return unlisted.isEmpty ? list.order : ReleaseOrder(list.releases + unlisted)
     }
 
-    /// Adopts a peer's higher edition as the target, or abandons a target that no node has completely.
+    /// Returns the latest edition that a peer has completely, or that is on this disk and has lost by its number.
+    private func latestAvailable(in order: ReleaseOrder) -> PublishedRelease? {
+        var available = compatiblePeers.flatMap { _, _, status in
+            // The peer may serve one release while it fetches another.
+            let served = status.served == status.target?.edition ? nil : status.served.map(resolveRelease)
+            return [status.target.flatMap { status.canServe($0.edition) ? $0 : nil }, served].compactMap { $0 }
+        }
+        if let listed = releaseList.order.latest, let target, listed.edition < target.edition,
+            storedReleases.contains(listed.edition.release), order.precedes(target.edition, listed.edition)
+        {
+            available.append(listed)
+        }
+        return available.max { order.precedes($0.edition, $1.edition) }
+    }
+
+    /// Makes the latest edition the target, or abandons a target that no node has completely.
     private mutating func chooseTarget(at now: Instant, into actions: inout [Action]) {
-        let best = highestPeerRelease
-        if let best, target.map({ $0.edition < best.edition }) ?? true {
+        let order = mainOrder
+        let best = latestAvailable(in: order)
+        let latest = [target, best].compactMap { $0 }.max { order.precedes($0.edition, $1.edition) }
+        if let next = latest.map(order.promoted), next.edition != target?.edition {
             orphanedSince = nil
-            return setTarget(to: best, isOnDisk: false, at: now, into: &actions)
+            return setTarget(to: next, isOnDisk: latest == target && isTargetOnDisk, at: now, into: &actions)
         }
         guard let target, target.edition != served, !isTargetOnDisk, best?.edition != target.edition,
             !storedReleases.contains(target.edition.release),
@@ -75,8 +86,8 @@ extension SiteReplication {
         orphanedSince = nil
         actions.append(.report(.abandoned(target)))
         let before = served.map(resolveRelease)
-        let isLater = best.map { best in before.map { $0.edition < best.edition } ?? true } ?? false
-        self.target = isLater ? best : before
+        let isLater = best.map { best in before.map { order.precedes($0.edition, best.edition) } ?? true } ?? false
+        self.target = isLater ? best.map(order.promoted) : before
         (targetState, activeFetch, targetSince) = (isLater ? .fetching(nil) : .ready, nil, now)
     }
 
@@ -89,7 +100,7 @@ extension SiteReplication {
     ) {
         // A release published here is superseded before it went live. List it, so it isn't lost, but without a number.
         if let target, target.edition != served, target != activating, target.edition.publisher == node,
-            self.isTargetOnDisk
+            self.isTargetOnDisk, target.edition.release != new.edition.release
         {
             addToList(target.unnumbered)
             actions.append(.report(.superseded(target, by: new)))
@@ -108,7 +119,8 @@ extension SiteReplication {
         // The daemon handles failures of single sources, and reports back only when all have failed.
         let others = compatiblePeers.filter(\.isAlive)
         let sources = others.filter {
-            $0.status.canServe(target.edition) || $0.status.hasOnDisk(target.edition.release)
+            $0.status.canServe(target.edition) || $0.status.served?.release == target.edition.release
+                || $0.status.hasOnDisk(target.edition.release)
         }.map(\.node)
         (activeFetch, prefetch.release) = (target.edition, nil)
         actions.append(.fetch(target, sources: sources, receivers: others.map(\.node).filter { !sources.contains($0) }))
@@ -139,7 +151,7 @@ extension SiteReplication {
         guard (latest.first { $0 == leader } ?? latest.min()) == node else {
             return scheduleReconcile(at: now.advanced(by: Self.localSiteGracePeriod))
         }
-        let new = localSite.release.renumbered(highestNumber + 1, by: node)
+        let new = localSite.release.renumbered(highestNumber + 1, by: node, stamp: clock.logical.stamp(after: []))
         actions.append(.report(.localSiteChosen(new)))
         setTarget(to: new, isOnDisk: true, at: now, into: &actions)
     }
@@ -172,8 +184,11 @@ extension SiteReplication {
         }
         // Unhealthy, drained and suspect peers count too: an old page must not come back while any present peer has the
         // later one, whether or not this node can fetch it.
+        lazy var order = mainOrder
         return compatiblePeers.contains { other in
-            if let theirs = other.status.served { return served.map { $0 < theirs } ?? true }
+            if let theirs = other.status.served {
+                return served.map { $0 != theirs && order.precedes($0, theirs) && !order.isSame($0, theirs) } ?? true
+            }
             guard served == nil, let theirs = other.status.localSite, !theirs.isPackaged else { return false }
             return localSite.map { $0.isPackaged || $0.isOlder(than: theirs) } ?? true
         }

@@ -29,6 +29,12 @@ extension SiteReplication {
         return batch.urgentPart.map { SiteMessage.records($0).encoded }
     }
 
+    /// Stamps this node's changes.
+    public var clock: HybridClock {
+        get { replica.clock }
+        set { replica.clock = newValue }
+    }
+
     /// Changes shared records on every node.
     public mutating func updateRecords(at now: Instant, _ change: (inout RecordReplica) -> Void) -> [Action] {
         change(&replica)
@@ -71,7 +77,14 @@ extension SiteReplication {
     }
 
     /// Purges the entries that are obsolete or beyond the retention limits from all release lists.
-    mutating func pruneReleases() { replica.purge(records.expiredReleaseRecordNames) }
+    mutating func pruneReleases() {
+        for list in [ReleaseList(records)] + HostedSites(records).listsIncludingRemoved {
+            var repair = ListRepair(list: list)
+            repair.run(
+                keeping: lists.hosted.listsIncludingRemoved.first { $0.site == list.site }?.removal, in: &replica)
+            replica.purge(repair.list.entriesToPrune.map(ReleaseList.recordName) + repair.list.obsoleteRecordNames)
+        }
+    }
 
     /// Discards the former cluster's records and release numbers. The served release becomes the local site.
     private mutating func discardFormerCluster(joining fingerprint: UInt64) -> [Action] {
@@ -81,8 +94,8 @@ extension SiteReplication {
             localSite?.formerEdition = FormerEdition(origin: replica.lineage.origin, edition: served)
         }
         let listed = releaseList.releases.prefix(ReleaseList.maxUnnumbered).map(\.unnumbered)
-        // The new cluster rarely has a site for the same host. If it does, its site wins, because its number is no
-        // lower.
+        // The new cluster rarely has a site for the same host. If it does, its site wins, because these have no stamp
+        // and the lowest number.
         let hosts = lists.hosted.lists.compactMap(\.current).map { $0.renumbered(1, by: NodeID(high: 0, low: 0)) }
         replica.reset(joining: fingerprint, keeping: (listed + hosts).compactMap(ReleaseList.record))
         refreshLists()

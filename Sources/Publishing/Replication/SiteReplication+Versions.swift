@@ -1,4 +1,4 @@
-internal import ClusterState
+public import ClusterState
 internal import Releases
 public import Wire
 
@@ -12,21 +12,29 @@ public struct SiteVersion: Hashable, Sendable {
     public let number: UInt64
     /// Whether this node knows of a release that is about to replace it.
     public let isChanging: Bool
+    /// The place of the release or the removal in the order of changes.
+    public let stamp: CausalStamp?
+    /// Whether an older version has made the change, so that `stamp` only counts in this cluster.
+    public let isEstimated: Bool
 }
 
 /// What linked homes need to keep their sites the same.
 extension SiteReplication {
     /// The main site once anything is published, and all hosted sites including removed ones.
     public var siteVersions: [SiteVersion] {
-        let main = (served.map(resolveRelease) ?? target).map {
-            SiteVersion(site: nil, release: $0, number: $0.edition.number, isChanging: target?.edition != served)
+        let main = (served.map(resolveRelease) ?? target).map { release in
+            let listed = releaseList.releases.first { $0.edition == release.edition }
+            return SiteVersion(
+                site: nil, release: release, number: release.edition.number, isChanging: target?.edition != served,
+                stamp: mainOrder[release.edition], isEstimated: release.stamp ?? listed?.stamp == nil)
         }
         let hosted = HostedSites(records).listsIncludingRemoved.compactMap { list -> SiteVersion? in
             let isChanging = list.site.map { rollouts[$0] != nil } ?? false
-            guard list.highestNumber > 0 || isChanging else { return nil }
+            guard list.highestNumber > 0 || list.removal?.stamp != nil || isChanging else { return nil }
             return SiteVersion(
                 site: list.site, release: list.current, number: list.current?.edition.number ?? list.highestNumber,
-                isChanging: isChanging)
+                isChanging: isChanging, stamp: list.current.map { list.order[$0.edition] } ?? list.removal?.stamp,
+                isEstimated: list.current.map { $0.stamp == nil } ?? false)
         }
         return (main.map { [$0] } ?? []) + hosted
     }
@@ -34,6 +42,20 @@ extension SiteReplication {
     /// Returns the number that a site's next release gets; nil is the main site.
     public func nextNumber(of host: HostName?) -> UInt64 {
         (host == nil ? highestNumber : releaseList(of: host).highestNumber) + 1
+    }
+
+    /// Gives a site's current release or its absence a later place, because another home has made the same change.
+    public mutating func restamp(_ host: HostName?, to stamp: CausalStamp, at now: Instant) -> [Action] {
+        let (before, list) = (refreshedListedIDs(), releaseList(of: host))
+        if var release = host == nil ? target : list.current {
+            release.stamp = stamp
+            if host == nil { target = release }
+            replica.set(ReleaseList.recordName(of: release), to: ReleaseList.recordValue(of: release))
+        } else if let host {
+            SiteRemoval(host: host, number: list.highestNumber, stamp: stamp).write(to: &replica)
+        }
+        pruneReleases()
+        return deleteUnlisted(since: before) + reconcile(at: now)
     }
 
     /// Lists a release that has lost against the current one, so that a person can roll back to it. It must be
@@ -44,10 +66,11 @@ extension SiteReplication {
             return []
         }
         var entry = release.unnumbered
-        // For a hosted site, a release without a number is a pending one, which the next publish removes.
-        if release.site != nil, let current = list.current?.edition {
-            let below = release.renumbered(current.number, by: entry.edition.publisher)
-            if below.edition < current { entry = below }
+        if let current = list.current?.edition {
+            var below = release.listed(below: current)
+            if below.stamp.map({ $0.time >= list.order[current].time }) == true { below.stamp = nil }
+            // An entry without a number has no stamp. For a hosted site it is a pending one, which the next publish removes.
+            if below.site != nil || below.stamp != nil { entry = below }
         }
         storedReleases.insert(release.edition.release)
         addToList(entry)

@@ -163,8 +163,9 @@ public struct SiteReplication: Sendable {
         // The power may have failed after the activation but before it was persisted.
         if let target = state.target, target.edition.release == active { served = target.edition }
         target = served.flatMap { edition in
-            [state.target].compactMap { $0 }.first { $0.edition == edition }
-                ?? ReleaseList(records).releases.first { $0.edition == edition } ?? PublishedRelease(edition)
+            // Only the list has the stamp.
+            (ReleaseList(records).releases + [state.target].compactMap { $0 }).first { $0.edition == edition }
+                ?? PublishedRelease(edition)
         }
     }
 

@@ -68,6 +68,8 @@ public struct SiteReport: Hashable, Sendable {
     public let releases: [PublishedRelease]
     /// The release lists of the hosted sites, sorted by host name.
     public let hosts: [ReleaseList]
+    /// The ``ReleaseList/lostRelease`` of each site that has one.
+    public let lostReleases: [PublishedRelease]
 
     /// The releases in the release lists of the main site and of all hosted sites.
     public var allReleases: [PublishedRelease] { releases + hosts.flatMap(\.releases) }
@@ -136,6 +138,7 @@ extension SiteReplication {
             served: served, target: target, folderRelease: folderRelease,
             hasOwnLocalSite: localSite?.isPackaged == false, isBehind: isBehind,
             nodes: (others + [own]).sorted { $0.node < $1.node },
-            releases: releaseList.releases, hosts: lists.hosted.lists)
+            releases: releaseList.releases, hosts: lists.hosted.lists,
+            lostReleases: ([releaseList] + lists.hosted.lists).compactMap(\.lostRelease))
     }
 }

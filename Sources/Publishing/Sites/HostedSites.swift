@@ -31,25 +31,6 @@ public struct HostedSites: Sendable {
 
     /// The list of a host's site; nil if it has none of its own.
     public subscript(host: HostName) -> ReleaseList? { lists.first { $0.site == host } }
-
-    // MARK: - Range tombstones of removed sites
-
-    /// Returns the name of a site's range tombstone, which removes all its releases up to a number on every replica.
-    /// `recordKind` is the prefix of that site's release records, from `ReleaseList.recordKind(of:)`.
-    static func rangeTombstoneName(_ recordKind: String) -> String { recordKind + " end" }
-
-    static func decodeRangeTombstone(_ value: [UInt8]) -> UInt64? {
-        var reader = ByteReader(value)
-        guard (try? reader.readString()) != nil, let number = try? reader.readCounter() else { return nil }
-        return number
-    }
-
-    static func encodeRangeTombstone(_ number: UInt64, of host: HostName) -> [UInt8] {
-        var writer = ByteWriter(capacity: 64)
-        writer.writeString(host.description)
-        writer.writeInteger(number)
-        return writer.bytes
-    }
 }
 
 /// A hosted site and the release that this node has of it.

@@ -46,7 +46,7 @@ public struct SavedSite: Hashable, Sendable {
             return host == nil
                 ? replication.publish(release, at: now).actions : replication.startRollout(release, at: now)
         }
-        release = release.renumbered(release.edition.number, by: replication.node)
+        release = release.renumbered(release.edition.number, by: replication.node, stamp: release.stamp)
         guard host == nil else { return Self.list([release], in: &replication, at: now) }
         var actions: [SiteReplication.Action] = []
         replication.setTarget(to: release, isOnDisk: true, at: now, into: &actions)

@@ -38,6 +38,8 @@ public struct UpdateBundle: Hashable, Sendable {
 public struct UpdatePlan: RecordValue {
     /// The first word of the record's name.
     public static let kind = "update-plan"
+    /// The later command wins.
+    public static let isOrderedByTime = true
     /// The value fits into one record.
     public static let isMultipart = false
     /// The key of the only record of this kind.

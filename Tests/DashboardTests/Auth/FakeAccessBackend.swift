@@ -30,7 +30,7 @@ final class FakeAccessBackend: AccessBackend {
     func with<Value: Sendable>(_ body: (inout Node) -> Value) -> Value { node.withLock { body(&$0) } }
 
     @discardableResult
-    func setPassword(_ role: DashboardRole, hash: String?, source: DashboardPassword.Source = .owner(time: 0)) -> Bool {
+    func setPassword(_ role: DashboardRole, hash: String?, source: DashboardPassword.Source = .owner) -> Bool {
         var random = SystemRandomNumberGenerator()
         let password = DashboardPassword(hash: hash, using: &random)
         return with { $0.replica.setPassword(password, for: role, source: source) }

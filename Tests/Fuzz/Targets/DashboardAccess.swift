@@ -11,7 +11,7 @@ extension FuzzTarget {
         )
         let sessions = DashboardRole.allCases.map { role in
             let password = DashboardPassword(hash: "hash", using: &random)
-            _ = replica.setPassword(password, for: role, source: .owner(time: 0))
+            _ = replica.setPassword(password, for: role, source: .owner)
             return SessionToken(role: role, id: 7, password: password, records: replica.records, time: 1000).text
         }
         return (replica.records, sessions)

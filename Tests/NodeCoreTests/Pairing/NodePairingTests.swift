@@ -74,7 +74,7 @@ struct NodePairingTests {
 
     @Test(
         "a group in which a person has chosen the admin password gives way to no other, and stays open",
-        arguments: [DashboardPassword.Source.firstInBrowser, .owner(time: 0), .newCard])
+        arguments: [DashboardPassword.Source.firstInBrowser, .owner, .newCard])
     func adminPassword(source: DashboardPassword.Source) throws {
         var (bench, random) = (try Self.bench(isOpen: true), SeededGenerator(seed: 1))
         let password = DashboardPassword(hash: "hash", using: &random)
@@ -92,7 +92,7 @@ struct NodePairingTests {
         #expect(bench.node.pairingRecord?.state == .alone)
         let password = DashboardPassword(hash: "hash", using: &random)
         bench.call { node, now in
-            node.updateRecords(at: now) { _ = $0.setPassword(password, for: .admin, source: .owner(time: 0)) }
+            node.updateRecords(at: now) { _ = $0.setPassword(password, for: .admin, source: .owner) }
         }
         #expect(bench.node.pairingRecord?.state == .closed)
     }

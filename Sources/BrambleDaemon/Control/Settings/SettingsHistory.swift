@@ -14,7 +14,8 @@ struct SettingsHistory {
 
     /// Returns the number of a change, with the start of its nonce if concurrent changes share the number.
     func id(of stamp: ChangeStamp) -> String {
-        let stamp = changes.first { $0.stamp.kept == stamp }?.stamp ?? stamp
+        let stamp =
+            changes.first { $0.stamp.kept.isSameWrite(as: stamp) || $0.stamp.nonce == stamp.nonce }?.stamp ?? stamp
         let others = changes.map(\.stamp).filter { $0.number == stamp.number && $0.nonce != stamp.nonce }
         guard !others.isEmpty else { return "\(stamp.number)" }
         let short = Self.digits(of: stamp).prefix(Self.suffixLength)
@@ -46,6 +47,7 @@ struct SettingsHistory {
         let stamp = change.stamp
         let source =
             switch stamp.source {
+            case .command where stamp.conflictWinner != nil: "conflict"
             case .command, .automaticUndo: "command"
             case .file: "file"
             case .firstFile: "first_file"
@@ -85,7 +87,7 @@ struct SettingsHistory {
     }
 
     private func latestByPerson() throws(SettingsRefusal) -> SettingsChange {
-        let byPerson = changes.filter { [.command, .file].contains($0.stamp.source) }
+        let byPerson = changes.filter(\.stamp.isByPerson)
         guard let change = byPerson.first else {
             throw SettingsRefusal("The history has no change by a person to undo. `bramble config history` lists it.")
         }
@@ -112,7 +114,7 @@ struct SettingsHistory {
     private func hasLost(_ difference: SettingsChange.Difference, in change: SettingsChange) -> Bool {
         values[difference.key] != difference.after
             && !changes.contains { later in
-                later.stamp.number > change.stamp.number
+                later.stamp.number > change.stamp.number && later.stamp.conflictWinner == nil
                     && later.lastingDifferences.contains { $0.key == difference.key && $0.before == difference.after }
             }
     }

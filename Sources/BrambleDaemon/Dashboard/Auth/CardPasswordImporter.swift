@@ -38,7 +38,7 @@ struct CardPasswordImporter: Sendable {
             if card.replacesPassword {
                 // The card may have been in a PC for a moment, or for years.
                 await writer.waitForPeers()
-                guard await store(card.hash, source: .owner(time: SettingsProposal.now)) else { continue }
+                guard await store(card.hash, source: .owner) else { continue }
                 guard await waitUntilStored() else { return }
                 card.replacesPassword = false
                 save(card)

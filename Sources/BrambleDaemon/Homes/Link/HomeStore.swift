@@ -1,3 +1,4 @@
+internal import LinuxPlatform
 internal import ClusterState
 internal import Homes
 internal import Logging
@@ -25,7 +26,8 @@ actor HomeStore {
         guard let identity = HomeIdentity(privateKey: randomBytes(HomeIdentity.keySize)) else {
             throw .other("Nothing was changed, because this node can't make a key.")
         }
-        return HomeEditor(stored, spareIdentity: identity)
+        return HomeEditor(
+            stored, spareIdentity: identity, time: UInt32(clamping: WallClock.uncheckedMilliseconds / 1000))
     }
 
     static func randomBytes(_ count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }

@@ -92,7 +92,11 @@ struct SyncStores: Sendable {
     func publishLocalSite(_ release: PublishedRelease) async {
         releaseManager.pin(release.edition.release)
         await mailbox.updateSite { site, now in
-            ((), site.served == nil && site.target == nil ? site.publish(release, at: now).actions : [])
+            (
+                (),
+                site.served == nil && site.target == nil
+                    ? site.publish(release, stamp: site.clock.logical.stamp(after: []), at: now).actions : []
+            )
         }
     }
 

@@ -147,6 +147,7 @@ final class NodeLoop {
         while !isDone {
             do {
                 let ready = try poller.wait(until: nextDeadline)
+                driver.node.setWallClock(WallClock.uncheckedMilliseconds)
                 runIteration(ready)
             } catch {
                 tearDown()

@@ -21,14 +21,16 @@ public struct DashboardPassword: Hashable, Sendable {
         case newCard
         /// The browser, in a new cluster. It replaces nothing, but wins over a concurrent `newCard`.
         case firstInBrowser
-        /// The owner. Of two concurrent changes, the one with the later `time` (seconds since 1970, or 0) wins.
-        case owner(time: UInt64)
+        /// The owner. Of two concurrent changes, the later one wins.
+        case owner
     }
 
     /// The bcrypt hash; nil if the password was removed. A removal is no tombstone, which could be purged.
     public let hash: String?
     /// The HMAC key of the sessions. Each password has a new one, so a change ends them all.
     public internal(set) var sessionKey: [UInt8]
+    /// The place of the owner's change; nil for other sources and older versions.
+    var stamp: CausalStamp?
 
     private static let keyByteCount = 32
 
@@ -49,18 +51,23 @@ extension DashboardPassword: RecordValue {
     public init(from reader: inout ByteReader) throws(DecodeError) {
         hash = try reader.readOptional { (reader) throws(DecodeError) in try reader.readString() }
         sessionKey = Array(try reader.readBytes(Self.keyByteCount))
+        stamp = try? CausalStamp(from: &reader)
     }
 
     /// Encodes the password.
     public func write(to writer: inout ByteWriter) {
         writer.writeOptional(hash) { $0.writeString($1) }
         writer.writeBytes(sessionKey)
+        stamp?.write(to: &writer)
     }
 
     fileprivate static let newCardCount: UInt64 = 1
     fileprivate static let firstInBrowserCount: UInt64 = 2
 
     fileprivate static func key(_ role: DashboardRole) -> RecordKey<DashboardPassword> { RecordKey(role.rawValue) }
+
+    /// The record with the stamp of the last password that has lost against a concurrent one.
+    fileprivate static func loserName(_ role: DashboardRole) -> String { key(role).name + " lost" }
 }
 
 extension SharedRecords {
@@ -76,6 +83,15 @@ extension SharedRecords {
     /// cards may have it.
     public var isAdminPasswordChosen: Bool { passwordVersion(.admin) > DashboardPassword.newCardCount }
 
+    /// Returns the place of a change of the password of which the present one's author didn't know; nil if there is none.
+    public func lostPassword(_ role: DashboardRole) -> CausalStamp? {
+        var reader = ByteReader(self[DashboardPassword.loserName(role)] ?? [])
+        guard let lost = try? CausalStamp(from: &reader) else { return nil }
+        return passwordStamp(role)?.includes(lost) == false ? lost : nil
+    }
+
+    fileprivate func passwordStamp(_ role: DashboardRole) -> CausalStamp? { self[DashboardPassword.key(role)]?.stamp }
+
     fileprivate func passwordVersion(_ role: DashboardRole) -> UInt64 {
         version(of: DashboardPassword.key(role).name)?.count ?? 0
     }
@@ -88,18 +104,37 @@ extension RecordReplica {
         _ password: DashboardPassword, for role: DashboardRole, source: DashboardPassword.Source
     ) -> Bool {
         let current = records.passwordVersion(role)
+        var (password, author) = (password, node)
         let count: UInt64
         switch source {
-        case .owner(let time): count = max(current + 1, DashboardPassword.firstInBrowserCount + 1, time)
+        case .owner:
+            // Older versions count seconds, so the rest of the time takes the place of the tie-breaker.
+            let legacy = HybridClock(legacyNumber: 0, seconds: max(current, DashboardPassword.firstInBrowserCount) + 1)
+            let known = [records.passwordStamp(role) ?? legacy.stamp(after: []), records.lostPassword(role)]
+            let stamp = clock.stamp(after: known.compactMap { $0 })
+            (password.stamp, author) = (stamp, NodeID(high: stamp.time.rawValue, low: node.low))
+            count = stamp.time.milliseconds / 1000 < current ? current + 1 : stamp.time.milliseconds / 1000
         case .newCard where current == 0: count = DashboardPassword.newCardCount
         case .firstInBrowser where current == 0: count = DashboardPassword.firstInBrowserCount
         case .newCard, .firstInBrowser: return false
         }
         var writer = ByteWriter()
         password.write(to: &writer)
-        let version = SharedRecord.Version(count: count, node: node)
+        let version = SharedRecord.Version(count: count, node: author)
         guard let record = SharedRecord(DashboardPassword.key(role).name, version, writer.bytes) else { return false }
         establishOrigin()
         return insert(record)
+    }
+
+    /// Notes the passwords of an earlier state that have lost unseen. Their hashes aren't kept.
+    mutating func recordLostPasswords(since earlier: SharedRecords) {
+        for role in DashboardRole.allCases {
+            guard let lost = earlier.passwordStamp(role), records.passwordStamp(role)?.includes(lost) == false else {
+                continue
+            }
+            var writer = ByteWriter()
+            lost.write(to: &writer)
+            set(DashboardPassword.loserName(role), to: writer.bytes)
+        }
     }
 }

@@ -47,7 +47,7 @@ extension SettingsReplica {
         let (values, conflicts) = (store.settledValues, store.shared.openConflicts)
         // A marker needs the stamp of its change, even if an earlier one has left the same value.
         let edits = proposal.edits.filter {
-            values[$0.key] != $0.value || conflicts.contains($0.key) || $0.key.isProvisionalMarker
+            values[$0.key] != $0.value || conflicts.contains($0.key) || $0.key.isProvisionalMarker || $0.order != nil
         }
         guard !edits.allSatisfy(\.key.isProvisionalMarker) || proposal.acceptsMissingProtection else { return nil }
         store.resolveOffer(author: name, seniority: seniority ?? makeSeniority(at: now), using: &random)
@@ -61,7 +61,8 @@ extension SettingsReplica {
         let closing = ClosedPages.edits(
             from: values, to: values.applying(edits), by: proposal.author == nil ? .person(nonce: nonce) : .home,
             inventory: inventory, writer: "\(session.node)")
-        store.shared.write(edits.filter { edit in !closing.contains { $0.key == edit.key } } + closing, stamp: stamp)
+        store.shared.write(
+            edits.filter { edit in !closing.contains { $0.key == edit.key } } + closing, stamp: stamp, clock: clock)
         return edits.isEmpty ? nil : stamp.number
     }
 
@@ -88,7 +89,7 @@ extension SettingsReplica {
         let shared = journal.working.store.shared
         let stamp = ChangeStamp(
             number: shared.nextNumber, nonce: random.next(), source: .command, author: name, time: 0)
-        journal.update { $0.shared.write(edits, stamp: stamp) }
+        journal.update { $0.shared.write(edits, stamp: stamp, clock: clock) }
     }
 
     private mutating func finish(_ request: ChangeCoordinator.Request, _ outcome: ProposalOutcome, at now: Instant) {

@@ -45,6 +45,8 @@ public struct SettingsReplica: Sendable {
     public var release = ReleaseMark()
     /// The node's releases, in which a path stays closed when its protection is removed.
     public var inventory = ClosedPages.Inventory()
+    /// Stamps this node's changes.
+    public var clock: HybridClock
 
     var session: Session
     let name: String
@@ -78,6 +80,7 @@ public struct SettingsReplica: Sendable {
     ) {
         (self.session, self.name, startedAt, self.discoveryEndsAt) = (session, name, now, discoveryEndsAt)
         random = SeededGenerator(seed: session.salt ^ session.node.low)
+        clock = HybridClock(session.node)
         var restored = store
         if store.keyFingerprint != 0, !keyFingerprints.contains(store.keyFingerprint) {
             restored.leaveCluster(as: .newKey, bringsPeers: false)
@@ -200,7 +203,9 @@ public struct SettingsReplica: Sendable {
     }
 
     /// Continues under a new node ID.
-    public mutating func renew(_ session: Session) { (self.session, peers) = (session, []) }
+    public mutating func renew(_ session: Session) {
+        (self.session, peers, clock) = (session, [], HybridClock(session.node))
+    }
 
     // MARK: - Events from the daemon
 

@@ -37,8 +37,8 @@ extension SharedSettings {
         let changes = registers.compactMap { key, register -> ProvisionalChange? in
             guard key.isProvisionalMarker, register.stamp.source == .command,
                 let seconds = register.value.flatMap({ UInt16($0.dropFirst().dropLast()) }),
-                let change = history.first(where: { $0.stamp == register.stamp && $0.undoReason == nil }),
-                change.differences.contains(where: { stamp(of: $0.key) == change.stamp })
+                let change = history.first(where: { $0.stamp.isSameWrite(as: register.stamp) && $0.undoReason == nil }),
+                change.differences.contains(where: { change.stamp.isSameWrite(as: stamp(of: $0.key)) })
             else { return nil }
             return ProvisionalChange(change: change, seconds: seconds, marker: key)
         }
@@ -47,10 +47,10 @@ extension SharedSettings {
 
     /// The history for display. A kept change doesn't count as undone, even if a node that was cut off has undone it.
     public var effectiveHistory: [SettingsChange] {
-        let stamps = Set(registers.values.map(\.stamp))
+        let nonces = Set(registers.values.map(\.stamp.nonce))
         return history.map { change in
             var change = change
-            if stamps.contains(change.stamp.kept) { change.undoReason = nil }
+            if nonces.contains(change.stamp.kept.nonce) { change.undoReason = nil }
             return change
         }
     }

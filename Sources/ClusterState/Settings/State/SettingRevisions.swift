@@ -37,6 +37,7 @@ public struct SettingRevisions: Sendable {
     public var valuesForNewCluster: SettingValues {
         guard values.keys.contains(where: \.isHomeEntry) else { return values }
         var carried = values.filter { !$0.key.parts.starts(with: Self.formerPrefix) }
+        for (key, register) in store.shared.registers where key.isSibling { carried[key] = register.value }
         let (next, settled) = (offset + store.shared.nextNumber, store.settledValues)
         carried[Self.offsetKey] = "\"\(next)\""
         for key in keys where !key.isReceipt && !key.isHomeEntry {

@@ -1,6 +1,6 @@
 internal import Wire
 
-/// Says who wrote a setting and when, and decides which of two writes wins.
+/// Says who wrote a setting and when. `OrderedWrite` keeps its rank in line with the order of changes.
 public struct ChangeStamp: Hashable, Sendable {
     /// How a change came about.
     public enum Source: UInt8, Hashable, Sendable {
@@ -17,17 +17,27 @@ public struct ChangeStamp: Hashable, Sendable {
     }
 
     /// A Lamport clock: one more than the highest number that the author knew. Concurrent changes may share it.
-    public let number: UInt64
+    public internal(set) var number: UInt64
     /// A random number that identifies the change.
     public let nonce: UInt64
     /// How the change came about.
     public internal(set) var source: Source
     /// The name of the node that made the change, or of the linked home that it came from.
     public let author: String
-    /// Seconds since 1970; 0 if the author's clock wasn't set. For display only.
+    /// Seconds since 1970; 0 if the author's clock wasn't set.
     public let time: UInt64
     /// Orders concurrent `firstFile` writes: the higher value wins. For an automatic undo, counts its corrections.
+    /// Otherwise it is 0, or ``conflictWinner``.
     var seniority: UInt64 = 0
+
+    /// For an entry of ``LostSettings``, the nonce of the change that has won.
+    public var conflictWinner: UInt64? { source == .command && seniority != 0 ? seniority : nil }
+
+    /// Whether the change comes from a command or from an edit of a file.
+    public var isByPerson: Bool { source == .command || source == .file }
+
+    /// Whether two stamps are those of one write, which may have been renumbered.
+    public func isSameWrite(as other: ChangeStamp?) -> Bool { nonce == other?.nonce && source == other?.source }
 
     /// Orders the writes of one setting. An automatic undo ranks directly above the change that it undoes, so it never
     /// overwrites a later or concurrent winner.

@@ -64,7 +64,11 @@ struct SettingsJournal: Sendable {
 
     /// Merges a peer's state into the working store.
     mutating func merge(_ shared: SharedSettings, digest: UInt64) {
-        update { $0.shared.merge(shared) }
+        update { store in
+            let own = store.shared
+            store.shared.merge(shared)
+            LostSettings.record(of: [own, shared], in: &store.shared)
+        }
         include(digest)
     }
 

@@ -2,8 +2,8 @@ public import Wire
 
 /// The cluster's settings and their history, as a state-based CRDT.
 ///
-/// ``merge(_:)`` is commutative, associative and idempotent. Nodes always exchange the whole state, so a change is
-/// atomic, and a node that has a change also has everything that its author had.
+/// ``merge(_:)`` is commutative, associative and idempotent, apart from the numbers that it gives to winners. Nodes
+/// always exchange the whole state, so a change is atomic, and a node that has a change also has everything that its author had.
 public struct SharedSettings: Hashable, Sendable {
     /// The last write of one setting. A removal is kept for ever, so that no old file can bring the value back.
     struct Register: Hashable, Sendable {
@@ -59,10 +59,12 @@ public struct SharedSettings: Hashable, Sendable {
     var nextNumber: UInt64 { highestNumber + 1 }
 
     /// The settings that have ever been set, in no order.
-    var writtenKeys: some Sequence<SettingKey> { registers.keys }
+    var writtenKeys: some Sequence<SettingKey> { registers.keys.lazy.filter { !$0.isSibling } }
 
     /// The settings that are not at their defaults.
-    public var values: SettingValues { registers.compactMapValues(\.value) }
+    public var values: SettingValues {
+        registers.reduce(into: [:]) { if !$1.key.isSibling { $0[$1.key] = $1.value.value } }
+    }
 
     /// Whether any path is protected.
     var hasProtection: Bool { registers.contains { $0.key.isProtection && $0.value.value != nil } }
@@ -72,20 +74,51 @@ public struct SharedSettings: Hashable, Sendable {
 
     /// The settings that were changed after the nodes first read their files, sorted.
     public var changedKeys: [SettingKey] {
-        registers.filter { [.command, .file].contains($0.value.stamp.source) }.keys.sorted()
+        registers.filter { $0.value.stamp.isByPerson && !$0.key.isSibling }.keys.sorted()
     }
 
     /// The stamp of a setting's last write; nil if the cluster has never set it.
     public func stamp(of key: SettingKey) -> ChangeStamp? { registers[key]?.stamp }
 
-    /// The approximate size of the settings without their history, in bytes.
-    var byteCount: Int {
-        registers.reduce(0) { $0 + $1.key.byteCount + ($1.value.lastWritten?.utf8.count ?? 0) + 64 }
+    /// The place of a setting's last write; nil unless a person has set it with this version or a later one.
+    public func order(of key: SettingKey) -> CausalStamp? { self[write: key]?.order }
+
+    /// The place that the next write of a setting has to follow; nil if there was no write.
+    public func estimatedOrder(of key: SettingKey) -> CausalStamp? {
+        self[write: key]?.estimatedOrder ?? registers[key.sibling]?.order
     }
 
-    /// Writes settings, and adds the change to the history.
+    subscript(write key: SettingKey) -> OrderedWrite? {
+        registers[key].map { OrderedWrite(register: $0, sibling: registers[key.sibling]) }
+    }
+
+    /// The approximate size of the settings without their history and their siblings, in bytes.
+    var byteCount: Int {
+        registers.filter { !$0.key.isSibling }.reduce(0) {
+            $0 + $1.key.byteCount + ($1.value.lastWritten?.utf8.count ?? 0) + 64
+        }
+    }
+
+    /// Writes a change with its place in the order. An edit from another home is skipped if a later one has come first.
+    mutating func write(_ edits: [SettingEdit], stamp: ChangeStamp, clock: HybridClock) {
+        let earlier = self
+        var due: [SettingEdit] = []
+        for edit in edits {
+            let known = [earlier.estimatedOrder(of: edit.key)].compactMap { $0 }
+            if let order = edit.order, known.contains(where: { $0.time >= order.time }) { continue }
+            due.append(edit)
+            if known.isEmpty, edit.key.isGenerated, edit.order == nil { continue }
+            let opensPages = edit.key.isProtectedArea && edit.value == nil
+            let order = edit.order ?? (opensPages ? clock.stamp(removing: known) : clock.stamp(after: known))
+            registers[edit.key.sibling] = Register(order, stamp: stamp)
+        }
+        write(due, stamp: stamp)
+        LostSettings.record(of: [earlier], in: &self)
+    }
+
+    /// Writes settings without a place in the order, and adds the change to the history.
     mutating func write(_ edits: [SettingEdit], stamp: ChangeStamp) {
-        let differences = edits.map {
+        let differences = edits.filter { $0.order == nil || $0.value != registers[$0.key]?.value }.map {
             SettingsChange.Difference(key: $0.key, before: registers[$0.key]?.value, after: $0.value)
         }
         for edit in edits { write(edit, stamp: stamp) }
@@ -94,8 +127,7 @@ public struct SharedSettings: Hashable, Sendable {
 
     /// Adds a change to the history without writing any setting.
     mutating func record(_ differences: [SettingsChange.Difference], stamp: ChangeStamp) {
-        let differences = differences.filter { !$0.key.isReceipt && !$0.key.isHomeEntry && !$0.key.isProvisionalMarker }
-            .filter { !$0.key.isDeployKey && !$0.key.isHostKey && !$0.key.isBackupEntry && !$0.key.isClosedPagesEntry }
+        let differences = differences.filter(\.key.isInHistory)
         guard !differences.isEmpty else { return }
         mergeHistory([SettingsChange(stamp: stamp, differences: differences.sorted { $0.key < $1.key })])
     }
@@ -116,8 +148,12 @@ public struct SharedSettings: Hashable, Sendable {
     /// An undo restores what the author had. That is wrong if the undone change had won over a concurrent one, or if
     /// the change before it was undone too.
     mutating func correctUndos() {
+        for (index, change) in history.enumerated() where change.undoReason == nil {
+            guard let winner = change.stamp.conflictWinner else { continue }
+            history[index].undoReason = history.first { $0.stamp.nonce == winner }?.undoReason
+        }
         for (key, register) in registers where register.stamp.source == .automaticUndo && !key.isProtectedArea {
-            let writes = history.filter { [.command, .file].contains($0.stamp.source) }.compactMap { change in
+            let writes = history.filter(\.stamp.isByPerson).compactMap { change in
                 change.differences.first { $0.key == key }.map {
                     (difference: $0, stands: change.undoReason == nil || key.isProtection && $0.after != nil)
                 }
@@ -137,6 +173,10 @@ public struct SharedSettings: Hashable, Sendable {
     /// Writes one setting without adding to the history.
     mutating func write(_ edit: SettingEdit, stamp: ChangeStamp) {
         var register = Register(stamp: stamp, lastWritten: edit.value)
+        // The change that this write undoes or keeps may have been renumbered.
+        if let last = registers[edit.key]?.stamp, [last.nonce, last.kept.nonce].contains(stamp.nonce) {
+            register.stamp.number = max(stamp.number, last.number)
+        }
         if edit.key.isProtectedArea {
             // All first files share one tag, so a removal also covers those that it hasn't seen.
             let observed = Array(registers[edit.key]?.additions.keys ?? [:].keys) + [0]
@@ -151,7 +191,12 @@ public struct SharedSettings: Hashable, Sendable {
 
     /// Merges another node's state into this one.
     mutating func merge(_ other: SharedSettings) {
+        let own = self
         for (key, register) in other.registers { registers[key, default: register].merge(register) }
+        for (key, register) in other.registers where register != own.registers[key] && !key.isSibling {
+            guard let theirs = other[write: key], let merged = own[write: key]?.merging(theirs) else { continue }
+            (registers[key], registers[key.sibling]) = (merged.register, merged.sibling)
+        }
         historyFloor = max(historyFloor, other.historyFloor)
         mergeHistory(other.history)
         isEstablished = isEstablished || other.isEstablished

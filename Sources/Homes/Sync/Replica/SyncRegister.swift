@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Publishing
 public import Releases
 
@@ -14,12 +15,18 @@ public struct SyncReceipt: Hashable, Sendable {
     var revision: UInt64
     /// The entry's value, unless it is a setting. Those are stored in the same write as their receipt.
     var value: SyncValue?
+    /// The entry's place in the order.
+    var order: CausalStamp?
+    /// The register's place once the home has the value, if that is known. It is later than `order` if the value has
+    /// replaced one that only this home had. Unlike `revision`, it means the same on a card that was off.
+    var localTime: HybridTime?
 
     /// Creates the receipt for an entry.
-    init(_ entry: SyncEntry, of key: SyncKey, revision: UInt64) {
+    init(_ entry: SyncEntry, of key: SyncKey, revision: UInt64, localTime: HybridTime? = nil) {
         self.init(
             stamp: entry.stamp, fingerprint: entry.value.fingerprint, revision: revision,
             value: key.setting == nil ? entry.value : nil)
+        (order, self.localTime) = (entry.order, localTime)
     }
 
     init(stamp: SyncStamp, fingerprint: UInt64, revision: UInt64, value: SyncValue?) {
@@ -37,24 +44,48 @@ public struct SyncRegister: Hashable, Sendable {
     var receipt: SyncReceipt?
     /// Whether the nodes are switching to another release.
     var isChanging = false
+    /// The place of the value in force in this home's order of changes.
+    var order: CausalStamp?
+    /// Whether `order` is an estimate for a change by an older version, which other homes can't compare.
+    var isEstimated = false
+    /// Whether the receipt is for a token that this home has revoked.
+    var isRevoked = false
+
+    /// The place of the value in force, unless it is an estimate.
+    var exactOrder: CausalStamp? { isEstimated ? nil : order }
+
+    /// Whether nothing has changed the register since it took the receipt's value.
+    var isAsReceived: Bool {
+        guard let receipt, matchesReceipt else { return false }
+        guard let time = receipt.localTime, let exactOrder else { return revision <= receipt.revision }
+        return exactOrder.time == time
+    }
 
     /// Whether the value in force is the one of the receipt.
     var matchesReceipt: Bool { receipt?.fingerprint == value.fingerprint }
 
     /// Whether the receipt's value isn't in force yet, or never will be because the worker stopped in between.
     func isIncomplete(_ key: SyncKey) -> Bool {
-        key.setting == nil && !matchesReceipt && revision < receipt?.revision ?? 0
+        if let time = receipt?.localTime, let exactOrder, exactOrder.time > time { return false }
+        return key.setting == nil && !matchesReceipt && revision < receipt?.revision ?? 0
     }
 
     /// Returns the register's entry.
     /// - Parameter author: This home; nil if it may not write.
     func entry(_ key: SyncKey, author: HomeID?) -> SyncEntry {
-        if let receipt, isIncomplete(key) || matchesReceipt && (revision <= receipt.revision || author == nil) {
-            return SyncEntry(value: key.setting == nil ? receipt.value : value, stamp: receipt.stamp)
+        if let receipt, isIncomplete(key) || isAsReceived || author == nil && (matchesReceipt || isRevoked) {
+            return SyncEntry(
+                value: key.setting == nil ? receipt.value : value, stamp: receipt.stamp, order: receipt.order)
         }
         guard let author else { return SyncEntry(value: value, stamp: .unshared) }
         let steps = revision - min(revision, receipt?.revision ?? 0)
-        return SyncEntry(value: value, stamp: (receipt?.stamp ?? .unshared).advanced(by: steps + 1, in: author))
+        var order = exactOrder
+        // A restored value has a new place in this home, so the changes after it don't include the original one.
+        if receipt?.localTime == nil, let received = receipt?.order {
+            order = order?.raised(above: received).including(received)
+        }
+        return SyncEntry(
+            value: value, stamp: (receipt?.stamp ?? .unshared).advanced(by: steps + 1, in: author), order: order)
     }
 }
 
@@ -72,10 +103,28 @@ public struct SyncUpdate: Hashable, Sendable {
     public internal(set) var opensPages = false
     /// The updates to store together with this one: the record of a release that it supersedes.
     var companions: [SyncUpdate] = []
+    /// The place that the value gets in this home. If nil, a changed value gets that of a new change.
+    private(set) var localOrder: CausalStamp?
 
     init(_ key: SyncKey, _ entry: SyncEntry, basis: SyncRegister?) {
         (self.key, self.entry, self.basis) = (key, entry, basis ?? SyncRegister())
         changesValue = self.basis.value.fingerprint != entry.value.fingerprint
+    }
+
+    /// Creates an update that keeps the entry's place, unless that wouldn't win in this home.
+    /// - Parameter isConflict: Whether the value in force has lost unseen, which the local order then shows.
+    init(_ key: SyncKey, _ entry: SyncEntry, replacing own: SyncEntry, isConflict: Bool, basis: SyncRegister?) {
+        self.init(key, entry, basis: basis)
+        guard let order = entry.order, !key.isSuperseded, changesValue || order.time != own.order?.time else { return }
+        localOrder = basis?.order.map { (isConflict ? order : order.including($0)).raised(above: $0) } ?? order
+    }
+
+    /// Returns the receipt to store with the update.
+    func receipt(revision: UInt64) -> SyncReceipt {
+        let unchanged =
+            basis.isAsReceived && basis.receipt?.order != nil ? basis.receipt?.localTime : basis.exactOrder?.time
+        return SyncReceipt(
+            entry, of: key, revision: revision, localTime: localOrder?.time ?? (changesValue ? nil : unchanged))
     }
 
     /// The release that must be in the store first; nil if the update needs none.
@@ -87,7 +136,7 @@ public struct SyncUpdate: Hashable, Sendable {
     /// The update that only stores the receipt.
     public var withoutValue: SyncUpdate {
         var update = self
-        update.changesValue = false
+        (update.changesValue, update.localOrder) = (false, nil)
         return update
     }
 }

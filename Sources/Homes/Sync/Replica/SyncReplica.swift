@@ -93,15 +93,15 @@ public struct SyncReplica: Sendable {
         let isIncomplete = registers[key]?.isIncomplete(key) == true
         guard let merged = own.merging(theirs, of: key) else {
             let canResume = isIncomplete && own.value.fingerprint == theirs.value.fingerprint
-            return canResume ? SyncUpdate(key, own, basis: registers[key]) : nil
+            return canResume ? SyncUpdate(key, own, replacing: own, isConflict: false, basis: registers[key]) : nil
         }
-        var update = SyncUpdate(key, merged, basis: registers[key])
+        let isConflict = !isFollower && own.value.fingerprint != merged.value.fingerprint && !theirs.includes(own)
+        var update = SyncUpdate(key, merged, replacing: own, isConflict: isConflict, basis: registers[key])
         if key.isSuperseded, registers[.site(key.host)]?.value == nil { update.changesValue = false }
-        if key.isSite, update.changesValue, own.value != nil, !isIncomplete, !isFollower,
-            !theirs.stamp.includesWrite(of: own.stamp)
-        {
+        if key.isSite, update.changesValue, own.value != nil, !isIncomplete, isConflict {
             let loser = SyncKey.superseded(key.host, in: home)
-            let entry = SyncEntry(value: own.value, stamp: (entries[loser]?.stamp ?? .unshared).advanced(in: home))
+            let entry = SyncEntry(
+                value: own.value, stamp: (entries[loser]?.stamp ?? .unshared).advanced(in: home), order: own.order)
             // The release is on this home's list already.
             update.companions = [SyncUpdate(loser, entry, basis: registers[loser]).withoutValue]
         }

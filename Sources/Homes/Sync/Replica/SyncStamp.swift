@@ -1,4 +1,6 @@
-/// Orders the writes of one register.
+internal import ClusterState
+
+/// Orders the writes of one register for homes of older versions, and the writes that those have made.
 ///
 /// The higher counter wins, and then the higher home ID. A version vector tells whether two writes were concurrent.
 public struct SyncStamp: Hashable, Sendable {
@@ -53,11 +55,37 @@ public struct SyncEntry: Hashable, Sendable {
     public let value: SyncValue?
     /// The stamp of the write.
     public let stamp: SyncStamp
+    /// The place that the write got when it was made; nil if an older version has made or relayed it.
+    var order: CausalStamp?
 
     /// Returns the entry that replaces this one after a merge; nil if this one stays.
     ///
     /// Of two concurrent entries, only the losing side merges. So that side always finds out that it has lost.
     func merging(_ other: SyncEntry, of key: SyncKey) -> SyncEntry? {
+        let (merged, losesByStamp) = (other.stamp.including(stamp), losesByStamp(against: other, of: key))
+        guard let order, let theirs = other.order, order.time != theirs.time, !key.isSuperseded else {
+            let isSameWrite =
+                (stamp.counter, stamp.home, value.fingerprint) == (
+                    other.stamp.counter, other.stamp.home, other.value.fingerprint
+                )
+            return losesByStamp
+                ? SyncEntry(value: other.value, stamp: merged, order: other.order ?? (isSameWrite ? order : nil)) : nil
+        }
+        guard order.time < theirs.time else { return nil }
+        if key.isAddWins, value != nil, other.value == nil, !theirs.includes(order) {
+            return SyncEntry(value: value, stamp: merged.advanced(in: stamp.home), order: order.raised(above: theirs))
+        }
+        // Older versions must choose the same winner.
+        return SyncEntry(
+            value: other.value, stamp: losesByStamp ? merged : merged.advanced(in: other.stamp.home), order: theirs)
+    }
+
+    /// Whether this entry's author knew of the other entry.
+    func includes(_ other: SyncEntry) -> Bool {
+        other.order.flatMap { order?.includes($0) } ?? stamp.includesWrite(of: other.stamp)
+    }
+
+    private func losesByStamp(against other: SyncEntry, of key: SyncKey) -> Bool {
         // A revocation only removes a token that it has seen, and not the next one in the same slot.
         let (added, removal) = value == nil ? (other, self) : (self, other)
         let isAddWins = key.isAddWins || key.isToken && !removal.stamp.includesWrite(of: added.stamp)
@@ -65,7 +93,6 @@ public struct SyncEntry: Hashable, Sendable {
             (isAddWins && entry.value != nil ? 1 : 0, entry.stamp.counter, entry.stamp.home, entry.value.fingerprint)
         }
         let (isLater, isEarlier) = (other.stamp.includesAll(of: stamp), stamp.includesAll(of: other.stamp))
-        guard isLater == isEarlier ? rank(other) > rank(self) : isLater else { return nil }
-        return SyncEntry(value: other.value, stamp: other.stamp.including(stamp))
+        return isLater == isEarlier ? rank(other) > rank(self) : isLater
     }
 }

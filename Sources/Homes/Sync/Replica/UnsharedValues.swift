@@ -56,8 +56,7 @@ struct UnsharedValues {
     }
 
     private static func isStored(_ update: SyncUpdate) -> Bool {
-        guard let receipt = update.basis.receipt, update.basis.matchesReceipt else { return false }
-        return receipt.stamp == update.entry.stamp && update.basis.revision <= receipt.revision
+        update.basis.isAsReceived && update.basis.receipt?.stamp == update.entry.stamp
     }
 
     /// The sites and apps that the other home lacks, with their settings. Tunnels aren't added.

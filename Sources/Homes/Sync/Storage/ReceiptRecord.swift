@@ -5,6 +5,7 @@ internal import Wire
 struct ReceiptRecord: RecordValue {
     static let kind = "home-receipt"
     static let isMultipart = false
+    static let isOrderedByTime = true
 
     let key: SyncKey
     var receipt: SyncReceipt
@@ -17,12 +18,14 @@ struct ReceiptRecord: RecordValue {
         guard let key = try reader.readSyncKey(), key.setting == nil else { throw .badValue }
         (self.key, receipt) = (key, try reader.readSyncReceipt(of: key))
         isRejected = try reader.readInteger(UInt8.self) != 0
+        reader.readOrder(into: &receipt)
     }
 
     func write(to writer: inout ByteWriter) {
         writer.writeSyncKey(key)
         writer.writeSyncReceipt(receipt)
         writer.writeInteger(UInt8(isRejected ? 1 : 0))
+        writer.writeOrder(of: receipt)
     }
 
     /// Returns the record's key. Host names are too long for it, so it is a hash.

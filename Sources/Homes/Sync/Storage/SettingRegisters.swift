@@ -8,6 +8,7 @@ internal import Wire
 public struct SettingRegisters: Sendable {
     private let values: SettingValues
     private let revisions: SettingRevisions
+    private let shared: SharedSettings
 
     /// Has the ID of the home that has last finished joining. A home gets a new ID each time it joins.
     private static let joinedKey = SettingKey(SettingKey.receiptPrefix)
@@ -15,7 +16,9 @@ public struct SettingRegisters: Sendable {
     private static let firstCopyKey = SettingKey(SettingKey.homesPrefix + ["copying"])
 
     /// Reads the settings in force.
-    public init(_ store: SettingsStore) { (values, revisions) = (store.values, SettingRevisions(store)) }
+    public init(_ store: SettingsStore) {
+        (values, revisions, shared) = (store.values, SettingRevisions(store), store.shared)
+    }
 
     /// Whether the home with this ID has marked what it had before it joined.
     public func hasFinishedJoining(as home: HomeID) -> Bool { values[Self.joinedKey] == Self.joinedValue(home) }
@@ -54,8 +57,7 @@ public struct SettingRegisters: Sendable {
     /// Returns the home that has written a setting's value; nil if it has none, or if it was last changed here.
     public func author(of key: SettingKey) -> HomeID? {
         let register = register(of: key)
-        guard register.value != nil, register.matchesReceipt, let receipt = register.receipt, receipt.stamp.isShared,
-            register.revision <= receipt.revision
+        guard register.value != nil, register.isAsReceived, let receipt = register.receipt, receipt.stamp.isShared
         else { return nil }
         return receipt.stamp.home
     }
@@ -65,19 +67,28 @@ public struct SettingRegisters: Sendable {
         updates.flatMap { update -> [SettingEdit] in
             guard let key = update.key.setting else { return [] }
             var writer = ByteWriter()
-            writer.writeSyncReceipt(SyncReceipt(update.entry, of: update.key, revision: update.basis.revision))
-            let receipt = SettingEdit(key.receipt, to: writer.hiddenValue)
-            return update.changesValue ? [SettingEdit(key, to: update.entry.value?.text), receipt] : [receipt]
+            let receipt = update.receipt(revision: update.basis.revision)
+            writer.writeSyncReceipt(receipt)
+            writer.writeOrder(of: receipt)
+            var edit = SettingEdit(key, to: update.entry.value?.text)
+            edit.order = update.localOrder
+            return (update.changesValue || edit.order != nil ? [edit] : []) + [
+                SettingEdit(key.receipt, to: writer.hiddenValue)
+            ]
         }
     }
 
     private func register(of key: SettingKey) -> SyncRegister {
-        SyncRegister(value: values[key].map(SyncValue.text), revision: revisions[key], receipt: receipt(of: key))
+        let order = shared.order(of: key)
+        return SyncRegister(
+            value: values[key].map(SyncValue.text), revision: revisions[key], receipt: receipt(of: key),
+            order: order ?? shared.estimatedOrder(of: key), isEstimated: order == nil)
     }
 
     private func receipt(of key: SettingKey) -> SyncReceipt? {
         var reader = ByteReader(hiddenValue: values[key.receipt])
         guard var receipt = try? reader.readSyncReceipt(of: .setting(key)) else { return nil }
+        reader.readOrder(into: &receipt)
         // The number of the change wasn't known when the receipt was encoded.
         receipt.revision = revisions[key.receipt]
         return receipt

@@ -19,7 +19,12 @@ import { watchSettings } from "./store.js";
 
 /** @param {Change} change */
 const origin = ({ source, node }) =>
-  ({ file: `bramble.toml on ${node}`, first_file: `first bramble.toml of ${node}`, join: `${node} joined, and took the cluster's values` })[source] ?? `on ${node}`;
+  ({
+    file: `bramble.toml on ${node}`,
+    first_file: `first bramble.toml of ${node}`,
+    join: `${node} joined, and took the cluster's values`,
+    conflict: `a change by ${node} won over one that it didn't know of`,
+  })[source] ?? `on ${node}`;
 
 /** @param {string} change @param {string} until */
 async function compare(change, until) {

@@ -1,0 +1,54 @@
+internal import ClusterState
+internal import Releases
+internal import Wire
+
+/// Makes the numbers of a release list agree with its stamps after a merge.
+///
+/// Activation, removal and retention go by numbers in every version. So this runs before anything is pruned. Nodes with
+/// the same records write the same ones.
+struct ListRepair {
+    private(set) var list: ReleaseList
+
+    /// - Parameter earlier: The site's removal before the merge.
+    mutating func run(keeping earlier: SiteRemoval?, in replica: inout RecordReplica) {
+        if let removal = list.removal { apply(earlier.map(removal.merging) ?? removal, in: &replica) }
+        // The main site's winner is renumbered when it becomes the target.
+        if list.site != nil, let latest = list.order.latest {
+            if let removal = list.removal?.stamp, let stamp = latest.stamp, stamp.time < removal.time {
+                append(latest, stamp: stamp.raised(above: removal), in: &replica)
+            } else if case let promoted = list.order.promoted(latest), promoted != latest {
+                insert(promoted, in: &replica)
+            }
+        }
+        if let unseen = list.order.unseen, let current = list.current,
+            list.entriesToPrune.contains(where: { $0.edition == unseen.edition })
+        {
+            insert(unseen.listed(below: current.edition), in: &replica)
+        }
+    }
+
+    /// Removes exactly the releases that the removal's author had seen.
+    private mutating func apply(_ merged: SiteRemoval, in replica: inout RecordReplica) {
+        var removal = merged
+        func wasSeen(_ release: PublishedRelease) -> Bool? { release.stamp.flatMap { merged.stamp?.includes($0) } }
+        removal.number = max(removal.number, list.releases.first { wasSeen($0) == true }?.edition.number ?? 0)
+        if removal != list.removal {
+            removal.write(to: &replica)
+            list = ReleaseList(replica.records, of: list.site)
+        }
+        for release in list.removedReleases where wasSeen(release) == false {
+            if !list.releases.contains(where: { $0.stamp == release.stamp }) {
+                append(release, stamp: release.stamp, in: &replica)
+            }
+        }
+    }
+
+    private mutating func append(_ release: PublishedRelease, stamp: CausalStamp?, in replica: inout RecordReplica) {
+        insert(release.renumbered(list.highestNumber + 1, by: release.edition.publisher, stamp: stamp), in: &replica)
+    }
+
+    private mutating func insert(_ release: PublishedRelease, in replica: inout RecordReplica) {
+        guard let record = ReleaseList.record(of: release), replica.insert(record) else { return }
+        list = ReleaseList(replica.records, of: list.site)
+    }
+}
