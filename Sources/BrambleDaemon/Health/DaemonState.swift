@@ -79,7 +79,7 @@ final class DaemonState: Sendable {
         /// Warnings about settings that match no page of a site.
         var siteSettingsWarnings: [String] = []
         /// The live releases with pages that nobody can open.
-        var closedPages: [Condition] = []
+        var closedReleases: [ClosedRelease] = []
         /// Why no site is served.
         var siteProblem: String?
         /// The release being served.

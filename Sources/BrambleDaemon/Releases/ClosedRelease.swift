@@ -9,7 +9,7 @@ internal import Settings
 internal import Wire
 
 /// A release with paths that stay closed, what the owner is told about it, and the change that opens it.
-struct ClosedRelease {
+struct ClosedRelease: Hashable {
     let id: ReleaseID
     /// Nil for the main site.
     let host: HostName?
@@ -26,16 +26,27 @@ struct ClosedRelease {
     /// What is closed and what to do, without the last period.
     var note: String { "The pages at \(list) were private, so they stay closed to everybody in \(subject). \(advice)" }
 
-    /// The condition while the release is live.
-    var condition: Condition {
-        Condition(.pagesClosed, message: note + ".").with(\.severity, paths.contains("/") ? .outage : .advice)
+    /// Returns the condition while the release is live.
+    func condition(among members: [Member]) -> Condition {
+        guard let names = Self.olderNodes(among: members) else {
+            return Condition(.pagesClosed, message: note + ".").with(
+                \.severity, paths.contains("/") ? .outage : .advice)
+        }
+        let message =
+            "The pages at \(list) were private in \(subject), but the earlier version of Bramble on \(names) shows them "
+            + "to everybody. Update it. \(advice)."
+        return Condition(.oldVersion, message: message).with(\.delayFactor, 1)
+    }
+
+    /// Names the present members that can't keep pages closed; nil if there are none.
+    private static func olderNodes(among members: [Member]) -> String? {
+        let names = members.filter { $0.state.isPresent && !$0.info.keepsPagesClosed }.map(\.info.name)
+        return names.isEmpty ? nil : TerminalText.escape(HumanFormat.list(names.sorted(by: NameOrder.isBefore)))
     }
 
     /// Returns why the release can't go live among these members, without the last period; nil if it can.
     func refusal(among members: [Member]) -> String? {
-        let older = members.filter { $0.state.isPresent && !$0.info.keepsPagesClosed }
-        guard !older.isEmpty else { return nil }
-        let names = HumanFormat.list(older.map { TerminalText.escape($0.info.name) }.sorted(by: NameOrder.isBefore))
+        guard let names = Self.olderNodes(among: members) else { return nil }
         return
             "nothing was changed. The pages at \(list) were private in \(subject), and the earlier version of Bramble "
             + "on \(names) would show them to everybody. Update it, or decide about these pages first. \(advice)"

@@ -1,4 +1,3 @@
-internal import Alerting
 internal import NodeCore
 internal import Publishing
 internal import Settings
@@ -40,7 +39,7 @@ struct SiteSettingsMonitor: Service {
         }
     }
 
-    /// Recomputes the conditions about closed pages, unless the served releases and their closed areas are `checked`.
+    /// Finds the live releases with closed pages, unless the releases and their closed areas are `checked`.
     private func updateClosedPages(unless checked: inout [ReleaseID: [PrivateArea]]) {
         let hosts = daemonState.snapshot.node?.site.hosts.map(\.site) ?? []
         let served = ([nil] + hosts).compactMap { host -> (host: HostName?, site: ServedSite, id: ReleaseID)? in
@@ -54,7 +53,7 @@ struct SiteSettingsMonitor: Service {
         let closed = served.map {
             ClosedRelease(id: $0.id, host: $0.host, paths: privatePages.closedPathsWithPages(in: $0.site))
         }
-        daemonState.update { $0.closedPages = closed.filter { !$0.paths.isEmpty }.map(\.condition) }
+        daemonState.update { $0.closedReleases = closed.filter { !$0.paths.isEmpty } }
     }
 
     /// The paths of the apps, on any host.

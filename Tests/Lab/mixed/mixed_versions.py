@@ -11,7 +11,7 @@ from backups import creating as backups
 from deploy.bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
 from deploy.webhook_samples import github
 from harness.button import Button
-from harness.cluster_settings import PLUM, add_pages, config, statuses, wait_value
+from harness.cluster_settings import PLUM, add_pages, config, statuses, wait_value, wait_warning
 from harness.commands import command
 from harness.dashboard import PASSWORD
 from harness.dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
@@ -57,7 +57,7 @@ def test_no_rollback_to_closed_pages_while_an_old_node_would_show_them(mixed, ha
     if not has_cluster_settings:
         pytest.skip("the earlier version has no cluster settings")
     lab, first, second = mixed
-    new = first if first.program == BRAMBLE else second
+    new, old = (first, second) if first.program == BRAMBLE else (second, first)
     add_pages(*lab.nodes)
     lab.start()
     wait_shared(lab)
@@ -68,9 +68,10 @@ def test_no_rollback_to_closed_pages_while_an_old_node_would_show_them(mixed, ha
     config(first, "unset", "protect./private")
     assert statuses(lab) == {200}
     assert "earlier version" in " ".join(command(new, "rollback").stderr.split())
-    assert command(new, "releases", "open", "1").returncode == 0
-    assert command(new, "rollback").returncode == 0
-    all_serve(lab, "one")
+    assert command(old, "rollback").returncode == 0
+    wait_warning(new, "shows them to everybody")
+    assert statuses(lab) == {200, 401}
+    assert command(new, "releases", "open").returncode == 0
     assert statuses(lab) == {200}
 
 

@@ -2,9 +2,21 @@
 
 import pytest
 from backups.restoring import back_up, command, flash, page, publish, wait_serving
-from harness.cluster_settings import PLUM, PRIVATE, cluster, config, run, status_at, statuses, wait_warning, wait_well
+from harness.cluster_settings import (
+    PLUM,
+    PRIVATE,
+    admit,
+    cluster,
+    config,
+    run,
+    status_at,
+    statuses,
+    wait_warning,
+    wait_well,
+)
 from harness.dashboard import expect, open_dashboard
 from harness.linked_sites import ANN, BLOG, linked, wait_page
+from harness.pairing import KEYLESS
 from harness.releases import all_serve
 from lab import Lab, new_key
 from node import Node
@@ -111,6 +123,19 @@ def test_a_removal_on_an_outdated_card_opens_no_release_that_it_did_not_know():
         first.start()
         for node in (second, first):
             wait_closed(node)
+
+
+def test_the_earlier_releases_of_an_admitted_node_stay_closed(single, node):
+    publish(node, {"index.html": "ours"})
+    new = single.add_node(KEYLESS)
+    new.start()
+    wait_serving(new)
+    config(new, "set", ANN, PLUM)
+    release = publish(new, OLD)["release"]
+    publish(new, {"index.html": "new"})
+    admit(single, node, new)
+    single.wait_until(lambda: run(node, "rollback", release).returncode == 0, "the cluster has its release")
+    wait_closed(node)
 
 
 @pytest.mark.parametrize("is_live", [False, True])

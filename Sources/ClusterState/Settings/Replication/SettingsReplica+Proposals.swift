@@ -75,6 +75,14 @@ extension SettingsReplica {
             ClosedPages.edits(from: before, to: after, by: .peer, inventory: inventory, writer: "\(session.node)"))
     }
 
+    /// The edits that close the earlier releases of a node that takes them to another cluster, without its protections.
+    var editsClosingAllProtections: [SettingEdit] {
+        let values = journal.working.store.values
+        return ClosedPages.edits(
+            from: values, to: values.filter { !$0.key.isProtection }, by: .home, inventory: inventory,
+            writer: "\(session.node)")
+    }
+
     /// Closes paths in a release, unless a person has opened them. Returns its closed paths after the next commit.
     public mutating func close(_ paths: [String], in release: ClosedPages.Release) -> [String] {
         let pages = ClosedPages(journal.working.store.values)

@@ -188,8 +188,10 @@ public struct SettingsReplica: Sendable {
         while let request = coordinator.finish() {
             actions.append(.daemon(.finished(request.id, .interrupted)))
         }
+        let closing = kind == .admitted ? editsClosingAllProtections : []
         journal.reset { store in
             store.leaveCluster(as: kind, bringsPeers: bringsPeers)
+            for edit in closing { store.offer?.values[edit.key] = edit.value }
             store.keyFingerprint = fingerprint
         }
         (seniority, trials) = (nil, ChangeTrials())

@@ -23,7 +23,7 @@ public struct ClosedPages: Hashable, Sendable {
     enum Remover {
         /// A person at this node, in the change with this nonce.
         case person(nonce: UInt64)
-        /// A linked home, which serves the same releases as this one.
+        /// A linked home, which serves the same releases as this one, or the cluster that admits this node.
         case home
         /// Another node, which may not have known this node's releases.
         case peer
