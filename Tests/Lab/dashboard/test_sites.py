@@ -80,6 +80,7 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
 
         page.get_by_label("As a draft").check()
         choose(dashboard, make_folder(tmp_path / "draft", {"index.html": b"draft"}))
+        dashboard.button("Replace the site").click()
         expect(box).to_contain_text("Your draft is ready")
         for link in ("Open the preview", "Preview Draft"):
             assert (opened(dashboard, link), opened(dashboard, "Open the main site")) == ("draft", "one")

@@ -53,13 +53,13 @@ def refusal(node: Node, token: str, method: str, path: str, body: bytes | None =
     return answer.status, json.loads(answer.body)["error"]["code"]
 
 
-def drop(dashboard: Dashboard, path: Path) -> None:
-    """Drags a folder or a file from the desktop onto the box."""
+def drop(dashboard: Dashboard, *paths: Path) -> None:
+    """Drags folders or files from the desktop onto the box."""
     box = dashboard.page.locator(".upload")
     box.scroll_into_view_if_needed()
     place = box.bounding_box()
     session = dashboard.page.context.new_cdp_session(dashboard.page)
-    data = {"items": [], "files": [str(path)], "dragOperationsMask": 1}
+    data = {"items": [], "files": [str(path) for path in paths], "dragOperationsMask": 1}
     for kind in ("dragEnter", "dragOver", "drop"):
         session.send(
             "Input.dispatchDragEvent", {"type": kind, "x": place["x"] + 40, "y": place["y"] + 40, "data": data}
