@@ -1,3 +1,4 @@
+internal import Wire
 internal import FoundationEssentials
 
 /// The token of a Cloudflare tunnel: a JSON object in Base64, with the account, the tunnel's ID and its secret.
@@ -16,7 +17,7 @@ public enum CloudflareToken {
 
     /// Returns the token in `text`, which may also be one of the commands that Cloudflare's dashboard shows.
     public static func find(in text: String) -> String? {
-        let words = text.split { $0.isWhitespace || "\"'".contains($0) }
+        let words = text.foldingBlanks.split { $0.isWhitespace || "\"'".contains($0) }
         // A token can only end in `=`, so anything before its start is an option or a variable.
         return words.lazy.compactMap { word in word.firstRange(of: "eyJ").map { String(word[$0.lowerBound...]) } }
             .first(where: isValid)

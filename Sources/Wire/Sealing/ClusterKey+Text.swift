@@ -17,7 +17,7 @@ extension ClusterKey {
 
     /// Parses the `text` form or 64 hexadecimal digits, ignoring case and surrounding whitespace.
     public init(_ text: String) throws(KeyError) {
-        let scalars = Self.trimmed(text)
+        let scalars = Array(text.trimmed.unicodeScalars)
         if let bytes = Self.decodeHexadecimal(scalars) {
             self.init(unchecked: bytes)
             return
@@ -76,11 +76,6 @@ extension ClusterKey {
         let values = scalars.compactMap { $0.isASCII ? Character($0).hexDigitValue : nil }
         guard values.count == byteCount * 2, values.count == scalars.count else { return nil }
         return stride(from: 0, to: values.count, by: 2).map { UInt8(values[$0] << 4 | values[$0 + 1]) }
-    }
-
-    private static func trimmed(_ text: String) -> [UnicodeScalar] {
-        let start = text.unicodeScalars.drop { $0.properties.isWhitespace }
-        return Array(start.reversed().drop { $0.properties.isWhitespace }.reversed())
     }
 
     private static func lowercased(_ scalar: UnicodeScalar) -> UnicodeScalar {

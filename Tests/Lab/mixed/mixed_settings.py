@@ -149,3 +149,19 @@ def test_a_new_node_without_the_private_pages_serves_nothing_until_it_gets_the_o
     wait_private(new)
     assert status_at(new, login="ann:plum") == 200
     old.wait_until(lambda: old.http("/").body == b"the site", "it serves at the floating address")
+
+
+def test_a_path_and_a_user_that_were_stored_with_a_blank_work_after_the_update(single):
+    node = single.nodes[0]
+    add_pages(node)
+    write_file(node, protection("/private ").replace("ann", '"Ann "'))
+    node.program = BRAMBLE_OLD
+    node.start(write=False)
+    single.wait_formed()
+    assert node.stop() == 0
+    node.program = BRAMBLE
+    node.start(write=False)
+    wait_private(node)
+    assert status_at(node, login="Ann:plum") == 200
+    config(node, "unset", "protect./private")
+    assert status_at(node) == 200

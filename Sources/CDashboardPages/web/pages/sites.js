@@ -11,7 +11,7 @@ import { visitsView } from "./sites/visits.js";
 function addSite() {
   /** @param {import("../ui/form.js").Values} values */
   async function onsubmit(values) {
-    const site = values.site.trim().toLowerCase().replace(/^https?:\/\/|\.?\/?$/g, "");
+    const site = values.site.replace(/\p{Cf}/gu, "").trim().toLowerCase().replace(/^https?:\/\/|\.?\/?$/g, "");
     // The node decides what a valid name is.
     await api.get("/api/site/releases", { query: { site: site || "." } }).catch((error) => {
       throw error.status === 400 ? new Error("Write the name of a host, such as blog.example.org.") : error;

@@ -1,3 +1,5 @@
+internal import Wire
+
 /// The paths that stay closed in some releases, although their protection has been removed.
 ///
 /// They are hidden settings, written in the same commit as the removal. Each node lists the releases that it knew then
@@ -136,7 +138,7 @@ public struct ClosedPages: Hashable, Sendable {
     }
 
     private static func protectedPaths(in values: SettingValues) -> Set<String> {
-        Set(values.keys.filter { $0.isProtection && $0.parts.count >= 2 }.map { $0.parts[1].lowercased() })
+        Set(values.keys.filter { $0.isProtection && $0.parts.count >= 2 }.map { $0.parts[1].trimmed.lowercased() })
     }
 
     private static func key(_ path: String, _ name: String) -> SettingKey {

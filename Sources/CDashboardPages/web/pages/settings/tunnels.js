@@ -37,7 +37,7 @@ export function addTunnel() {
     { title: "Add a Cloudflare tunnel", submit: "Add", onsubmit },
     h("p", { class: "quiet" }, "Create a tunnel in Cloudflare's dashboard first. This node downloads cloudflared for all nodes, which can take some minutes."),
     field("Token", { name: "token", type: "password", required: true, hint: "You can paste the whole command that Cloudflare shows." }),
-    field("Name", { name: "name", required: true, value: "cloudflare", pattern: "[a-z0-9\\-]{1,24}", hint: "Small letters, digits and hyphens. A tunnel with this name is replaced." }),
+    field("Name", { name: "name", required: true, value: "cloudflare", pattern: "[\\s\\p{Cf}]*[a-z0-9\\-]{1,24}[\\s\\p{Cf}]*", hint: "Small letters, digits and hyphens. A tunnel with this name is replaced." }),
     mirrorField(),
   );
 }
