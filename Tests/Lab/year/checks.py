@@ -2,7 +2,8 @@
 
 - `visitors`: no node goes back behind what it knew. Connected nodes soon agree on what the owner was told.
 - `private`: no private page is ever open, and no outdated credential works at a node that could know better.
-- `status`: where a full or damaged card excuses a wrong answer, `bramble status` doesn't exit with 0.
+- `status`: where a full or damaged card excuses a wrong answer, `bramble status` doesn't exit with 0. It offers the
+  loser of two concurrent changes.
 """
 
 import time
@@ -10,10 +11,10 @@ from collections.abc import Callable, Iterator
 
 from harness import links
 from node import NoAnswer
-from year.model import Change, Key, Value
+from year.model import Change, Key, Value, candidates
 from year.pi import Pi
-from year.visitor import REFUSED, look
-from year.world import Violation, World, visible
+from year.visitor import REFUSED, look, page
+from year.world import MAIN, Violation, World, visible
 
 # Seconds. The slowest recovery is the retry after a full card, within a minute.
 TIMEOUT = 90
@@ -39,7 +40,7 @@ def settle(world: World) -> None:
                 raise Violation(f"visitors: the daemon of {pi} has ended")
             pi.view = look(world, pi)
             _check_safety(pi)
-        checks = (_divergence, _disconnection, _concealment)
+        checks = (_divergence, _disconnection, _concealment, _outage, _silent_loss)
         return next((found for check in checks for pi in world.running for found in check(world, pi)), None)
 
     eventually(problem)
@@ -130,3 +131,47 @@ def _concealment(world: World, pi: Pi) -> Iterator[str]:
     wrong = [key for key, value in pi.view.items() if value not in pi.knowledge.allowed(key, told)]
     if wrong and pi.run("status").returncode == 0:
         yield f"status: it exits with 0, although {_mismatch(pi, wrong[0], pi.knowledge.allowed(wrong[0], told))}"
+
+
+def _outage(world: World, pi: Pi) -> Iterator[str]:
+    release = pi.view[MAIN]
+    if release and pi.node.reachable and pi is world.neighbors(pi)[0] and _must_work(world, pi):
+        try:
+            if (body := pi.node.lab.http(timeout=1).body) != page(MAIN, release).encode():
+                yield f"visitors: the floating address of {pi.home} shows {body[:40]!r}, and not {release}"
+        except NoAnswer as error:
+            yield f"visitors: the floating address of {pi.home} doesn't answer: {error}"
+
+
+def _silent_loss(world: World, pi: Pi) -> Iterator[str]:
+    """Finds a change that was in force here, and has just lost against one whose author can't have known it."""
+    known, possible = pi.knowledge.known, pi.knowledge.possible
+    for key, value in pi.view.items() if _must_work(world, pi) and not pi.is_damaged else ():
+        loser, *others = candidates(key, known, known)
+        if others or value is None or loser.value in (None, value):
+            continue
+        if any(change.key == key and loser in change.maybe_seen for change in possible):
+            continue
+        reports = [other.node.status().report for other in world.group(pi)]
+        code = "release_conflict" if key.kind == "site" else "change_conflict"
+        if not any(condition["code"] == code for report in reports for condition in report.get("conditions", [])):
+            yield f"status: {loser.value} of {key} at {pi} has lost against {value}, and there is no {code}"
+        if key.kind == "site" and world.handles.get(str(loser.value), "") not in str(reports):
+            yield f"status: {loser.value} of {key} at {pi} has lost against {value}, and is in no list of releases"
+
+
+def wait_healthy(world: World) -> None:
+    """A status that is never 0 would pass the other checks."""
+    cards = {pi.node.status().node_id for pi in world.pis}
+
+    def problem() -> str | None:
+        for pi in world.running:
+            # As the status tells the owner to do with a replaced card.
+            for member in pi.node.status().report["cluster"]["members"]:
+                if member["id"] not in cards:
+                    pi.run("forget", member["id"])
+            if (done := pi.run("status")).returncode != 0:
+                return f"status: all is repaired, but {pi} says: {' '.join(done.stdout.split())[:300]}"
+        return None
+
+    eventually(problem)

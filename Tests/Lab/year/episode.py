@@ -11,7 +11,7 @@ from pathlib import Path
 
 from harness.internet import Internet
 from year import faults, owner
-from year.checks import settle
+from year.checks import settle, wait_healthy
 from year.world import MAIN, Violation, World
 
 KINDS = owner.ACTIONS | faults.FAULTS | faults.REPAIRS
@@ -45,6 +45,10 @@ def play(world: World, seed: int, steps: int, without: list[str]) -> None:
     world.say("everything is repaired")
     faults.repair_all(world)
     settle(world)
+    owner.protect(world, first)
+    owner.publish_release(world, first, MAIN, is_private=True)
+    settle(world)
+    wait_healthy(world)
 
 
 def keep_evidence(world: World) -> None:

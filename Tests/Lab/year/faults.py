@@ -15,8 +15,13 @@ def start(world: World, pi: Pi) -> bool:
     """Plugs a Pi in."""
     if pi.is_on:
         return False
-    pi.power_on(has_clock=world.random.random() >= world.unset_clock_rate)
-    world.say(f"{pi} starts{'' if pi.has_clock else ' with an unset clock'}")
+    days = world.random.choice([1, 3, 400]) if world.random.random() < world.unset_clock_rate else 0
+    pi.power_on(days)
+    world.say(f"{pi} starts" + (f" with its clock {days} d behind" if days else ""))
+    # It must ask the nodes that already run before it lets anyone in.
+    for other in world.neighbors(pi):
+        if other.view and other.is_sound:
+            pi.knowledge.learn({c for c in other.knowledge.known if c.key.is_credential}, is_stored=False)
     world.spread()
     return True
 

@@ -21,11 +21,13 @@ Reply = dict[str, Any]
 # The suffix of a release that has the private page.
 PRIVATE = "+private"
 MAX_TOKENS = 5
+# A setting that a restore holds until its confirmation, and keeps if it was added after the backup.
+HELD = "floating.mdns"
 
 
 def command(world: World, pi: Pi, *words: str, typed: str = "", may_fail: bool = False) -> Reply | None:
-    """Runs a command, and repeats it until it works. Near a full or damaged card it may fail, and returns None."""
-    may_fail |= not all(other.is_sound for other in world.neighbors(pi))
+    """Runs a command, and repeats it until it works. Returns None if it may fail, and does."""
+    may_fail |= any(other.is_damaged or (other.is_full and words[0] == "publish") for other in world.neighbors(pi))
     replies = []
 
     def problem() -> str | None:
@@ -34,9 +36,9 @@ def command(world: World, pi: Pi, *words: str, typed: str = "", may_fail: bool =
         if done.returncode == 0:
             replies.append(json.loads(done.stdout))
         elif not may_fail:
-            return f"visitors: {pi} refuses `{' '.join(words)}`: {done.stderr.strip()}"
+            return f"visitors: {pi} refuses `{' '.join(words)}`: {done.stdout.strip()}"
         else:
-            world.say(f"  refused: {done.stderr.strip()[:160]}")
+            world.say(f"  refused: {(done.stderr or done.stdout).strip()[:160]}")
         return None
 
     eventually(problem)
@@ -180,7 +182,7 @@ def unprotect(world: World, pi: Pi) -> bool:
 
 def configure(world: World, pi: Pi) -> bool:
     """Changes a setting of all homes or of this one, and sometimes undoes that."""
-    key = world.random.choice([EMAIL, Key("setting", "git.branch", pi.home)])
+    key = world.random.choice([EMAIL, EMAIL, Key("setting", "git.branch", pi.home), Key("setting", HELD, pi.home)])
     value, before = world.unique("value") + ("@example.org" if key == EMAIL else ""), pi.view.get(key)
     world.say(f"{pi}: set {key.name} to {value}")
     reply = command(world, pi, "config", "set", key.name, value)
@@ -246,8 +248,12 @@ def restore(world: World, pi: Pi) -> bool:
     file, saved = world.random.choice(backups)
     world.say(f"{pi}: restore {Path(file).name}")
     reply = command(world, pi, "restore", file, "--key-file", f"{file}.key", "--yes")
+    if reply and reply["preview"]["waiting"]:
+        world.say(f"{pi}: confirm the restore")
+        command(world, pi, "restore", "confirm")
     for key, value in pi.view.items():
-        if saved.get(key) != value and (key.kind == "setting" or (key.kind == "site" and saved[key])):
+        stays = key.is_credential or (not saved.get(key) and (key.kind == "site" or key.name == HELD))
+        if saved.get(key) != value and not stays:
             record(world, pi, key, saved.get(key), reply)
     if saved[FAMILY] and not pi.view[FAMILY]:
         # Its users only come back if the path is missing, and not if it is closed.

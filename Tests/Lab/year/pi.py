@@ -2,6 +2,7 @@
 
 import contextlib
 import errno
+import functools
 import os
 import shutil
 import subprocess
@@ -12,6 +13,13 @@ from node import Node
 from year.model import Change, Key, Knowledge, Value
 
 CLOCK_MARK = "run/systemd/timesync/synchronized"
+
+
+@functools.cache
+def _clock_library(folder: str) -> str:
+    library = f"{folder}/unset_clock.so"
+    subprocess.run(["gcc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("unset_clock.c")], check=True)
+    return library
 
 
 class Pi:
@@ -45,10 +53,15 @@ class Pi:
         """Whether its card is neither full nor damaged."""
         return not self.is_full and not self.is_damaged
 
-    def power_on(self, has_clock: bool) -> None:
-        """Starts the daemon."""
-        self.is_on, self.has_clock = True, has_clock
-        self.node.start(() if has_clock else ("sh", "-ec", f'rm /{CLOCK_MARK}; exec "$@"', "sh"), write=False)
+    def power_on(self, days_behind: int = 0) -> None:
+        """Starts the daemon. A clock that is behind is also not marked as synchronized."""
+        self.is_on, self.has_clock = True, not days_behind
+        through: tuple[str, ...] = ()
+        if days_behind:
+            preload = _clock_library(self.node.lab.internet.directory)
+            script = f'rm /{CLOCK_MARK}; LD_PRELOAD="$0" DAYS_BEHIND={days_behind} exec "$@"'
+            through = ("sh", "-ec", script, preload)
+        self.node.start(through, write=False)
 
     def power_off(self) -> None:
         """Kills the daemon."""

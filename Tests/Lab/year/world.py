@@ -48,7 +48,7 @@ class World:
     def start(self) -> None:
         """Starts and links the homes."""
         for pi in self.pis:
-            pi.power_on(has_clock=True)
+            pi.power_on()
         home, parents = self.internet.homes
         home.wait_formed()
         parents.wait_formed()
