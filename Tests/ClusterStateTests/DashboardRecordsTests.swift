@@ -22,7 +22,7 @@ struct DashboardRecordsTests {
     }
 
     @Test(
-        "after a partition, the owner wins over the browser, the browser over a new card, and the later change",
+        "after a partition, the owner wins over the browser, and the browser over a new card",
         arguments: [
             (.owner, .firstInBrowser), (.firstInBrowser, .newCard),
         ] as [(DashboardPassword.Source, DashboardPassword.Source)], [1, 2])

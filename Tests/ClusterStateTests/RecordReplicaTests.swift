@@ -118,7 +118,10 @@ struct RecordReplicaTests {
         replica.write(Issuance.Account(directoryURL: "d", key: [1], url: ""), to: .acmeAccount)
         _ = replica.add(try #require(UploadToken(name: "t", time: 5, digest: Array(repeating: 1, count: 32))))
         let records = replica.records
-        #expect(records.all.map(\.name) == ["acme account 0", "authority https", "drained \(node(2))", "token 57"])
+        #expect(
+            records.all.map(\.name) == [
+                "acme account 0", "authority https", "drained \(node(2))", "token 17905893263757576704",
+            ])
         #expect(records["drained \(node(2))"] == [1] && records["authority https"] == [1, 5, 6])
         #expect(records.multipartValue("acme account") == [0, 1, 100, 0, 1, 1, 0, 0])
     }

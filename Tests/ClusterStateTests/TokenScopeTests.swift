@@ -48,7 +48,7 @@ struct TokenScopeTests {
         let digest = [UInt8](0..<32)
         _ = replica.add(try #require(UploadToken(name: "ci", time: 5, digest: digest)))
         let start: [UInt8] = [2, 99, 105, 0, 0, 0, 0, 0, 0, 0, 5]
-        #expect(replica.records["token 1"] == start + digest)
+        #expect(replica.records.values(of: "token").first?.value == start + digest)
         #expect(replica.records.tokens.map(\.scope) == [.sites])
     }
 }

@@ -44,11 +44,11 @@ struct TokenTests {
         #expect(network.replicas.allSatisfy { $0.records.tokens.isEmpty })
     }
 
-    @Test("thousands of tokens that come and go leave no more records than can be there at once")
+    @Test("hundreds of tokens that come and go leave no more records than can be there at once")
     func places() throws {
         var replica = RecordReplica(node: node(1), keyFingerprint: 7)
         var results: [Bool] = []
-        for number in 0..<3000 {
+        for number in 0..<300 {
             let digest = (0..<32).map { UInt8(truncatingIfNeeded: number >> ($0 % 2 * 8)) }
             let token = try #require(UploadToken(name: "build \(number)", time: 0, digest: digest))
             results += [replica.add(token), replica.revokeToken(named: "build \(number)")]

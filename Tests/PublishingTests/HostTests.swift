@@ -56,7 +56,7 @@ struct HostTests {
         #expect(served(by: network)[node(2)] == release(7) && network.hosts[node(2)]?.map(\.isStale) == [false])
     }
 
-    @Test("after a split, the site with the higher number is there on both sides")
+    @Test("after a split, the later site is there on both sides")
     func split() {
         var network = ReplicationNetwork(2)
         launch(7, on: 1, of: &network)

@@ -50,9 +50,10 @@ struct ReplicationNetwork {
         for node in nodes.keys.sorted() { change(node) { $0.update(members: [], leader: nil, at: $1) } }
     }
 
-    /// All of them hear each other.
-    mutating func introduce(leader: UInt64? = nil) {
-        for node in nodes.keys.sorted() {
+    /// All of them hear each other, or only these.
+    mutating func introduce(leader: UInt64? = nil, only: [UInt64]? = nil) {
+        let sessions = sessions.filter { only?.contains($0.key.low) ?? true }
+        for node in sessions.keys.sorted() {
             let others = sessions.values.filter { $0.node != node }.sorted { $0.node < $1.node }
             let members = others.map { SiteMember($0, isAlive: true) }
             change(node) { $0.update(members: members, leader: leader.map { PublishingTests.node($0) }, at: $1) }

@@ -32,7 +32,7 @@ struct NewClusterKeyTests {
         let (expected, entries) = (second.settings, second.sentEntries)
         for _ in 0..<keyCount { second.replaceClusterKey() }
         second.restart()
-        #expect(second.sentEntries == entries)
+        #expect(second.sentEntries?.mapValues(\.stamp) == entries?.mapValues(\.stamp))
         exchange()
         #expect(first.settings == expected && second.settings == expected)
     }

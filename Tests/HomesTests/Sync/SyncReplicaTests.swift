@@ -21,6 +21,7 @@ struct SyncReplicaTests {
         first.publish(1, at: host)
         exchange()
         first.publish(2, at: host)
+        second.setClock(1)
         second.publish(3, at: host)
         // The losing home has switched before the other one hears of it.
         first.take(from: second)

@@ -7,7 +7,7 @@ import Wire
 @testable import Homes
 @testable import Publishing
 
-/// Homes that change things at random, with partitions, late messages, refused settings and new workers.
+/// Homes that change things at random, with wrong clocks, partitions, late messages, refused settings and new workers.
 private struct SyncSimulation {
     private struct Opening: Hashable {
         let path: String
@@ -39,7 +39,7 @@ private struct SyncSimulation {
         let count = 2 + Int(seed % 7)
         homes = (0..<count).map { index in
             var home = SyncedHome(random.next(), isFollower: index > 1 && random.next() % 3 == 0, hasJoined: index > 0)
-            home.delaysActivation = true
+            (home.delaysActivation, home.isLegacy) = (true, seed % 3 == 0 && index == 1)
             return home
         }
         (self.random, sides) = (random, Array(repeating: 0, count: count))
@@ -74,6 +74,7 @@ private struct SyncSimulation {
         counter += 1
         let (path, host, before) = (Self.paths[pick(2)], Self.hosts[pick(3) / 2], homes[index].privatePaths)
         let key = "key\(pick(2))"
+        homes[index].setClock(counter + pick(20))
         authors["\(counter)"] = homes[index].id
         switch pick(12) {
         case 0...2:
@@ -109,7 +110,9 @@ private struct SyncSimulation {
                 #expect(openings.contains(Opening(path: path, release: release)), "\(path) is open in home \(index)")
             }
         }
-        let current = Set(home.settings.values + home.tokens).subtracting(["{}"])
+        // An older home that relays a setting may choose another winner at first.
+        let settings = homes.contains(where: \.isLegacy) ? [] : Array(home.settings.values)
+        let current = Set(settings + home.tokens).subtracting(["{}"])
         #expect(current.isDisjoint(with: values[index].dropped), "a value has come back in home \(index)")
         values[index] = (current, values[index].dropped.union(values[index].current.subtracting(current)))
     }

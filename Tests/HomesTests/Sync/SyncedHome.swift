@@ -12,6 +12,8 @@ struct SyncedHome {
     var hasJoined = false
     /// Whether a new release of the main site waits for `activate`.
     var delaysActivation = false
+    /// Whether the home drops the order of the entries that it sends and receives, as older versions do.
+    var isLegacy = false
     private(set) var store = SettingsStore()
     private(set) var site: SiteReplication
     private var persisted: [UInt8]?
@@ -44,8 +46,15 @@ struct SyncedHome {
 
     /// The entries as another home decodes them.
     var sentEntries: [SyncKey: SyncEntry]? {
-        (try? SyncState.decode(SyncState(entries: replica.sharedEntries).encoded))?.entries
+        (try? SyncState.decode(SyncState(entries: replica.sharedEntries).encoded))?.entries.map(understood)
     }
+
+    private func understood(_ entries: [SyncKey: SyncEntry]) -> [SyncKey: SyncEntry] {
+        isLegacy ? entries.mapValues { SyncEntry(value: $0.value, stamp: $0.stamp) } : entries
+    }
+
+    /// Sets the wall clock to this many seconds after a day in 2027.
+    mutating func setClock(_ seconds: Int) { site.clock.milliseconds = UInt64(1_800_000_000 + seconds) * 1000 }
 
     var settings: SettingValues { store.values.filter { !$0.key.isReceipt && !$0.key.isHomeEntry } }
     var privatePaths: Set<String> { Set(settings.keys.filter(\.isProtection).map { $0.parts[1] }) }
@@ -73,8 +82,9 @@ struct SyncedHome {
     mutating func write(_ edits: [SettingEdit]) {
         let values = store.values
         let stamp = ChangeStamp(
-            number: store.shared.nextNumber, nonce: store.shared.nextNumber, source: .command, author: "", time: 0)
-        store.shared.write(edits.filter { values[$0.key] != $0.value }, stamp: stamp)
+            number: store.shared.nextNumber, nonce: store.shared.nextNumber << 8, source: .command, author: "", time: 0)
+        store.shared.write(
+            edits.filter { values[$0.key] != $0.value || $0.order != nil }, stamp: stamp, clock: site.clock)
     }
 
     /// Keeps the settings but restarts their change numbers, as a cluster does that is given a new key.
@@ -148,7 +158,7 @@ struct SyncedHome {
     mutating func step(_ incoming: [SyncKey: SyncEntry]?, refusesSettings: Bool = false) -> Bool {
         guard let incoming else { return false }
         let replica = replica
-        let updates = replica.plan(incoming).updates
+        let updates = replica.plan(understood(incoming)).updates
         let isJoined = replica.isJoining && updates.allSatisfy { $0.key.setting != nil }
         let edits = SettingRegisters.edits(for: updates) + (isJoined ? SettingRegisters.finishJoining(as: id) : [])
         if !edits.isEmpty, !refusesSettings {

@@ -68,7 +68,7 @@ extension RecordReplica {
 
     /// Adds the revocations of another state, and clears the slots of all revoked tokens.
     mutating func mergeRevocations(of other: SharedRecords) {
-        for key in Revocations.keys {
+        for key in Revocations.keys where other[key.name] != records[key.name] {
             guard var list = other[key] else { continue }
             list.formUnion(records[key] ?? Revocations())
             write(list, to: key)
