@@ -1,6 +1,7 @@
 import Glibc
 import LinuxPlatform
 import Testing
+import Wire
 
 @testable import Settings
 @testable import TestSupport

@@ -34,7 +34,7 @@ final class RecoveryJob: Job {
             let serving = node.members.filter { $0.state == .alive && $0.info.isServing }.map(\.id)
             let hasLinkedHome = !daemonState.homeLinks.caughtUp.value.isEmpty
             let isOver = await context.mailbox.updateSite { site, _ in
-                let sources = serving.filter(site.replica.confirmedPeers.contains)
+                let sources = serving.filter(site.replica.peerIDs.contains)
                 let isOver = site.loss?.isOver(site.report, sources: sources, hasLinkedHome: hasLinkedHome) == true
                 return (isOver && !site.replica.hasUnsyncedPeers, [])
             }
