@@ -57,7 +57,7 @@ def test_each_button_that_advice_names_exists():
 def cases_of(enum: str) -> set[str]:
     """The raw values of an enum in Fix.swift."""
     body = FIX.read_text(encoding="utf-8").split(f"enum {enum}:")[1].split("}")[0]
-    return {case.split(" = ")[-1].strip('"') for line in re.findall(r"case (.*)", body) for case in line.split(", ")}
+    return {case.split(" = ")[-1].strip('"`') for line in re.findall(r"case (.*)", body) for case in line.split(", ")}
 
 
 def test_the_dashboard_knows_each_page_and_action_of_a_fix():
