@@ -49,7 +49,7 @@ def test_each_command_in_a_message_has_a_rule():
 
 
 def test_each_button_that_advice_names_exists():
-    pages = [path.read_text(encoding="utf-8") for path in [*(WEB / "pages").rglob("*.js"), FIX]]
+    pages = [path.read_text(encoding="utf-8") for path in [*WEB.glob("*/**/*.js"), FIX]]
     for control in evaluate("advice.rules.flatMap(rule => rule[2] ?? [])"):
         assert any(f'"{control}"' in page for page in pages), control
 
