@@ -148,7 +148,7 @@ final class NodeFileWriter: ThreadService {
             let isStopping = flush()
             // The next start may be that of an earlier version, which reads no copies.
             if isStopping || repairAt <= MonotonicClock.now() {
-                onRepair(StateRepair(files))
+                onRepair(StateRepair(files, fromMemory: true))
                 repairAt = MonotonicClock.now().advanced(by: Self.repairInterval)
             }
             if isStopping { return }

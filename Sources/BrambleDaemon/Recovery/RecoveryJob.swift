@@ -34,7 +34,7 @@ final class RecoveryJob: Job {
             let serving = node.members.filter { $0.state == .alive && $0.info.isServing }.map(\.id)
             let hasLinkedHome = !daemonState.homeLinks.caughtUp.value.isEmpty
             let isOver = await context.mailbox.updateSite { site, _ in
-                let sources = serving.filter(site.replica.peerIDs.contains)
+                let sources = serving.filter { site.replica.summary(of: $0)?.digest == site.records.digest }
                 let isOver = site.loss?.isOver(site.report, sources: sources, hasLinkedHome: hasLinkedHome) == true
                 return (isOver && !site.replica.hasUnsyncedPeers, [])
             }
@@ -81,7 +81,7 @@ final class RecoveryJob: Job {
     /// Tells the owner what a repair has found.
     func report(_ repair: StateRepair) {
         for kind in repair.repaired {
-            note("The file \(kind.rawValue) was damaged, and is repaired from its second copy.")
+            note("The file \(kind.rawValue) was damaged, and is repaired.")
         }
         for kind in repair.lost {
             note("Both copies of the file \(kind.rawValue) were damaged.\(Self.effect(of: kind))")

@@ -19,6 +19,8 @@ struct StateFile {
 
     /// Serializes writes and repairs. Reads take no lock.
     private static let lock = Mutex(())
+    /// What this process last wrote or verified, by path.
+    private static let remembered = Mutex([String: [UInt8]]())
 
     init(_ kind: StateFileKind, in directory: String, archive: [String: [UInt8]]? = nil) {
         (self.kind, self.directory, self.archive) = (kind, directory, archive)
@@ -119,6 +121,7 @@ struct StateFile {
         let copy = try AtomicFile.prepare(Self.frame(bytes), for: copyPath, mode: kind.mode, reserve: reserve)
         try primary.commit()
         try copy.commit()
+        remember(bytes)
     }
 
     /// Overwrites the intact copies in place.
@@ -142,12 +145,15 @@ struct StateFile {
         }
     }
 
+    private func remember(_ bytes: [UInt8]?) { Self.remembered.withLock { $0[path] = bytes } }
+
     /// Removes the file, or renames its primary to `backupPath`.
     func remove(keepingAs backupPath: String? = nil) throws(NodeFilesError) {
         try Self.locked { () throws(SystemError) in
             // This frees the room that the inventory needs.
             try AtomicFile.remove(copyPath, into: reserve)
             try setListed(false)
+            remember(nil)
             if let backupPath, exists { try AtomicFile.move(path, to: backupPath) }
             try AtomicFile.remove(path, into: reserve)
         }
@@ -162,10 +168,13 @@ struct StateFile {
     // MARK: Repair
 
     /// Makes both copies equal, and puts damaged ones aside. A lost file stays lost until it is written or removed.
+    /// - Parameter fromMemory: Whether to rewrite a lost file with what this process last knew of it.
     /// - Returns: Whether a copy was damaged or missing, and has been rewritten from the other.
-    func repair() throws(NodeFilesError) -> Bool {
+    func repair(fromMemory: Bool = false) throws(NodeFilesError) -> Bool {
         try Self.lock.withLock { _ throws(NodeFilesError) in
-            let found = try inspect()
+            var found = try inspect()
+            if found.isLost, fromMemory { found.contents = Self.remembered.withLock { $0[path] } }
+            remember(found.contents)
             do throws(SystemError) { return try repair(found) } catch { throw NodeFilesError(error) }
         }
     }

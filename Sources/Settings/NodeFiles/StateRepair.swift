@@ -12,10 +12,13 @@ public struct StateRepair: Sendable {
     private let directory: String
 
     /// Runs the pass. It writes nothing if all files are intact.
-    public init(_ files: NodeFiles) {
+    /// - Parameter fromMemory: Whether the node is running, so that it still knows the contents of a lost file.
+    public init(_ files: NodeFiles, fromMemory: Bool = false) {
         directory = files.directory
         for kind in StateFileKind.allCases {
-            do throws(NodeFilesError) { if try file(kind).repair() { repaired.append(kind) } } catch {
+            do throws(NodeFilesError) {
+                if try file(kind).repair(fromMemory: fromMemory) { repaired.append(kind) }
+            } catch {
                 isComplete = false
             }
             do throws(NodeFilesError) { _ = try file(kind).readBytes() } catch {

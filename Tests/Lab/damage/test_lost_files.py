@@ -155,6 +155,16 @@ def test_a_lone_node_keeps_its_sites_and_passwords_without_any_other_file():
             assert name == "inventory" or "state_repaired" in codes(node)
 
 
+def test_a_running_node_writes_lost_files_again(single):
+    node = single.nodes[0]
+    contents = start(single)
+    for name in ("settings", "settings.copy", "shared", "shared.copy"):
+        Path(node.data_path, name).unlink()
+    assert node.stop() == 0
+    node.start()
+    contents.wait_at(node)
+
+
 def test_a_node_without_its_key_joins_again():
     with Lab(2, KEYLESS) as lab:
         node, peer = lab.nodes
