@@ -83,7 +83,7 @@ def test_only_admins_add_files_and_only_where_they_fit(single):
     assert single.http("/").body == b"new" and single.http("/site.css").status == 200
     for path in (add, "/api/site/archive?ask=true"):
         assert refusal(node, publisher, "POST", path, page) == (403, "forbidden")
-    for query, status in (("folder=../a", 400), ("folder=a%00", 422), ("folder=site.css", 409), ("site=a.org", 409)):
+    for query, status in (("folder=../a", 400), ("folder=a%00", 400), ("folder=site.css", 409), ("site=a.org", 409)):
         assert refusal(node, admin, "POST", f"{add}?{query}", page)[0] == status, query
     assert refusal(node, admin, "POST", add, zipped({"about": b"file"})) == (409, "refused")
     assert succeeds(node, publisher, "POST", "/api/site/archive", page)["files"] == 1
