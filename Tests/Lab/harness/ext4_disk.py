@@ -12,7 +12,7 @@ from node import Node
 class Ext4Disk:
     """A file system like a card's, mounted in the daemon's own namespace at each of its starts."""
 
-    def __init__(self, node: Node, megabytes: int = 32):
+    def __init__(self, node: Node, megabytes: int = 32) -> None:
         self.node, self.size, self.image = node, megabytes << 20, f"{node.directory}/data.img"
         os.makedirs(node.data_path, exist_ok=True)
         make = ["mkfs.ext4", "-q", "-b", "4096", "-m", "0", self.image, f"{megabytes}M"]
