@@ -13,9 +13,8 @@ extension ObjectStore {
     public func save(_ manifest: Manifest) throws(StoreError) -> ReleaseID {
         let file = "releases/\(manifest.id)"
         // An unreadable or corrupt manifest is rewritten.
-        if (try? verifyManifest(manifest.id)) == nil {
-            try directory.writeAtomically(file, in: "releases", with: manifest.encoded)
-        }
+        if (try? verifyManifest(manifest.id)) != nil { return manifest.id }
+        try directory.writeAtomically(file, in: "releases", with: manifest.encoded)
         try manifestCopies?.save(manifest)
         return manifest.id
     }

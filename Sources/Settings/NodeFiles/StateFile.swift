@@ -71,7 +71,9 @@ struct StateFile {
             // The copy may lack a revocation.
             found.contents = primary
         } else {
-            found.contents = writer == .thisVersion && !kind.prefersPrimary ? copy ?? primary : primary ?? copy
+            let isCutOff = writer == .unknown && !kind.grantsAccess && copy?.starts(with: primary ?? []) == true
+            found.contents =
+                isCutOff || writer == .thisVersion && !kind.prefersPrimary ? copy ?? primary : primary ?? copy
         }
         found.isLost = found.contents == nil && (found.primary != nil || found.copy != nil || isExpected)
         return found

@@ -39,7 +39,11 @@ class Victim:
         self.contents.wait_at(self.node)
         assert (self.node.status().node_id, fingerprints(self.lab, self.node)) == self.identity, what
         self.lab.wait_until(lambda: one_cluster(self.lab, *self.lab.nodes), "it is in its cluster")
+        self.lab.wait_until(lambda: self.manifests("releases") == self.manifests("release-copies"), "both are whole")
         self.node.kill()
+
+    def manifests(self, folder: str) -> list[bytes]:
+        return [path.read_bytes() for path in files(self.node, f"store/{folder}")]
 
     def damage_object(self, path: Path, damage: str) -> None:
         """A site's file has no second copy on the card, so a lone node can only report it."""

@@ -35,7 +35,7 @@ def stays_closed(node: Node, name: str = "shared") -> None:
     """For longer than garbage collection waits."""
     wait_code(node, CONDITIONS[name])
     node.lab.wait_until(lambda: status_at(node), "its web server listens")
-    node.lab.stays_true(lambda: status_at(node, "/") == 503 and status_at(node) in (401, 503), "it is closed", seconds=5)
+    node.lab.stays_true(lambda: status_at(node, "/") == 503 and status_at(node) in (401, 503), "closed", seconds=5)
     assert object_path(node, b"blog").exists() and run(node, "status").returncode != 0
 
 
@@ -133,6 +133,13 @@ def test_a_linked_home_repairs_a_lone_node(internet):
     node.kill()
     for content in (b"first", b"blog"):
         object_path(node, content).unlink()
+    node.start()
+    wait_page(home, "first")
+    wait_page(home, "blog", HOST)
+
+    node.kill()
+    for path in Path(node.data_path).glob("store/release*/*"):
+        path.unlink()
     node.start()
     wait_page(home, "first")
     wait_page(home, "blog", HOST)

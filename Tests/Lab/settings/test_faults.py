@@ -30,8 +30,8 @@ from harness.cluster_settings import (
     wait_warning,
     wait_well,
 )
-from harness.floating import RATE
 from harness.damage import lose
+from harness.floating import RATE
 from harness.releases import all_serve, publish
 from harness.sharing import answering, wait_answering, wait_shared
 from lab import FLOATING, Lab

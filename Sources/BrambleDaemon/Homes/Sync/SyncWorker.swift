@@ -269,9 +269,14 @@ actor SyncWorker {
         downloads.update(wanted, connected: Set(offers.map(\.home.id)))
     }
 
-    /// The sites' current releases that lack a file on this node.
+    /// The sites' current releases that lack a file on this node, or their manifest on all nodes.
     private func damagedReleases(_ local: SyncStores.Snapshot) -> [ReleaseID] {
         let incomplete = stores.daemonState.snapshot.incompleteReleases
-        return local.site.siteVersions.compactMap(\.release?.edition.release).filter { incomplete[$0] != nil }
+        let nodes = local.site.report.nodes
+        return local.site.siteVersions.compactMap { version in
+            guard let release = version.release?.edition.release else { return nil }
+            let isGone = version.site != nil && !version.isChanging && !nodes.contains { $0.hasOnDisk(release) }
+            return isGone || incomplete[release] != nil ? release : nil
+        }
     }
 }
