@@ -8,6 +8,7 @@ from pathlib import Path
 from conditions.rows import Fault, Steps
 from conditions.scene import BLOG, NO_ANSWER, Scene
 from harness.cluster_settings import make_blank, reload_file
+from harness.outdated_cards import run_only
 from harness.small_disks import on_a_disk_of
 from lab import FLOATING
 from namespace import firewall, within
@@ -145,3 +146,27 @@ def filter_on_all_nodes(scene: Scene, rule: str) -> Steps:
     yield
     for node in scene.home.nodes:
         firewall(node)
+
+
+@Fault("release_conflict", "advice", "sites", alerts=("raised",), delay=15)
+def both_pis_publish_while_the_other_is_off(scene: Scene) -> Steps:
+    scene.start()
+    yield
+    for node in scene.home.nodes:
+        run_only(scene.home, node)
+        scene.publish({"index.html": node.name})
+    scene.boot(scene.observer)
+    yield
+    scene.publish({"index.html": "both"})
+
+
+@Fault("change_conflict", "advice", "history", alerts=("raised",), delay=15)
+def both_pis_change_a_setting_while_the_other_is_off(scene: Scene) -> Steps:
+    scene.start()
+    yield
+    for node, value in zip(scene.home.nodes, ("31s", "32s"), strict=True):
+        run_only(scene.home, node)
+        scene.home.bramble("config", "set", "http.idle_timeout", value)
+    scene.boot(scene.observer)
+    yield
+    scene.home.bramble("config", "undo")
