@@ -17,13 +17,18 @@ struct ConflictConditions {
     var all: [Condition] { releases + removals + settings + passwords }
 
     private var releases: [Condition] {
-        node.site.lostReleases.map { lost in
+        node.site.lostReleases.filter { !isRebuilt($0) }.map { lost in
             let (id, time) = (lost.edition.release.short, lost.stamp?.time.milliseconds ?? 0)
             return Condition(
                 .releaseConflict, "\(id)-\(time)", name: lost.site.map(AppSite.displayName) ?? "The site",
                 message: "Two releases were published \(Self.cause). The later one is live. The other one, \(id), is "
                     + "still in the list. If you want that one, run `\(lost.site.rollbackCommand) \(id)`.")
         }
+    }
+
+    /// Of two builds from a source, the source restores the right one itself.
+    private func isRebuilt(_ lost: PublishedRelease) -> Bool {
+        ([lost] + node.site.releases(of: lost.site).prefix(1)).allSatisfy { SourceOrigin($0.origin) != nil }
     }
 
     private var removals: [Condition] {

@@ -11,6 +11,12 @@ extension SiteReplication {
         return (peerNumbers + localNumbers).compactMap { $0 }.max() ?? 0
     }
 
+    /// A source builds by itself, also on a card that has missed the owner's later decisions. If its build loses against
+    /// that of an older commit, it builds again.
+    func clock(for release: PublishedRelease) -> HybridClock {
+        release.edition.number == 0 && !release.isDraft && SourceOrigin(release.origin) != nil ? clock.logical : clock
+    }
+
     /// Publishes a release that is completely on this node's disk, for all nodes to serve.
     /// - Parameter release: The release. Its number is assigned here.
     /// - Parameter stamp: The place of a change that no person is making on this node now.
@@ -18,7 +24,8 @@ extension SiteReplication {
     public mutating func publish(
         _ release: PublishedRelease, stamp: CausalStamp? = nil, at now: Instant
     ) -> (release: PublishedRelease, actions: [Action]) {
-        let new = release.renumbered(highestNumber + 1, by: node, stamp: stamp ?? clock.stamp(after: mainOrder.all))
+        let new = release.renumbered(
+            highestNumber + 1, by: node, stamp: stamp ?? clock(for: release).stamp(after: mainOrder.all))
         var actions: [Action] = []
         setTarget(to: new, isOnDisk: true, at: now, into: &actions)
         return (new, actions + reconcile(at: now))

@@ -132,7 +132,8 @@ extension SiteReplication {
             rollouts[host] = nil
             let list = releaseList(of: host)
             let new = rollout.release.renumbered(
-                list.highestNumber + 1, by: node, stamp: rollout.stamp ?? clock.stamp(after: list.stamps))
+                list.highestNumber + 1, by: node,
+                stamp: rollout.stamp ?? clock(for: rollout.release).stamp(after: list.stamps))
             let before = refreshedListedIDs()
             guard let record = ReleaseList.record(of: new), replica.insert(record) else { continue }
             pruneReleases()

@@ -107,7 +107,8 @@ public struct SharedSettings: Hashable, Sendable {
             let known = [earlier.estimatedOrder(of: edit.key)].compactMap { $0 }
             if let order = edit.order, known.contains(where: { $0.time >= order.time }) { continue }
             due.append(edit)
-            if known.isEmpty, edit.key.isGenerated, edit.order == nil { continue }
+            let clock =
+                known.isEmpty && edit.key.isGenerated ? HybridClock(legacyNumber: stamp.number, seconds: 0) : clock
             let opensPages = edit.key.isProtectedArea && edit.value == nil
             let order = edit.order ?? (opensPages ? clock.stamp(removing: known) : clock.stamp(after: known))
             registers[edit.key.sibling] = Register(order, stamp: stamp)

@@ -119,6 +119,15 @@ public struct SyncUpdate: Hashable, Sendable {
         localOrder = basis?.order.map { (isConflict ? order : order.including($0)).raised(above: $0) } ?? order
     }
 
+    /// Dates an older version's write if its age is known, so that it doesn't win over later work on a card that is off.
+    mutating func estimateOrder(isOwnWrite: Bool) {
+        let time = entry.value?.release.flatMap { $0.isTimeKnown ? $0.time : nil }
+        guard changesValue, key.setting != nil || key.isSite && entry.value != nil, isOwnWrite || time != nil else {
+            return
+        }
+        localOrder = HybridClock(legacyNumber: 0, seconds: time ?? 0).stamp(after: [basis.order].compactMap { $0 })
+    }
+
     /// Returns the receipt to store with the update.
     func receipt(revision: UInt64) -> SyncReceipt {
         let unchanged =

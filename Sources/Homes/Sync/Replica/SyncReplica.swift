@@ -97,6 +97,7 @@ public struct SyncReplica: Sendable {
         }
         let isConflict = !isFollower && own.value.fingerprint != merged.value.fingerprint && !theirs.includes(own)
         var update = SyncUpdate(key, merged, replacing: own, isConflict: isConflict, basis: registers[key])
+        if merged.order == nil { update.estimateOrder(isOwnWrite: merged.stamp.home == home) }
         if key.isSuperseded, registers[.site(key.host)]?.value == nil { update.changesValue = false }
         if key.isSite, update.changesValue, own.value != nil, !isIncomplete, isConflict {
             let loser = SyncKey.superseded(key.host, in: home)
