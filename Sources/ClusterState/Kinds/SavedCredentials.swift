@@ -28,7 +28,15 @@ public struct SavedCredentials: Sendable {
     /// Returns the names of the saved tokens that aren't restored, because they have been revoked since.
     public func revokedTokens(in records: SharedRecords) -> [String] {
         let superseded = supersededTokens(in: records)
-        return saved.tokens.filter { records.isRevoked($0) && !superseded.contains($0.name) }.map(\.name)
+        return saved.tokens.filter { isRevoked($0, in: records) && !superseded.contains($0.name) }.map(\.name)
+    }
+
+    /// Older versions list no revocations, but have written the token's slot again.
+    private func isRevoked(_ token: UploadToken, in records: SharedRecords) -> Bool {
+        let own = saved.tokenSlots.first { $0.token == token }
+        return records.isRevoked(token)
+            || !records.tokens.contains(token)
+                && records.tokenSlots.contains { $0.slot == own?.slot && $0.version > own?.version ?? 0 }
     }
 
     /// Writes them to all nodes. Newer tokens, revocations, passwords of other roles and a newer certificate stay.
@@ -54,21 +62,20 @@ public struct SavedCredentials: Sendable {
         return restoreIssuance(into: &replica) && fits
     }
 
-    /// A token keeps its slot if that is free, because linked homes compare tokens by their slots.
+    /// A token keeps its slot and its version if the slot is unused, so that later writes of the slot win over it.
     private func restoreTokens(into replica: inout RecordReplica) -> Bool {
         replica.mergeRevocations(of: saved)
         var current = replica.records.tokens
         var fits = true
-        for (key, token) in saved.values(of: UploadToken.self).sorted(by: { $0.key.id < $1.key.id }) {
-            guard !replica.records.isRevoked(token),
+        for case (let slot, let token?, let version) in saved.tokenSlots {
+            guard !isRevoked(token, in: replica.records),
                 !current.contains(where: { $0.digest == token.digest || $0.name == token.name })
             else { continue }
-            let isFree = replica.records[key] == nil && current.count < UploadToken.slotCount
-            if isFree ? replica.write(token, to: key) : replica.add(token) {
-                current.append(token)
-            } else {
-                fits = false
+            if replica.records.version(of: slot.key.name) == nil, replica.records.tokens.count < UploadToken.slotCount {
+                replica.store(token, in: slot, version: version)
             }
+            fits = (replica.records[slot.key] == token || replica.add(token)) && fits
+            current.append(token)
         }
         return fits
     }
