@@ -57,6 +57,32 @@ struct OrderTests {
         #expect(served(host, by: network) == [release(60)] && lost(in: network) == [[]])
     }
 
+    @Test("the latest releases stay in the list, although their numbers are the lowest", arguments: [nil, blog])
+    func retention(host: HostName?) {
+        var network = ReplicationNetwork(2)
+        network.separate()
+        for number: UInt8 in 10...25 { publish(number, of: host, on: number < 23 ? 1 : 2, in: &network) }
+        heal(&network)
+        let listed = network.nodes[node(1)]?.report.releases(of: host).map(\.edition.release) ?? []
+        #expect(served(host, by: network) == [release(25)] && (22...25).allSatisfy { listed.contains(release($0)) })
+    }
+
+    @Test("a removal from before the update spares the releases from after it")
+    func removalBeforeUpdate() throws {
+        let blog = try #require(Self.blog)
+        var network = ReplicationNetwork(2)
+        network.separate()
+        network.tell(1) { site, _ in
+            SiteRemoval(host: blog, number: 5).write(to: &site.replica)
+            let session = Session(node: node(1), bootCounter: 1, salt: 1)
+            site = SiteReplication(session, keyFingerprints: [7], persisted: site.encodedState, active: nil)
+            return site.setStoredReleases([], at: .zero)
+        }
+        publish(1, of: blog, on: 2, in: &network)
+        heal(&network)
+        #expect(served(blog, by: network) == [release(1)])
+    }
+
     @Test("a removal only removes the releases that its author had seen", arguments: [2, 50] as [UInt8])
     func removal(own: UInt8) throws {
         let blog = try #require(Self.blog)

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Publishing
 internal import Releases
 internal import Settings
@@ -18,11 +19,13 @@ enum ReleaseLookup: Hashable, Sendable {
             if host == nil, site.isChanging, let live = list.first(where: { $0.edition == current }) {
                 return .found(live)
             }
-            let earlier = list.first { release in
+            let earlier = list.filter { release in
                 release.edition.number > 0
                     && current.map { release.edition < $0 && release.edition.release != $0.release } ?? true
             }
-            if let earlier { return .found(earlier) }
+            // After a split, the numbers of the earlier releases don't follow their times.
+            let latest = earlier.max { $0.stamp?.time.rawValue ?? 0 < $1.stamp?.time.rawValue ?? 0 }
+            if let found = earlier.first?.stamp == nil ? earlier.first : latest { return .found(found) }
             // Before the first numbered release, there are only unnumbered ones.
             let unnumbered = list.filter {
                 $0.edition.number == 0 && !$0.isDraft && $0.edition.release != current?.release

@@ -14,22 +14,31 @@ struct ListRepair {
         if let removal = list.removal { apply(earlier.map(removal.merging) ?? removal, in: &replica) }
         // The main site's winner is renumbered when it becomes the target.
         if list.site != nil, let latest = list.order.latest {
-            if let removal = list.removal?.stamp, let stamp = latest.stamp, stamp.time < removal.time {
+            if let removal = list.removal?.stamp, let stamp = latest.stamp, stamp.time < removal.time,
+                stamp.raised(above: removal).time > removal.time
+            {
                 append(latest, stamp: stamp.raised(above: removal), in: &replica)
             } else if case let promoted = list.order.promoted(latest), promoted != latest {
                 insert(promoted, in: &replica)
             }
         }
-        if let unseen = list.order.unseen, let current = list.current,
-            list.entriesToPrune.contains(where: { $0.edition == unseen.edition })
-        {
-            insert(unseen.listed(below: current.edition), in: &replica)
+        let limit = list.site == nil ? ReleaseList.maxReleases : HostedSites.maxReleases
+        for kept in list.order.latest(limit - 1) + [list.order.unseen].compactMap({ $0 }) where kept.stamp != nil {
+            guard let current = list.current, list.entriesToPrune.contains(where: { $0.edition == kept.edition }) else {
+                continue
+            }
+            insert(kept.listed(below: current.edition), in: &replica)
         }
     }
 
     /// Removes exactly the releases that the removal's author had seen.
     private mutating func apply(_ merged: SiteRemoval, in replica: inout RecordReplica) {
         var removal = merged
+        // An older version doesn't say what it has seen, so that counts as what this node has.
+        let known = list.removedReleases.compactMap(\.stamp)
+        if removal.stamp == nil, !known.isEmpty {
+            removal.stamp = HybridClock(legacyNumber: 0, seconds: 0).stamp(removing: known)
+        }
         func wasSeen(_ release: PublishedRelease) -> Bool? { release.stamp.flatMap { merged.stamp?.includes($0) } }
         removal.number = max(removal.number, list.releases.first { wasSeen($0) == true }?.edition.number ?? 0)
         if removal != list.removal {

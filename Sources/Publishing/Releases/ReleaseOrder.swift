@@ -53,6 +53,14 @@ struct ReleaseOrder: Hashable, Sendable {
     /// The edition that wins.
     var latest: PublishedRelease? { releases.max { precedes($0.edition, $1.edition) } }
 
+    /// Returns the latest edition of each of the latest releases.
+    func latest(_ count: Int) -> [PublishedRelease] {
+        var ids = Set<ReleaseID>()
+        return Array(
+            releases.sorted { precedes($1.edition, $0.edition) }.filter { ids.insert($0.edition.release).inserted }
+                .prefix(count))
+    }
+
     /// Whether `right` wins over `left`.
     func precedes(_ left: Edition, _ right: Edition) -> Bool { (self[left].time, left) < (self[right].time, right) }
 

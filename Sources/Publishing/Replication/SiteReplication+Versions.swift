@@ -31,10 +31,12 @@ extension SiteReplication {
         let hosted = HostedSites(records).listsIncludingRemoved.compactMap { list -> SiteVersion? in
             let isChanging = list.site.map { rollouts[$0] != nil } ?? false
             guard list.highestNumber > 0 || list.removal?.stamp != nil || isChanging else { return nil }
+            let stamps = [list.current.map { list.order[$0.edition] }, list.removal?.stamp].compactMap { $0 }
             return SiteVersion(
                 site: list.site, release: list.current, number: list.current?.edition.number ?? list.highestNumber,
-                isChanging: isChanging, stamp: list.current.map { list.order[$0.edition] } ?? list.removal?.stamp,
-                isEstimated: list.current.map { $0.stamp == nil } ?? false)
+                isChanging: isChanging, stamp: stamps.first.map { CausalStamp($0.time, including: stamps) },
+                isEstimated: list.current.map { $0.stamp == nil }
+                    ?? (list.removal?.stamp == SiteRemoval.stampBeforeUpdate))
         }
         return (main.map { [$0] } ?? []) + hosted
     }
@@ -62,9 +64,11 @@ extension SiteReplication {
     /// completely on this node's disk.
     public mutating func addSuperseded(_ release: PublishedRelease, at now: Instant) -> [Action] {
         let list = releaseList(of: release.site)
-        guard !list.releases.contains(where: { $0.edition.release == release.edition.release && !$0.isDraft }) else {
-            return []
-        }
+        // A rollback that has lost needs an entry for its stamp, although its release is listed.
+        guard
+            !list.releases.contains(where: { $0.edition.release == release.edition.release && !$0.isDraft })
+                || release.stamp.map({ stamp in !list.stamps.contains { $0.includes(stamp) } }) == true
+        else { return [] }
         var entry = release.unnumbered
         if let current = list.current?.edition {
             var below = release.listed(below: current)

@@ -160,6 +160,10 @@ public struct SiteReplication: Sendable {
         replica = RecordReplica(
             node: node, keyFingerprint: keyFingerprint, records: state.records, lineage: state.lineage)
         (served, localSite, folderRelease) = (state.served, state.localSite, state.folderRelease)
+        for var removal in HostedSites(records).listsIncludingRemoved.compactMap(\.removal) where removal.stamp == nil {
+            removal.stamp = SiteRemoval.stampBeforeUpdate
+            removal.write(to: &replica)
+        }
         // The power may have failed after the activation but before it was persisted.
         if let target = state.target, target.edition.release == active { served = target.edition }
         target = served.flatMap { edition in

@@ -9,6 +9,9 @@ struct SiteRemoval: Hashable, Sendable {
     /// Includes the releases that the author had seen. Others get a number above the range. Nil from older versions.
     var stamp: CausalStamp?
 
+    /// The stamp of a removal that an older version has left on this disk. It includes no release that has a stamp.
+    static let stampBeforeUpdate = CausalStamp(HybridTime(rawValue: 0))
+
     private static func recordName(of host: HostName) -> String { ReleaseList.recordKind(of: host) + " end" }
 
     /// Returns the removal that covers both. The record itself is a last-writer-wins register.

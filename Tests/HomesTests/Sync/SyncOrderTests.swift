@@ -65,6 +65,22 @@ struct SyncOrderTests {
         #expect(homes.map { left.take(from: $0) } == [0, 0, 0])
     }
 
+    @Test("a rollback and a removal that have lost are reported until the next change in the other home")
+    func lostRollbackAndRemoval() throws {
+        var (first, second) = (SyncedHome(1), SyncedHome(2))
+        let blog = try #require(Self.blog)
+        for time in 1...2 { work(time, in: &first) }
+        SyncedHome.exchange(&first, &second)
+        second.publish(1)
+        second.change { $0.removeSite(of: blog, at: .zero) ?? [] }
+        for time in 3...4 {
+            work(time, in: &first)
+            SyncedHome.exchange(&first, &second)
+            #expect(has(time, second) && second.site.report.lostReleases.isEmpty == (time == 4))
+            #expect(second.site.report.hosts.map(\.hasSurvivedRemoval) == [time == 3])
+        }
+    }
+
     @Test("a revoked token that another home adds again is revoked there too")
     func revokedToken() {
         var (home, other) = (SyncedHome(1), SyncedHome(2))

@@ -82,7 +82,8 @@ public struct SyncEntry: Hashable, Sendable {
 
     /// Whether this entry's author knew of the other entry.
     func includes(_ other: SyncEntry) -> Bool {
-        other.order.flatMap { order?.includes($0) } ?? stamp.includesWrite(of: other.stamp)
+        other.order.flatMap { other.value == nil ? order?.includesAll(of: $0) : order?.includes($0) }
+            ?? stamp.includesWrite(of: other.stamp)
     }
 
     private func losesByStamp(against other: SyncEntry, of key: SyncKey) -> Bool {
