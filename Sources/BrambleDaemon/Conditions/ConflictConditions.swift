@@ -14,7 +14,7 @@ struct ConflictConditions {
 
     private static let cause = "while the nodes or homes were apart"
 
-    var all: [Condition] { releases + removals + settings + passwords }
+    var all: [Condition] { (releases + removals + settings + passwords).map(\.withoutWarning) }
 
     private var releases: [Condition] {
         node.site.lostReleases.filter { !isRebuilt($0) }.map { lost in
