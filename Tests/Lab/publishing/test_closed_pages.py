@@ -116,6 +116,7 @@ def test_a_removal_on_an_outdated_card_opens_no_release_that_it_did_not_know():
         all_serve(lab, "before")
         second.kill()
         publish(first, OLD)
+        publish(first, OLD | {"index.html": "blog"}, "--site", BLOG)
         first.kill()
         second.start()
         wait_serving(second)
@@ -123,6 +124,8 @@ def test_a_removal_on_an_outdated_card_opens_no_release_that_it_did_not_know():
         first.start()
         for node in (second, first):
             wait_closed(node)
+        lab.wait_until(lambda: page(second, host=BLOG) == b"blog", "it has the second site")
+        assert page(second, PRIVATE, BLOG) != b"secret"
 
 
 def test_the_earlier_releases_of_an_admitted_node_stay_closed(single, node):
