@@ -8,7 +8,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Passes the closed paths of a live release on to a new one that still has one of their files, as after a checkout.
+/// Passes the closed paths of a live release on to an edit of it that still has one of their files, changed or not.
 struct ClosedPageInheritance {
     let publisher: ClusterPublisher
 
@@ -48,10 +48,11 @@ struct ClosedPageInheritance {
         else { return [] }
         // Without the live manifest, any file may be one of the closed ones.
         let old = try? publisher.releaseManager.store.manifest(live)
+        if let old, !manifest.files.contains(where: { old.files[$0.path]?.object == $0.object }) { return [] }
         return paths.filter { path in
             let area = PrivateArea(path: path, users: [:])
             return manifest.files.contains {
-                area.covers(path: $0.path) && (old == nil || old?.files[$0.path]?.object == $0.object)
+                area.covers(path: $0.path) && (old == nil || old?.files[$0.path] != nil)
             }
         }
     }

@@ -2,6 +2,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
+internal import Logging
 internal import NodeCore
 internal import Publishing
 internal import Releases
@@ -56,6 +57,7 @@ struct ClusterPublisher: Sendable {
         guard FollowerRule(daemonState) == nil, lossRefusal == nil else { return }
         releaseManager.pin(manifest.id)
         guard ClosedPageInheritance(publisher: self).apply(to: manifest, of: nil) else {
+            releaseManager.logger.error("\(ClosedPageInheritance.failureMessage)")
             return releaseManager.unpin(manifest.id)
         }
         // An error here surfaces again at activation.
@@ -91,7 +93,9 @@ struct ClusterPublisher: Sendable {
         }
         let (inheritance, host) = (ClosedPageInheritance(publisher: self), options.site.flatMap { HostName($0) })
         guard inheritance.apply(to: site.manifest, of: host) else {
-            return reject(site.manifest.id, ClosedPageInheritance.failureMessage)
+            var outcome = reject(site.manifest.id, ClosedPageInheritance.failureMessage)
+            outcome.fault = .storage
+            return outcome
         }
         var outcome = rollOut(site, options, isSiteFolder: isSiteFolder, reportProgress: reportProgress)
         outcome.note = inheritance.note(about: site.manifest, of: host)

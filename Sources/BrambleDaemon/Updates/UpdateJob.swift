@@ -84,6 +84,10 @@ final class UpdateJob: Job {
             case .cancel: try await cancel()
             case .proceed: try await command { (commands) throws(UpdateRefusal) in try commands.allowDowntime() }
             case .rollback:
+                if let closed = context.daemonState.snapshot.closedReleases.first {
+                    return .failure(
+                        "Nothing has changed, because an earlier version may show closed pages. \(closed.note).")
+                }
                 try await command { (commands) throws(UpdateRefusal) in
                     try commands.rollback(id: .random(in: 1 ... .max), allowsDowntime: request.allowsDowntime == true)
                 }

@@ -38,7 +38,8 @@ public struct PrivatePageExposure: Codable, Hashable, Sendable {
                 + "join, `bramble config history` shows its old settings, and `bramble config undo N` brings them back."
         }
         guard !list.isEmpty else { return nil }
-        return "These pages were private on \(name), and are public now: \(list). To make one private again, run "
+        return "These pages were private on \(name), and are public now: \(list). They stay closed only in the "
+            + "releases that it had published. To make one private again, run "
             + "`bramble password NAME --protect PATH`. `bramble config history` shows the settings that the node had, "
             + "and `bramble config undo \(change)` gives them to all nodes."
     }

@@ -125,9 +125,12 @@ extension SiteReplication {
             .filter { $0.site.flatMap(AppSite.app) == nil }
         let local = localSite.flatMap { $0.isPackaged ? nil : $0.release.edition }
         let live: [Edition?] = [target?.edition ?? served ?? local] + hosted.map(\.current?.edition)
-        let listed: [Edition?] = [served, local] + (hosted + [releaseList]).flatMap(\.releases).map(\.edition)
-        return ClosedPages.Inventory(
+        let releases = (hosted + [releaseList]).flatMap(\.releases)
+        let listed: [Edition?] = [served, local] + releases.map(\.edition)
+        var inventory = ClosedPages.Inventory(
             listed: Set(listed.compactMap { $0?.release.prefix }), live: Set(live.compactMap { $0?.release.prefix }))
+        inventory.times = Dictionary(releases.map { ($0.edition.release.prefix, $0.time) }, uniquingKeysWith: min)
+        return inventory
     }
 
     /// A snapshot of the current state.

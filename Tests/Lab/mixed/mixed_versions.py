@@ -75,6 +75,28 @@ def test_no_rollback_to_closed_pages_while_an_old_node_would_show_them(mixed, ha
     assert statuses(lab) == {200}
 
 
+def test_pages_that_were_private_before_the_update_stay_closed(single, has_cluster_settings):
+    if not has_cluster_settings:
+        pytest.skip("the earlier version has no cluster settings")
+    node = single.nodes[0]
+    node.program = os.environ["BRAMBLE_OLD"]
+    add_pages(node)
+    node.start()
+    single.wait_formed()
+    config(node, "set", "protect./private.users.ann", PLUM)
+    for text in ("one", "two"):
+        publish(node, text)
+        all_serve(single, text)
+    config(node, "unset", "protect./private")
+    assert node.stop() == 0
+    node.program = BRAMBLE
+    node.start()
+    all_serve(single, "two")
+    assert statuses(single) == {200}
+    assert command(node, "rollback").returncode == 0
+    assert statuses(single) == {401}
+
+
 def test_settings(mixed, has_cluster_settings):
     if not has_cluster_settings:
         pytest.skip("the earlier version has no cluster settings")

@@ -70,12 +70,12 @@ def test_a_new_protection_lets_its_users_in_and_its_removal_opens_the_live_relea
     assert status_at(node) == 200
 
 
-def test_a_new_release_stays_closed_only_if_it_has_a_closed_file(node):
+def test_a_new_release_stays_closed_only_if_it_is_an_edit_of_the_closed_one(node):
     retire(node)
     command(node, "rollback")
-    assert "stay closed" in publish(node, OLD | {"index.html": "edited"})["note"]
+    assert "stay closed" in publish(node, OLD | {"private/index.html": "edited"})["note"]
     assert status_at(node) == 401
-    assert "note" not in publish(node, OLD | {"private/index.html": "for all"})
+    assert "note" not in publish(node, {"index.html": "another site", "private/index.html": "for all"})
     assert status_at(node) == 200
 
 
@@ -128,14 +128,13 @@ def test_a_removal_on_an_outdated_card_opens_no_release_that_it_did_not_know():
         assert page(second, PRIVATE, BLOG) != b"secret"
 
 
-def test_the_earlier_releases_of_an_admitted_node_stay_closed(single, node):
+def test_the_releases_of_an_admitted_node_stay_closed(single, node):
     publish(node, {"index.html": "ours"})
     new = single.add_node(KEYLESS)
     new.start()
     wait_serving(new)
     config(new, "set", ANN, PLUM)
     release = publish(new, OLD)["release"]
-    publish(new, {"index.html": "new"})
     admit(single, node, new)
     single.wait_until(lambda: run(node, "rollback", release).returncode == 0, "the cluster has its release")
     wait_closed(node)

@@ -125,6 +125,14 @@ struct SettingsCommandService: Service {
     {
         guard !plan.isEmpty else { return plan.report }
         if let refusal = RootOnlyRule.refusal(of: plan.proposal.edits, by: userID) { throw SettingsRefusal(refusal) }
+        if daemonState.snapshot.node?.hasLostRecords == true,
+            plan.proposal.edits.contains(where: { $0.key.isProtectedArea && $0.value == nil })
+        {
+            throw SettingsRefusal(
+                "Nothing was changed. This node has lost its list of releases, so it couldn't keep the earlier ones closed. "
+                    + "Keep the private pages, also in bramble.toml, until that is repaired. `bramble status` says how."
+            )
+        }
         var (proposal, report) = (plan.proposal, plan.report)
         proposal.time = SettingsProposal.now
         let outcome = await settings.submit(proposal)

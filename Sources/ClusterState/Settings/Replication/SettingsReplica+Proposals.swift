@@ -75,8 +75,19 @@ extension SettingsReplica {
             ClosedPages.edits(from: before, to: after, by: .peer, inventory: inventory, writer: "\(session.node)"))
     }
 
-    /// The edits that close the earlier releases of a node that takes them to another cluster, without its protections.
+    /// Closes the pages whose protection was removed before this version ran.
+    mutating func closeLegacyPages() {
+        let store = journal.working.store
+        // A blank node must first get the cluster's releases.
+        guard store.offer == nil, hasPublishedRelease || inventory.listed != inventory.live else { return }
+        writeUnchecked(
+            ClosedPages.edits(forLegacyRemovalsIn: store.shared, inventory: inventory, writer: "\(session.node)"))
+    }
+
+    /// The edits that close the releases of a node that takes them to another cluster, without its protections.
     var editsClosingAllProtections: [SettingEdit] {
+        // An unpublished site folder may be a copy of what that cluster shows in public.
+        let inventory = hasPublishedRelease ? ClosedPages.Inventory(listed: inventory.listed) : inventory
         let values = journal.working.store.values
         return ClosedPages.edits(
             from: values, to: values.filter { !$0.key.isProtection }, by: .home, inventory: inventory,

@@ -13,6 +13,7 @@ extension SettingsReplica {
         updateProgress(at: now)
         advanceProposals(at: now)
         updateMarkers()
+        closeLegacyPages()
         trials.update(journal.working)
         if let version = journal.takeCommit(at: now) {
             actions.append(.daemon(.commit(version.store, generation: version.generation)))

@@ -14,6 +14,8 @@ public struct ClosedPages: Hashable, Sendable {
         public let listed: Set<Release>
         /// The current release of each site.
         public let live: Set<Release>
+        /// When each listed release was first published, in seconds since 1970; 0 or missing if unknown.
+        public var times: [Release: UInt64] = [:]
 
         /// Creates an inventory.
         public init(listed: Set<Release> = [], live: Set<Release> = []) {
@@ -33,7 +35,7 @@ public struct ClosedPages: Hashable, Sendable {
 
     /// The value of one key: a TOML string of hexadecimal numbers, the first of which is `removal`.
     private struct Entry: Hashable {
-        /// For the opened releases, the nonce of the change that removed the protection; otherwise 0.
+        /// The nonce of the change that removed the protection; 0 in an entry that spans several removals.
         var removal: UInt64 = 0
         /// Oldest first.
         var releases: [Release] = []
@@ -117,6 +119,25 @@ public struct ClosedPages: Hashable, Sendable {
             }
             let listed = inventory.listed
             return edits + new.edits(closing: listed.subtracting(open), at: path, by: writer, listed: listed)
+        }
+    }
+
+    /// Returns the edits for the protections that an older version has removed, once for each removal.
+    static func edits(forLegacyRemovalsIn shared: SharedSettings, inventory: Inventory, writer: String) -> [SettingEdit]
+    {
+        let removals = shared.registers.filter { key, register in
+            key.isProtectedArea && register.value == nil
+                && OrderedWrite(register: register, sibling: shared.registers[key.sibling]).order == nil
+        }
+        guard !removals.isEmpty else { return [] }
+        let pages = ClosedPages(shared.values)
+        return removals.sorted { $0.key < $1.key }.compactMap { key, register in
+            let (path, stamp) = (key.parts[1].lowercased(), register.stamp)
+            guard pages.entries[path]?.values.contains(where: { $0.removal == stamp.nonce }) != true else { return nil }
+            let closed = inventory.listed.subtracting(inventory.live).filter {
+                stamp.time == 0 || inventory.times[$0] ?? 0 <= stamp.time
+            }
+            return edit(path, "\(writer) \(stamp.nonce)", Entry(removal: stamp.nonce, releases: closed.sorted()))
         }
     }
 
