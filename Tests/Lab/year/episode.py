@@ -12,7 +12,7 @@ from pathlib import Path
 from harness.internet import Internet
 from year import faults, owner
 from year.checks import settle, wait_healthy
-from year.world import MAIN, Violation, World
+from year.world import BLOG, MAIN, Violation, World
 
 KINDS = owner.ACTIONS | faults.FAULTS | faults.REPAIRS
 
@@ -21,14 +21,19 @@ def play(world: World, seed: int, steps: int, without: list[str]) -> None:
     """Sets up a site, takes random steps, and repairs everything in the last one."""
     # Swarm testing: each episode lacks some kinds and has more of others, so that rare sequences occur.
     weights = {kind: weight * world.random.choice([0, 1, 1, 3]) for kind, weight in KINDS.items()}
-    weights |= faults.REPAIRS | {owner.publish: KINDS[owner.publish]}
+    haste = world.random.choice([0.3, 1])
+    weights |= {kind: weight * haste for kind, weight in faults.REPAIRS.items()}
+    weights[owner.publish] = KINDS[owner.publish]
     weights = {kind: weight for kind, weight in weights.items() if kind.__name__ not in without}
     world.start()
     first = world.pis[0]
     owner.protect(world, first)
     owner.publish_release(world, first, MAIN, is_private=True)
+    owner.publish_release(world, first, BLOG, is_private=False)
     owner.new_token(world, first)
     settle(world)
+    if weights.get(owner.restore):
+        owner.back_up(world, first)
     for world.step in range(1, steps):
         # A race with another outcome must not shift the random numbers of all later steps.
         world.random = random.Random(f"{seed}/{world.step}")

@@ -205,7 +205,7 @@ def repair_all(world: World) -> None:
 
 # With their weights.
 FAULTS = {
-    unplug: 5, blackout: 2, power_cycle: 2, drawer: 6, split: 2, cut_line: 1.5, fill: 1.5, flash: 1, damage: 2.5,
-    destroy: 1.5,
+    unplug: 5, blackout: 2, power_cycle: 2, drawer: 12, split: 3, cut_line: 2, fill: 1.5, flash: 2, damage: 2.5,
+    destroy: 3,
 }
-REPAIRS = {start: 12, set_clock: 2, rejoin: 10, mend_line: 5, make_room: 8}
+REPAIRS = {start: 12, set_clock: 6, rejoin: 10, mend_line: 5, make_room: 8}

@@ -241,13 +241,14 @@ def back_up(world: World, pi: Pi) -> bool:
 
 
 def restore(world: World, pi: Pi) -> bool:
-    """Sites and settings go back. Newer sites, private paths and credentials stay."""
+    """Sites and settings go back. Passwords only do on request, and revoked tokens never."""
     backups = [backup for backup in world.backups if Path(backup[0]).name.startswith(pi.home)]
     if not backups or not all(other.is_sound for other in world.group(pi)) or pi.is_blank:
         return False
     file, saved = world.random.choice(backups)
-    world.say(f"{pi}: restore {Path(file).name}")
-    reply = command(world, pi, "restore", file, "--key-file", f"{file}.key", "--yes")
+    credentials = world.random.choice([(), (), ("--credentials",)])
+    world.say(" ".join([f"{pi}: restore {Path(file).name}", *credentials]))
+    reply = command(world, pi, "restore", file, "--key-file", f"{file}.key", "--yes", *credentials)
     if reply and reply["preview"]["waiting"]:
         world.say(f"{pi}: confirm the restore")
         command(world, pi, "restore", "confirm")
@@ -255,7 +256,11 @@ def restore(world: World, pi: Pi) -> bool:
         stays = key.is_credential or (not saved.get(key) and (key.kind == "site" or key.name == HELD))
         if saved.get(key) != value and not stays:
             record(world, pi, key, saved.get(key), reply)
-    if saved[FAMILY] and not pi.view[FAMILY]:
+        elif credentials and saved.get(key) and key.kind == "password":
+            record(world, pi, key, saved[key], reply if saved[key] != value else None)
+        elif credentials and saved.get(key) and key.kind == "token":
+            pi.knowledge.possible |= {c for c in world.changes if c.key == key and c.value}
+    if saved[FAMILY] and not pi.view[FAMILY] and not credentials:
         # Its users only come back if the path is missing, and not if it is closed.
         world.attempt(pi, FAMILY, saved[FAMILY])
     return True
@@ -263,6 +268,6 @@ def restore(world: World, pi: Pi) -> bool:
 
 # With their weights.
 ACTIONS = {
-    publish: 10, upload: 1, draft: 1, roll_back: 5, remove_site: 4, protect: 4, mistype: 0.5, unprotect: 2,
+    publish: 7, upload: 1, draft: 1, roll_back: 5, remove_site: 4, protect: 4, mistype: 0.5, unprotect: 3,
     configure: 3, set_admin_password: 2, new_token: 3, revoke: 4, back_up: 1.5, restore: 3,
 }

@@ -90,7 +90,7 @@ def _password(world: World, pi: Pi, key: Key) -> Value:
     if key == FAMILY and (status := request(pi, "/family/", {})[0]) not in (401, 403):
         return REFUSED if status >= 500 else None
     passwords = [change.value for change in reversed(world.changes) if change.key == key and change.value]
-    for password in sorted(passwords, key=lambda each: each != pi.view.get(key)):
+    for password in sorted(dict.fromkeys(passwords), key=lambda each: each != pi.view.get(key)):
         if key == FAMILY:
             credentials = base64.b64encode(f"ann:{password}".encode()).decode()
             status = request(pi, "/family/", {"Authorization": f"Basic {credentials}"})[0]
@@ -99,6 +99,9 @@ def _password(world: World, pi: Pi, key: Key) -> Value:
                 return None
         elif password in world.handles:
             status = request(pi, "/api/session", {"Authorization": f"Bearer {world.handles[password]}"}, PORT)[0]
+            # A restored password has new sessions.
+            if status == 401 and passwords.count(password) > 1:
+                status = _sign_in(world, pi, password)
         else:
             status = _sign_in(world, pi, password)
         if status not in (401, 403):
