@@ -13,7 +13,7 @@ from harness.dashboard_access import boot_card, ready_call, role, sign_in
 from harness.data_folder import HOST, publish
 from harness.first_password import claim
 from harness.linked_sites import folder, linked, tokens, wait_page
-from harness.pairing import KEYLESS, close
+from harness.pairing import KEYLESS, close, pairing
 from lab import Lab, new_key
 from node import Node
 
@@ -137,12 +137,14 @@ def test_a_linked_home_repairs_a_lone_node(internet):
     wait_page(home, "first")
     wait_page(home, "blog", HOST)
 
+    # Without a site, a node holds no floating address, so only a home that dials has a link.
+    node = parents.nodes[0]
     node.kill()
     for path in Path(node.data_path).glob("store/release*/*"):
         path.unlink()
     node.start()
-    wait_page(home, "first")
-    wait_page(home, "blog", HOST)
+    wait_page(parents, "first")
+    wait_page(parents, "blog", HOST)
     home.publish({"index.html": "second"})
     wait_page(parents, "second")
 
@@ -179,6 +181,9 @@ def test_a_node_without_its_key_joins_again():
         close(lab, *lab.nodes)
         lose(node, "pairing", "zeroed")
         node.start()
+        assert lab.wait_until(lambda: pairing(node), "it has started")["state"] == "closed"
+        contents.wait_at(node)
+        assert run(node, "pair", "join", pairing(peer)["fingerprint"]).returncode == 0
         admit(lab, peer, node)
         for each in lab.nodes:
             wait_private(each)
