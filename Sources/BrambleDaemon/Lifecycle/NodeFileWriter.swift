@@ -140,7 +140,7 @@ final class NodeFileWriter: ThreadService {
     func requestStop() { enqueue { $0.isStopping = true } }
 
     func threadMain() {
-        var repairAt = Instant.zero
+        var (repairAt, passCount) = (Instant.zero, 0)
         while true {
             StateReserve(dataDirectory: files.directory).fill()
             _ = wakeUp.wait(until: min(repairAt, MonotonicClock.now().advanced(by: StateReserve.refillInterval)))
@@ -148,7 +148,10 @@ final class NodeFileWriter: ThreadService {
             let isStopping = flush()
             // The next start may be that of an earlier version, which reads no copies.
             if isStopping || repairAt <= MonotonicClock.now() {
-                onRepair(StateRepair(files, fromMemory: true))
+                let repair = StateRepair(files, fromMemory: true)
+                onRepair(repair)
+                passCount += 1
+                if passCount.isMultiple(of: 60) { repair.evictCache() }
                 repairAt = MonotonicClock.now().advanced(by: Self.repairInterval)
             }
             if isStopping { return }

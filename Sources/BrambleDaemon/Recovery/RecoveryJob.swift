@@ -38,7 +38,7 @@ final class RecoveryJob: Job {
                 let isOver = site.loss?.isOver(site.report, sources: sources, hasLinkedHome: hasLinkedHome) == true
                 return (isOver && !site.replica.hasUnsyncedPeers, [])
             }
-            guard isOver == true, await finish() else { continue }
+            guard isOver == true, await listOrphans(withHistory: serving.isEmpty), await finish() else { continue }
             note(
                 serving.isEmpty
                     ? "This node got its sites and tokens back from another home. Set the dashboard's password again."
@@ -47,9 +47,16 @@ final class RecoveryJob: Job {
         context.releaseManager.store.setCollectsGarbage(true)
     }
 
-    /// Goes on without the lost records, because the owner says so. The releases on the disk are listed under the main
-    /// site, so that they can be downloaded. Returns false if that can't be saved.
+    /// Goes on without the lost records, because the owner says so. Returns false if that can't be saved.
     func giveUp() async -> Bool {
+        guard context.daemonState.snapshot.node?.hasLostRecords == true else { return true }
+        return await listOrphans(withHistory: true) ? await finish() : false
+    }
+
+    /// Lists the releases that only the disk has under the main site, so that they aren't collected and can be
+    /// downloaded. Returns false if the node has stopped.
+    /// - Parameter withHistory: Whether to include the main site's earlier releases.
+    private func listOrphans(withHistory: Bool) async -> Bool {
         guard let site = await context.mailbox.updateSite({ site, _ in (site, []) }) else { return false }
         guard let loss = site.loss else { return true }
         let (store, listed) = (context.releaseManager.store, site.report.allReleases.map(\.edition.release))
@@ -58,11 +65,15 @@ final class RecoveryJob: Job {
                 !loss.history.contains(id)
                     && (try? store.manifest(id))?.files.contains { $0.path == AppSite.archiveName } == false
             }.map { (id: $0, time: (try? store.savedAt($0)) ?? 0) }.sorted { $0.time > $1.time }.map(\.id)
-            let all = Array(loss.history.prefix(1)) + others + loss.history.dropFirst()
-            return LegacyReleases.list(all.filter { !listed.contains($0) }, in: store)
+            let all = withHistory ? Array(loss.history.prefix(1)) + others + loss.history.dropFirst() : others
+            return all.filter { !listed.contains($0) }.flatMap { LegacyReleases.list([$0], in: store) }
         }
-        await context.mailbox.updateSite { ((), $0.importReleases(orphans ?? [], at: $1)) }
-        return await finish()
+        guard let orphans, !orphans.isEmpty else { return true }
+        let kept = Array(orphans.prefix(ReleaseList.maxUnnumbered))
+        note(
+            "The card had \(HumanFormat.count(orphans.count, "release")) that no list names. You find \(kept.count) among the main "
+                + "site's releases. Check that no site or app is missing, and that no revoked token is back.")
+        return await context.mailbox.updateSite { ((), $0.importReleases(kept, at: $1)) } != nil
     }
 
     /// Ends the hold once the present records are durable.
@@ -90,8 +101,8 @@ final class RecoveryJob: Job {
 
     private static func effect(of kind: StateFileKind) -> String {
         switch kind {
-        case .identity: " This node has a new ID."
-        case .keys, .pairing: " If this node no longer finds the others, let it join them again."
+        case .identity: " This node has a new ID. Its apps' state is still there."
+        case .keys, .pairing: " If this node no longer finds the others, give it their key, or use `bramble pair join`."
         case .drainedApps: " Apps that were drained on this node may be in service again."
         case .cardPassword: " Put admin-password.txt on the card again."
         default: ""

@@ -2,6 +2,7 @@ internal import Logging
 internal import NodeCore
 internal import Publishing
 internal import Releases
+internal import Synchronization
 internal import WebServer
 
 /// Serving the sites of virtual hosts.
@@ -10,6 +11,16 @@ extension ReleaseManager {
     /// - Returns: False if a release is damaged. Its lost files are unavailable until they are fetched from another
     ///   node.
     func serveHosts(_ hosts: [HostedSite]) -> Bool {
+        hostedSites.withLock { wanted in
+            wanted = hosts
+            return activate(hosts)
+        }
+    }
+
+    /// Serves the sites whose manifest couldn't be loaded before.
+    func retryHosts() { hostedSites.withLock { _ = activate($0) } }
+
+    private func activate(_ hosts: [HostedSite]) -> Bool {
         var isIntact = true
         for hosted in hosts {
             guard let hostSite = site.virtualHostSite(of: hosted.host) else { continue }

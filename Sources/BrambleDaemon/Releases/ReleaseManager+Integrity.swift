@@ -22,8 +22,9 @@ extension ReleaseManager {
     func scanForMissingObjects() -> Bool {
         var incomplete: [ReleaseID: String] = [:]
         for release in (try? store.releases) ?? [] {
-            // A release with a damaged manifest is removed by `collectGarbage`.
-            if let path = try? store.firstMissingPath(in: release) { incomplete[release] = path }
+            do throws(StoreError) { incomplete[release] = try store.firstMissingPath(in: release) } catch {
+                if case .releaseCorrupt = error { incomplete[release] = "its list of files" }
+            }
         }
         if let release = unloadedRelease { incomplete[release] = "its list of files" }
         let previous = daemonState.snapshot.incompleteReleases
@@ -45,6 +46,7 @@ extension ReleaseManager {
         let repaired = damaged.keys.filter { $0 == release || (try? store.firstMissingPath(in: $0) == nil) == true }
         daemonState.update { snapshot in for release in repaired { snapshot.incompleteReleases[release] = nil } }
         if release == unloadedRelease { restoreActiveRelease() }
+        if !repaired.isEmpty { retryHosts() }
         for release in repaired.sorted() {
             logger.notice("release \(release.short) is whole again on this node's disk")
         }

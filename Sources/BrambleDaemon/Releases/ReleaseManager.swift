@@ -36,6 +36,8 @@ final class ReleaseManager: Sendable {
     let logger: Logger
     /// Locked while the served release changes. Only the threads that manage releases wait for it.
     private let state: Mutex<State>
+    /// The virtual host sites to serve. Locked while they are activated.
+    let hostedSites = Mutex<[HostedSite]>([])
 
     /// How long a pin lasts while its release is not on the release list yet.
     private static let pinTimeout = Duration.seconds(600)

@@ -1,8 +1,10 @@
 internal import Alerting
 internal import ControlAPI
+internal import HomeLink
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
+internal import Releases
 internal import Settings
 internal import Synchronization
 internal import Wire
@@ -135,9 +137,12 @@ final class RestoreJob: Job {
     {
         let node = try await currentNode()
         let settings = await context.settings.state
+        let stored = try? await DiskThreads.run { [context] () throws(StoreError) in
+            try context.releaseManager.store.releases
+        }
         return try RestorePlan(
             file.cluster, options: options, isFromDashboard: file.isFromDashboard, node: node, file: settings.file,
-            store: settings.store)
+            store: settings.store, stored: stored ?? [])
     }
 
     private func followUp() async throws(RestoreFailure) -> RestoreFollowUp {

@@ -33,7 +33,7 @@ struct RestorePlan: Sendable {
 
     init(
         _ saved: SavedCluster, options: RestoreOptions, isFromDashboard: Bool, node: NodeSnapshot,
-        file: Configuration.LoadResult, store: SettingsStore
+        file: Configuration.LoadResult, store: SettingsStore, stored: [ReleaseID] = []
     ) throws(RestoreFailure) {
         let values = store.values
         let isLinked = StoredHomes(values).linked?.others.isEmpty == false
@@ -58,9 +58,16 @@ struct RestorePlan: Sendable {
         (self.settings, self.links) = (settings, links)
 
         let releases = saved.sites.filter { !$0.isProgram }.flatMap { [$0.current].compactMap { $0 } + $0.others }
-        closingEdits = ClosedPages(values).edits(
+        let restoredEdits = ClosedPages(values).edits(
             restoring: ClosedPages(saved.values), releases: Set(releases.map(\.edition.release.prefix)),
             into: Set(node.site.allReleases.map(\.edition.release.prefix)))
+        // Releases from after the backup may have private pages that only the lost settings named.
+        let programs = node.site.allReleases.filter { $0.site.flatMap(AppSite.app) != nil }
+        let unknown = Set(stored + node.site.allReleases.map(\.edition.release)).subtracting(
+            (releases + programs).map(\.edition.release))
+        let unknownEdits = ClosedPages(values.applying(restoredEdits)).edits(
+            closingUnknown: store.isDamaged ? Set(unknown.map(\.prefix)) : [])
+        closingEdits = restoredEdits.filter { $0.key != unknownEdits.first?.key } + unknownEdits
 
         let confirmed = values.applying(settings.edits + closingEdits + settings.held)
         let usesDHCP = confirmed[.floatingAddresses].map { $0.contains("\"auto\"") } ?? true

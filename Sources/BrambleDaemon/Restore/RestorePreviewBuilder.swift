@@ -88,6 +88,11 @@ struct RestorePreviewBuilder {
         var notes =
             others.isEmpty ? [] : ["What the backup doesn't have keeps its releases: \(HumanFormat.list(others))."]
         notes += plan.closedReleases.map { $0.note + "." }
+        if plan.node.settings.isDamaged {
+            notes.append(
+                "Releases that the backup doesn't have stay closed until you open them, because they may have private pages."
+            )
+        }
         if let homes = StoredHomes(plan.values).linked, !homes.others.isEmpty {
             notes.append("This home keeps its links, and the linked homes get the restored sites and settings, too.")
         }

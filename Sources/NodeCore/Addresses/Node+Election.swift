@@ -30,6 +30,8 @@ extension Node {
     func isEligible(for router: FloatingRouter, at now: Instant) -> Bool {
         health.isServing && !site.isBehind && router.fault == nil && !isDraining && !isStopping && lifecycle.hasSynced
             && settings.hold == nil && !isInConflict(router) && canAdvertise(router) && !router.isPending
+            // Without its records, a node holds the address only so that a linked home can reach it.
+            && (site.loss == nil || !membershipView.presentMembers.contains(where: \.info.isServing))
     }
 
     func isInConflict(_ router: FloatingRouter) -> Bool {

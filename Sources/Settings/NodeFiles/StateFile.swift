@@ -79,7 +79,16 @@ struct StateFile {
         return found
     }
 
-    private var lastWriter: LastWriter {
+    func evictCache() {
+        for path in [path, copyPath] {
+            let file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+            guard file >= 0 else { continue }
+            _ = posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED)
+            close(file)
+        }
+    }
+
+    var lastWriter: LastWriter {
         let identity = StateFile(.identity, in: directory)
         return LastWriter(
             identity: try? load(identity.path), copy: (try? load(identity.copyPath)).flatMap(Self.unframe))

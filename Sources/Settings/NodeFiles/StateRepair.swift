@@ -1,5 +1,7 @@
 internal import ClusterState
+internal import NodeCore
 internal import Publishing
+internal import Wire
 
 /// One pass over all state files, which repairs each from its other copy.
 public struct StateRepair: Sendable {
@@ -27,15 +29,30 @@ public struct StateRepair: Sendable {
         }
     }
 
+    /// Drops the files from the page cache, so that the next pass reads them from the disk.
+    public func evictCache() { for kind in StateFileKind.allCases { file(kind).evictCache() } }
+
     /// Lets a starting node go on without the lost files. The settings and the records stay lost, because the node has
     /// to fail closed until it has them again.
     public func discardLostFiles() throws(NodeFilesError) {
         if lost.contains(.keys) || lost.contains(.pairing) { try detachFromKey() }
+        // An earlier version ignores a loss, and may have got new records since.
+        if file(.recovering).lastWriter == .earlierVersion,
+            ReleaseList(SiteReplication.records(in: try? file(.shared).readBytes())).current != nil
+        {
+            try file(.recovering).remove()
+        }
         for kind in lost {
             switch kind {
             case .settings, .shared: break
             // Their existence is what counts.
             case .draining, .recovering: try file(kind).write("\n")
+            case .pairing:
+                // An open group would give the node's secrets to any device on the network.
+                var random = SystemRandomNumberGenerator()
+                let new = PairingFile(using: &random)
+                try file(kind).write(
+                    PairingFile(secret: new.secret, record: PairingRecord(complete: new.record.key)).text)
             default: try file(kind).remove()
             }
         }

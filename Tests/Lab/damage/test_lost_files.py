@@ -80,6 +80,7 @@ def test_a_card_that_knows_less_does_not_end_the_wait(lab, card):
     lab.wait_until(lambda: other.name in node.status().alive, "they meet")
     stays_closed(node)
     assert card != "blank" or status_at(other, "/") == 503
+    assert card == "blank" or lab.holders() == [other]
     good.start()
     contents.wait_at(node)
     contents.wait_at(good)
@@ -108,6 +109,7 @@ def test_a_backup_repairs_a_lone_node(single, names):
     node = single.nodes[0]
     contents = start(single)
     arguments = back_up(node)
+    publish(node, "later", "--site", "later.example.org")
     for name in names.split():
         lose(node, name, "zeroed")
     node.start()
@@ -115,6 +117,19 @@ def test_a_backup_repairs_a_lone_node(single, names):
     command(node, "restore", *arguments, "--yes")
     contents.session = sign_in(node)
     contents.wait_at(node)
+    assert single.http("/", node.address, headers={"Host": "later.example.org"}).body != b"later"
+
+
+def test_a_site_that_the_peer_never_saw_is_kept():
+    with Lab(2) as lab:
+        node, peer = lab.nodes
+        contents = start(lab)
+        assert peer.stop() == 0
+        publish(node, "later", "--site", "later.example.org")
+        lose(node, "shared")
+        lab.start()
+        contents.wait_at(node)
+        lab.stays_true(object_path(node, b"later").exists, "its files stay", seconds=8)
 
 
 def test_a_linked_home_repairs_a_lone_node(internet):
@@ -181,7 +196,7 @@ def test_a_node_without_its_key_joins_again():
         close(lab, *lab.nodes)
         lose(node, "pairing", "zeroed")
         node.start()
-        assert lab.wait_until(lambda: pairing(node), "it has started")["state"] == "closed"
+        assert lab.wait_until(lambda: pairing(node), "it has started")["standing"] == "closed"
         contents.wait_at(node)
         assert run(node, "pair", "join", pairing(peer)["fingerprint"]).returncode == 0
         admit(lab, peer, node)

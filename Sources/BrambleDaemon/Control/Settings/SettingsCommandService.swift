@@ -93,7 +93,7 @@ struct SettingsCommandService: Service {
                 "This node can't write to its card, so it still serves nothing. `bramble status` says more.")
         }
         return "This node serves the main site again. Publish your other sites and apps again, and make new tokens and "
-            + "passwords. The sites that were found on the card are among the main site's releases."
+            + "passwords. Up to ten releases that were found on the card are among the main site's releases."
     }
 
     /// Waits until this node has the settings of its peers, and no edit of its file is on its way.

@@ -98,6 +98,11 @@ public struct ClosedPages: Hashable, Sendable {
         }
     }
 
+    /// Returns the edits that close whole releases, because it is no longer known which of their pages were private.
+    public func edits(closingUnknown releases: Set<Release>) -> [SettingEdit] {
+        edits(closing: releases, at: "/", by: "unknown", listed: releases)
+    }
+
     /// Returns the edits that keep a node's releases closed at the paths that are protected `before`, but not `after`.
     static func edits(
         from before: SettingValues, to after: SettingValues, by remover: Remover, inventory: Inventory, writer: String
