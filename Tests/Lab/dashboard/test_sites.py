@@ -94,6 +94,8 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
 def test_an_upload_carries_on_through_a_takeover_and_on_other_pages(formed, tmp_path):
     lab, leader = formed
     files = {"index.html": b"after the takeover", "large.bin": os.urandom(8_000_000)}
+    # As many files as the lab's site has, so that the box doesn't offer to add them.
+    files["copy.html"] = files["index.html"]
     shape = ["ip", "netns", "exec", lab.client, "tc", "qdisc"]
     with open_dashboard(lab) as dashboard:
         dashboard.go("sites")
