@@ -63,7 +63,7 @@ enum SiteRoutes {
     private static let additions: [Route] = [
         .upload(
             .post, "/api/site/add/archive", scope: .admin,
-            summary: "Adds the files of a tar or a zip to the live site.",
+            summary: "Adds the files of a tar or a zip to the live site. \"folder\" replaces its single top folder.",
             query: addOptions, returns: PublishReport.self
         ) { call in try await call.publish(.archive, to: call.site, mode: call.addingMode) },
         .upload(

@@ -6,23 +6,35 @@ public struct PartialUpload: Hashable, Sendable {
     public private(set) var examples: [String] = []
     /// The folder of the site that the upload most likely belongs in; empty for the top level.
     public private(set) var folder = ""
+    /// Whether adding the upload at the top level replaces the home page.
+    public let hasOtherHomePage: Bool
 
     /// Returns nil if the upload can replace `live` without a question. `name` is that of the uploaded folder or
     /// archive; nil for loose files, which never remove a file without a question.
-    public init?(_ upload: Manifest, named name: String?, over live: Manifest) {
+    public init?(_ upload: Manifest, named name: String?, over live: Manifest, privatePaths: [String]) {
         guard !PlaceholderSite.isEntireContent(of: live) else { return nil }
         for file in live.files where upload.files[file.path] == nil {
             removedCount += 1
             if examples.count < 3 { examples.append(file.path) }
         }
-        let losesHalf = 2 * removedCount >= live.files.count && upload.files.count < live.files.count
-        guard removedCount > 0, name == nil || losesHalf || live.hasIndexPage && !upload.hasIndexPage else {
-            return nil
+        let match = name.flatMap { name in
+            Self.folder(named: name, in: live)
+                ?? privatePaths.first { $0.lowercased().hasSuffix("/" + name.lowercased()) }.map {
+                    String($0.dropFirst())
+                }
         }
-        if let name, let match = Self.folder(named: name, in: live) {
+        // Any folder may have an index page, so that says nothing about where the upload belongs.
+        hasOtherHomePage = live.hasIndexPage && upload.hasIndexPage
+        let isUnrelated = live.files.count - removedCount <= (hasOtherHomePage ? 1 : 0)
+        let isSuspect = upload.files.count < live.files.count || match != nil || isUnrelated && removedCount > 2
+        let losesMuch = isSuspect && 2 * removedCount >= live.files.count || live.hasIndexPage && !upload.hasIndexPage
+        guard removedCount > 0, name == nil || losesMuch else { return nil }
+        if let match {
             folder = match
-        } else if removedCount == live.files.count {
+        } else if isUnrelated, !hasOtherHomePage {
             folder = Self.folder(containing: upload, in: live) ?? name ?? ""
+        } else if isUnrelated, upload.files.count > 1 {
+            folder = name ?? ""
         }
     }
 

@@ -7,7 +7,7 @@ import tarfile
 import pytest
 from harness.cluster_settings import run
 from harness.dashboard import expect, open_dashboard
-from harness.dashboard_uploads import MARKUP, drop, make_folder, refusal, succeeds, zipped
+from harness.dashboard_uploads import MARKUP, drop, make_folder, refusal, send, succeeds, zipped
 
 SITE = {f"page{number}.html": b"page" for number in range(7)} | {
     "index.html": b"old",
@@ -87,3 +87,15 @@ def test_only_admins_add_files_and_only_where_they_fit(single):
         assert refusal(node, admin, "POST", f"{add}?{query}", page)[0] == status, query
     assert refusal(node, admin, "POST", add, zipped({"about": b"file"})) == (409, "refused")
     assert succeeds(node, publisher, "POST", "/api/site/archive", page)["files"] == 1
+
+
+def test_a_folder_with_an_index_page_is_not_taken_for_the_site(single, tmp_path):
+    single.start()
+    node = single.wait_formed()
+    assert run(node, "publish", str(make_folder(tmp_path / "site", SITE))).returncode == 0
+    assert run(node, "password", "ann", "--protect", "/family", typed="plum").returncode == 0
+    admin = json.loads(run(node, "token", "new", "--name", "a", "--scope", "admin", "--json").stdout)["token"]
+    for name, pictures, folder in (("blog", 20, "/blog"), ("new", 20, "/new"), ("family", 0, "/family"), ("x", 0, "/")):
+        body = zipped({"index.html": b"new"} | {f"{number}.jpg": b"picture" for number in range(pictures)})
+        answer = send(node, admin, "POST", f"/api/site/archive?ask=true&name={name}", body)
+        assert (answer.status, json.loads(answer.body)["error"]["folder"]) == (409, folder)

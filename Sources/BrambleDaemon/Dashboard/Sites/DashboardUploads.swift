@@ -93,7 +93,9 @@ struct DashboardUploads: Sendable {
         }
         var error = APIError(
             status: 409, code: "looks_partial",
-            message: "Replacing the site would remove \(removed ?? "all its other files"). Nothing is published yet.")
+            message: "Replacing the site would remove \(removed ?? "all its other files"). "
+                + (part?.hasOtherHomePage == true ? "Adding it to / changes your home page. " : "")
+                + "Nothing is published yet.")
         error.folder = "/" + (part?.folder ?? "")
         return error
     }

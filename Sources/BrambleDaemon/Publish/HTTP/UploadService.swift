@@ -1,3 +1,4 @@
+internal import Settings
 internal import ClusterState
 internal import ControlAPI
 internal import Glibc
@@ -66,6 +67,9 @@ final class UploadService: Service {
 
     /// Whether this node has caught up with its cluster, and can take uploads.
     var isReady: Bool { !isStopping && daemonState.snapshot.node != nil && site.suspensionReason == nil }
+
+    /// The paths that need a password.
+    var privatePaths: [String] { daemonState.snapshot.configuration.protect.map(\.path) }
 
     /// Returns the release that an upload for this host replaces; nil is the main site.
     func liveRelease(of host: HostName?) -> ReleaseID? {

@@ -208,7 +208,10 @@ struct UploadSession: Sendable {
                 break
             }
             guard let manifest = try? service.store.manifest(live) else { throw .looksPartial(nil) }
-            if let part = PartialUpload(site.manifest, named: name, over: manifest) { throw .looksPartial(part) }
+            if let part = PartialUpload(site.manifest, named: name, over: manifest, privatePaths: service.privatePaths)
+            {
+                throw .looksPartial(part)
+            }
         }
         return site
     }
