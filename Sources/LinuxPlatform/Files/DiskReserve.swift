@@ -87,13 +87,13 @@ public struct DiskReserve: Sendable {
         _ = pwrite(file, [UInt8](repeating: 0, count: count), count, 0)
     }
 
-    /// Truncates a file, and allocates its blocks again at once. Returns whether it is empty.
+    /// Shortens a file, and allocates its blocks again, unless another process is faster. Returns false on failure.
     @discardableResult
-    public static func empty(_ file: Int32) -> Bool {
+    public static func truncate(_ file: Int32, to size: UInt64) -> Bool {
         var status = stat()
         guard fstat(file, &status) == 0 else { return false }
-        guard status.st_size > 0 else { return true }
-        guard ftruncate(file, 0) == 0 else { return false }
+        guard status.st_size > size else { return true }
+        guard ftruncate(file, off_t(size)) == 0 else { return false }
         allocate(UInt64(status.st_blocks) * 512, to: file)
         return true
     }

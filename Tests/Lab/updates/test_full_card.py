@@ -22,9 +22,9 @@ def test_a_full_card_updates_and_has_room_for_the_next_bundle(single, monkeypatc
         single.wait_until(Path(disk.path, "updates").exists, "the room is reserved")
         with disk.filling():
             for _ in range(3):
-                assert "refused" in failure(node, as_file(single, bytes(SIZE)))
-            update(node, as_file(single, bundle("2.0", size=SIZE)), "--no-wait", "--allow-downtime")
+                assert "refused" in failure(node, as_file(single, bytes(SIZE - 8192)))
+            update(node, as_file(single, bundle("2.0", size=SIZE)), "--no-wait", "--yes")
         single.wait_until(lambda: card.confirmed_version == "2.0", "it has confirmed", ONE_NODE)
         wait_state(single, "done")
         with disk.filling():
-            update(node, as_file(single, bundle("3.0", size=SIZE)), "--no-wait", "--allow-downtime")
+            update(node, as_file(single, bundle("3.0", size=SIZE)), "--no-wait", "--yes")

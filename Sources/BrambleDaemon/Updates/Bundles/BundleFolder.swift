@@ -44,15 +44,18 @@ struct BundleFolder: Sendable {
         try? Directory.create(path)
     }
 
-    /// Moves a spare to `file`, unless that exists.
-    func takeSpare(as file: String) {
-        if access(file, F_OK) != 0 { spares.take(holding: nil, as: file) }
+    /// Moves a spare to `file`, unless that exists. Returns whether it did.
+    func takeSpare(as file: String) -> Bool { access(file, F_OK) != 0 && spares.take(holding: nil, as: file) }
+
+    /// Only a file without old bytes can resume a transfer. But what has filled the disk would take the freed blocks.
+    func emptyUnlessFull(_ file: Int32) {
+        if Directory.freeBytes(in: path) ?? .max >= Self.reserve { DiskReserve.truncate(file, to: 0) }
     }
 
     func remove(_ digest: ObjectID) { remove(file: path(of: digest)) }
 
     func remove(file: String) {
-        if hasReserve { spares.recycle(file) { DiskReserve.empty($0) } } else { unlink(file) }
+        if hasReserve { spares.recycle(file, erase: emptyUnlessFull) } else { unlink(file) }
     }
 
     /// Deletes complete and partial bundles. `isKept` gets the name without its extension.

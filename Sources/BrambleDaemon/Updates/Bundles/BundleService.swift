@@ -27,7 +27,8 @@ final class BundleService: Job {
     private let uploads = AsyncStream.makeStream(of: UnixChannel.self)
 
     init(_ context: JobContext) {
-        let folder = BundleFolder(path: context.files.directory + "/updates", hasReserve: UpdateHelper() != nil) {
+        let hasReserve = UpdateHelper() != nil && !SystemNotices().isDataInMemory
+        let folder = BundleFolder(path: context.files.directory + "/updates", hasReserve: hasReserve) {
             context.releaseManager.freeSpaceAdvice()
         }
         (self.context, store, peers) = (context, BundleStore(folder), BundlePeers(daemonState: context.daemonState))

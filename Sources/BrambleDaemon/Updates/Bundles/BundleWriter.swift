@@ -15,6 +15,8 @@ final class BundleWriter {
     private let path: String
     private let file: Descriptor
     private let capacity: UInt64
+    /// Whether the file has just come from the reserve, so that its bytes mean nothing.
+    private let isSpare: Bool
     private let progress: BundleProgress.Handler
     private var hasher = ContentHasher()
     private var total: UInt64?
@@ -26,25 +28,29 @@ final class BundleWriter {
     init(_ name: String, in folder: BundleFolder, progress: @escaping BundleProgress.Handler) throws(SystemError) {
         try Directory.create(folder.path)
         let path = "\(folder.path)/\(name).part"
-        folder.takeSpare(as: path)
+        let isSpare = folder.takeSpare(as: path)
         let file = try Descriptor(
-            open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600), "create a file for the bundle")
+            open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600), "create a file for the bundle")
         self.file = file
+        self.isSpare = isSpare
         capacity = DiskReserve.capacity(of: path) ?? 0
         (self.folder, self.path, self.progress) = (folder, path, progress)
     }
 
     /// Continues after the bytes that an earlier transfer has left.
     func resume() async throws {
+        if isSpare { return try restart() }
+        lseek(file.rawValue, 0, Int32(SEEK_END))
         try await BundleFolder.read(path) {
             hasher.update($0)
             size += UInt64($0.count)
         }
     }
 
-    /// Empties the file.
+    /// Goes back to the start of the file.
     func restart() throws(SystemError) {
-        guard DiskReserve.empty(file.rawValue) else { throw .fromErrno("empty the bundle") }
+        folder.emptyUnlessFull(file.rawValue)
+        guard lseek(file.rawValue, 0, Int32(SEEK_SET)) == 0 else { throw .fromErrno("empty the bundle") }
         (size, hasher) = (0, ContentHasher())
     }
 
@@ -78,6 +84,7 @@ final class BundleWriter {
 
     /// Makes the file durable under the name of a complete bundle.
     func commit(as digest: ObjectID) throws(SystemError) {
+        guard DiskReserve.truncate(file.rawValue, to: size) else { throw .fromErrno("truncate the bundle") }
         try sync()
         try AtomicFile.move(path, to: folder.path(of: digest))
         progress(BundleProgress(bytes: size, total: size))
@@ -88,7 +95,7 @@ final class BundleWriter {
 
     /// What fits into the blocks that the file had from the start needs no free space.
     private func requireSpace(upTo end: UInt64, of total: UInt64?) throws(BundleError) {
-        if end >= capacity { try folder.requireSpace(for: end - max(capacity, size), of: total) }
+        if end > capacity { try folder.requireSpace(for: end - max(capacity, size), of: total) }
     }
 
     private func sync() throws(SystemError) {
