@@ -214,7 +214,9 @@ final class ProgramDeployer: ThreadService {
                 if case .unpack = step, !error.isReleaseAtFault, !healthMonitor.remoteUpstreams(of: app).isEmpty {
                     continue
                 }
-                rolledBack = rollBackCluster(desired, of: app, to: update.current)
+                let rejected = rollBackCluster(desired, of: app, to: update.current)
+                // After a local fault the release stays listed, for another try.
+                if error.isReleaseAtFault { rolledBack = rejected }
             }
         }
     }

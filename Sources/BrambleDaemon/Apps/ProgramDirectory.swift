@@ -48,9 +48,11 @@ struct ProgramDirectory: Sendable {
     }
 
     /// The last release that passed its health checks; nil if there is none.
-    var lastKnownGood: ReleaseID? {
+    var lastKnownGood: ReleaseID? { target(ofSymlink: "proven") }
+
+    private func target(ofSymlink name: String) -> ReleaseID? {
         var target = [UInt8](repeating: 0, count: 4096)
-        let count = readlink("\(appDirectory)/proven", &target, target.count)
+        let count = readlink("\(appDirectory)/\(name)", &target, target.count)
         return count > 0 ? ReleaseID(String(decoding: target.prefix(count), as: UTF8.self)) : nil
     }
 
@@ -189,11 +191,17 @@ struct ProgramDirectory: Sendable {
 
     private func writeEnvironmentFile(_ text: String) throws(Failure) {
         try Self.attempt { () throws(SystemError) in
-            try AtomicFile.write(Array(text.utf8), to: environmentFile, temporary: "\(appDirectory)/env.new")
+            let (bytes, reserve) = (Array(text.utf8), DiskReserve.state(in: root.parentDirectory))
+            // systemd watches `root`, so only a full disk has the temporary file there.
+            if (try? AtomicFile.write(bytes, to: environmentFile, temporary: "\(appDirectory)/env.new")) == nil {
+                try AtomicFile.prepare(bytes, for: environmentFile, mode: 0o600, reserve: reserve).commit()
+            }
         }
     }
 
     private func updateSymlink(_ name: String, to release: ReleaseID) throws(Failure) {
+        // A new link needs a free block.
+        guard target(ofSymlink: name) != release else { return }
         let (link, temporaryPath) = ("\(appDirectory)/\(name)", "\(appDirectory)/\(name).new")
         unlink(temporaryPath)
         guard symlink("\(release)", temporaryPath) == 0 else { throw Self.errnoFailure("make \(link)") }
