@@ -18,6 +18,8 @@ public struct SiteReport: Hashable, Sendable {
         public let problem: SiteProblem?
         /// Whether the node supports hosted sites. Older versions serve the main site for every host.
         public var supportsHostedSites: Bool { status.supportsHostedSites }
+        /// Whether the node's state doesn't reach a disk at present.
+        public var cannotStore: Bool { status.records.storage?.isFailing == true }
         private let status: ReplicaStatus
 
         /// Whether the node has all files of a release from the release list of the main site or of a hosted site.

@@ -4,6 +4,7 @@ internal import LinuxPlatform
 internal import Logging
 internal import Membership
 internal import NodeCore
+internal import Publishing
 internal import ServiceLifecycle
 internal import Settings
 internal import Wire
@@ -143,11 +144,18 @@ struct SettingsCommandService: Service {
             $0.number == number && $0.author == snapshot.configuration.node.name
         }
         report.id = stamp.map(history.id) ?? number.map { "\($0)" } ?? report.id
+        // On a card that has failed, a write may succeed in memory only.
+        let stored = confirmed.subtracting(snapshot.node?.site.nodes.filter(\.cannotStore).map(\.node) ?? [])
         report.nodes = snapshot.node.map {
             SettingsChangeReport.Nodes(
-                $0.members, unseen: $0.unseenPeers.map(\.name), confirmed: confirmed.union([$0.session.node]))
+                $0.members, unseen: $0.unseenPeers.map(\.name), confirmed: stored.union([$0.session.node]))
         }
         if SystemNotices().isDataInMemory {
+            guard !stored.isEmpty else {
+                throw SettingsRefusal(
+                    "The change is in force, but a restart undoes it, because this node's card has failed. Replace the card."
+                )
+            }
             report.notes.append("This node's card has failed, so it forgets the change when it restarts.")
         }
         if snapshot.node?.pairing?.isWaitingForAdmission == true {
