@@ -32,7 +32,7 @@ def test_update_rollback_revoke_update(has_cluster_settings, then):
         contents.wait_at(node)
         assert "state_repaired" not in codes(node)
         assert run(node, "key", "rotate").returncode == 0
-        assert run(node, "drain", "--force").returncode == 0
+        assert run(node, "drain").returncode == 0
 
         switch(node, old)
         assert run(node, "resume").returncode == 0
