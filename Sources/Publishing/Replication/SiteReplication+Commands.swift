@@ -99,17 +99,6 @@ extension SiteReplication {
         return .seconds(1 << (problem == .noSpace && isBehind ? min(storageFailures, 2) : storageFailures))
     }
 
-    /// Records that files of the served release are corrupt or missing.
-    ///
-    /// The release is fetched again from peers. Without peers, the node falls back to its local site.
-    public mutating func releaseLost(_ release: ReleaseID, at now: Instant) -> [Action] {
-        guard let served, served.release == release else { return [] }
-        storedReleases.remove(release)
-        target = target ?? PublishedRelease(served)
-        (self.served, targetState, activeFetch, activating) = (nil, .fetching(nil), nil, nil)
-        return reconcile(at: now)
-    }
-
     /// Records that the daemon now serves this edition.
     public mutating func activationCompleted(_ edition: Edition, at now: Instant) -> [Action] {
         guard let release = activating, release.edition == edition else { return [] }

@@ -23,7 +23,7 @@ extension SiteReplication {
 
     /// The initial and maximum backoff after a failed prefetch.
     private static let prefetchBackoff = (initial: Duration.seconds(30), max: Duration.seconds(3600))
-    /// The shorter backoff for a hosted site's current release: this node can't serve that host until it arrives.
+    /// The shorter backoff for a site's current release: this node can't serve that site until it arrives.
     private static let urgentBackoff = (initial: Duration.seconds(2), max: Duration.seconds(60))
 
     /// Starts the next prefetch, and cancels a running one that is obsolete or has to yield.
@@ -49,7 +49,7 @@ extension SiteReplication {
             guard !sources.isEmpty else { continue }
             // A release that has become current must not wait out the long backoff.
             if let failure = prefetch.failures[id], failure.retryAt > now,
-                !isCurrentHostedRelease(id) || failure.backoff <= Self.urgentBackoff.max
+                !isCurrentRelease(id) || failure.backoff <= Self.urgentBackoff.max
             {
                 scheduleReconcile(at: failure.retryAt)
                 continue
@@ -68,15 +68,15 @@ extension SiteReplication {
         return problems.contains(.diskFailure) ? .diskFailure : problems.first
     }
 
-    /// Whether a release is prefetched first: a draft, or a hosted site's pending or current release.
+    /// Whether a release is prefetched first: a draft, a hosted site's pending release, or a current one.
     private func hasPriority(_ release: PublishedRelease) -> Bool {
         release.isDraft || release.site != nil && release.edition.number == 0
-            || isCurrentHostedRelease(release.edition.release)
+            || isCurrentRelease(release.edition.release)
     }
 
-    /// Whether a release is the current one of a hosted site.
-    private func isCurrentHostedRelease(_ release: ReleaseID) -> Bool {
-        lists.hosted.lists.contains { $0.current?.edition.release == release }
+    /// Whether a release is the current one of a site. The main site's is only missing after damage.
+    private func isCurrentRelease(_ release: ReleaseID) -> Bool {
+        served?.release == release || lists.hosted.lists.contains { $0.current?.edition.release == release }
     }
 
     /// Whether this node has no fetch or activation of the target pending, and is not behind.
@@ -94,7 +94,7 @@ extension SiteReplication {
         guard prefetch.release == release else { return [] }
         prefetch.release = nil
         let before = prefetch.failures[release]?.backoff
-        let bounds = isCurrentHostedRelease(release) ? Self.urgentBackoff : Self.prefetchBackoff
+        let bounds = isCurrentRelease(release) ? Self.urgentBackoff : Self.prefetchBackoff
         // Only network failures start with a short backoff: a full disk stays full, and each attempt wears it.
         let backoff =
             problem == .unreachable
