@@ -9,7 +9,9 @@ extension FuzzTarget {
         let values = [SettingKey(["http", "port"]): "81", SettingKey(["protect", "/private"]): "{}"]
         var store = SettingsStore(.upgrade, values: values, baseline: FileBaseline(values, protectionHash: 7))
         let stamp = ChangeStamp(number: 1, nonce: 2, source: .command, author: "n1", time: 3)
-        store.shared.write(values.sorted { $0.key < $1.key }.map { SettingEdit($0.key, to: $0.value) }, stamp: stamp)
+        store.shared.write(
+            values.sorted { $0.key < $1.key }.map { SettingEdit($0.key, to: $0.value) }, stamp: stamp,
+            clock: HybridClock(TestNodes.session(1).node))
         store.shared.undo(2, because: "n2: port 81 can't be used")
         return store
     }
@@ -45,7 +47,12 @@ extension FuzzTarget {
     }
 
     static let sharedSettings = FuzzTarget("shared-settings", maxLength: 4000) {
-        [SharedSettings().encoded, sampleSettings.shared.encoded]
+        var concurrent = SharedSettings()
+        concurrent.write(
+            [SettingEdit(SettingKey(["http", "port"]), to: "82")],
+            stamp: ChangeStamp(number: 1, nonce: 1, source: .command, author: "n2", time: 4),
+            clock: HybridClock(legacyNumber: 1, seconds: 4))
+        return [SharedSettings().encoded, sampleSettings.shared.encoded, concurrent.encoded]
     } check: { bytes throws(Violation) in
         guard let state = try? SharedSettings(decoding: bytes) else { return }
         try require((try? SharedSettings(decoding: state.encoded)) == state, "encoding changes the state")

@@ -25,7 +25,10 @@ extension FuzzTarget {
             ),
             (.token(3), UploadToken(name: "ci", time: 1, digest: Array(0..<32)).map(SyncValue.token)),
         ]
-        return Dictionary(values.map { ($0, SyncEntry(value: $1, stamp: stamp)) }) { $1 }
+        var entries = Dictionary(values.map { ($0, SyncEntry(value: $1, stamp: stamp)) }) { $1 }
+        // The others are from an older version.
+        for key in [SyncKey.area("/b"), .mainSite] { entries[key]?.order = sampleOrder }
+        return entries
     }
 
     /// Any state that decodes can be taken in a few steps, and what the home sends afterwards decodes too.

@@ -12,6 +12,10 @@ extension FuzzTarget {
         Edition(number: 0, publisher: TestNodes.session(1).node, release: ReleaseID(Digest256(hashing: [1]))), time: 1,
         files: 2, bytes: 3, origin: "folder public on oak")
 
+    /// The stamp of a change that follows another author's.
+    static let sampleOrder = HybridClock(TestNodes.session(2).node)
+        .stamp(after: [CausalStamp(HybridTime(milliseconds: 5, author: 3))])
+
     /// The replication state of a node with one peer, after it has published a release and a draft.
     private static func makePublisher() -> (replication: SiteReplication, actions: [SiteReplication.Action]) {
         var replication = SiteReplication(TestNodes.session(1), keyFingerprints: [7], persisted: nil, active: nil)
@@ -24,10 +28,25 @@ extension FuzzTarget {
         return (replication, actions)
     }
 
+    /// Creates two tokens, revokes one, and publishes and removes a hosted site.
+    private static func addStampedRecords(to replication: inout SiteReplication) -> [SiteReplication.Action] {
+        var hosted = release.renumbered(1, by: TestNodes.session(2).node, stamp: sampleOrder)
+        hosted.site = HostName("blog.example.org")
+        let tokens = [UInt8(1), 2].compactMap { UploadToken(name: "t\($0)", time: 1, digest: Array($0..<$0 + 32)) }
+        let actions = replication.updateRecords(at: .zero) { replica in
+            for token in tokens { _ = replica.add(token) }
+            _ = replica.revokeToken(named: "t1")
+            if let record = ReleaseList.record(of: hosted) { _ = replica.insert(record) }
+        }
+        return actions + (hosted.site.flatMap { replication.removeSite(of: $0, at: .zero) } ?? [])
+    }
+
     /// The messages that the publisher sends and the state files that it persists, for use as seeds.
     private static func publisherOutput() -> (messages: [[UInt8]], files: [[UInt8]]) {
         var (messages, files): ([[UInt8]], [[UInt8]]) = ([], [])
-        for action in makePublisher().actions {
+        var (replication, actions) = makePublisher()
+        actions += addStampedRecords(to: &replication)
+        for action in actions {
             switch action {
             case .send(let bytes, _): messages.append(bytes)
             case .persist(let bytes, _): files.append(bytes)
