@@ -16,8 +16,9 @@ struct CampaignTests {
         "every promise is kept in seeds that once failed",
         arguments: [918_274_664, 203_708, 207_652, 846_016_675, 846_019_257] as [UInt64])
     func regressions(seed: UInt64) {
-        // These seeds were found before there were changes of settings.
-        let run = Campaign(kinds: FaultKind.allCases.filter { !FaultKind.settingsKinds.contains($0) }).run(seed: seed)
+        // These seeds were found before there were changes of settings, hosted sites and tokens.
+        let later = FaultKind.settingsKinds + OwnerPlan.kinds
+        let run = Campaign(kinds: FaultKind.allCases.filter { !later.contains($0) }).run(seed: seed)
         #expect(run.failure == nil, "\(run.failure ?? "")")
     }
 
@@ -58,7 +59,7 @@ struct CampaignTests {
         #expect(Set(plans).count == 20)
         for plan in plans { #expect(zip(plan.steps, plan.steps.dropFirst()).allSatisfy { $0.at <= $1.at }) }
         let kinds = Set(plans.flatMap(\.steps).map { String("\($0.fault)".prefix { $0 != "(" }) })
-        #expect(kinds.count == 23, "\(kinds.sorted())")
+        #expect(kinds.count == 25, "\(kinds.sorted())")
     }
 
     @Test(

@@ -1,6 +1,7 @@
 import ClusterState
 import NodeCore
 import Publishing
+import Releases
 import Wire
 
 /// A randomized fault-injection test. Each seed determines a cluster and a fault plan. After the faults end, the
@@ -111,7 +112,8 @@ struct CampaignBounds {
             NoHalfRelease(), StatusTellsTheTruth(bound: election + cloneDelay),
             ConnectionsFindTheirOwner(newBound: election + cloneDelay, establishedBound: settling),
             SameSettingsAfterHeal(bound: NodeBounds.convergence + cloneDelay), NoAcknowledgedChangeIsLost(),
-            NoOldValueComesBack(), PrivatePagesFailClosed(),
+            NoOldValueComesBack(), PrivatePagesFailClosed(), LatestWorkWins(), NoReleaseIsLost(),
+            NoRevokedTokenReturns(), AcknowledgedWorkIsOnDisk(),
         ]
     }
 }
@@ -119,6 +121,8 @@ struct CampaignBounds {
 extension SimulatedNetwork where Host == NodeHost {
     /// How long the cluster must stay settled, with the same holder.
     private static var stablePeriod: Duration { .seconds(3) }
+    /// How long the owner waits for lost records and releases to come back.
+    private static var recoveryPeriod: Duration { .seconds(5) }
 
     /// Runs until the cluster has been settled for `stablePeriod`, and records a violation if it doesn't settle within
     /// `bound`.
@@ -130,6 +134,10 @@ extension SimulatedNetwork where Host == NodeHost {
             if let stable, stable.at.duration(to: now) >= Self.stablePeriod { return begin.duration(to: stable.at) }
             run(for: .milliseconds(100))
             resumeDrainedHosts()
+            if begin.duration(to: now) > Self.recoveryPeriod {
+                giveUpLostRecords()
+                replaceLostRelease()
+            }
             if !isSettled { stable = nil } else if stable?.holders != activeHosts { stable = (activeHosts, now) }
         }
         recordViolation(Violation(checker: "Settles", at: now, message: "not within \(bound): \(stateSummary)"))
@@ -145,13 +153,39 @@ extension SimulatedNetwork where Host == NodeHost {
         }
     }
 
+    /// Goes on without lost records that no peer can replace, as the owner would: all hosts have lost theirs, or none
+    /// lists the release that was served last.
+    private mutating func giveUpLostRecords() {
+        guard hosts.allSatisfy({ clusterView(of: $0).count == hosts.count }) else { return }
+        let intact = hosts.filter { programs[$0.index]?.node.site.loss == nil && site(of: $0).edition != nil }
+        let listed = intact.flatMap { work(of: $0)?.contents[.site(nil)] ?? [] }
+        for id in hosts {
+            guard let loss = programs[id.index]?.node.site.loss,
+                intact.isEmpty || loss.history.first.map({ listed.contains($0.description) }) == false
+            else { continue }
+            withHost(id) { host, now in host.endRecordLoss(at: now) }
+        }
+    }
+
+    /// Publishes again, as the owner is told to, if a host's active release is on no disk.
+    private mutating func replaceLostRelease() {
+        for id in hosts where programs[id.index]?.store.isDamaged == true {
+            guard let state = programs[id.index]?.node.site, state.target?.edition == state.served,
+                !hosts.contains(where: { hasFile(site(of: id).fileName, on: $0) })
+            else { continue }
+            let release = sampleRelease(random.next())
+            withHost(id) { host, now in host.publish(release, at: now) }
+        }
+    }
+
     /// Whether there is one holder, and all hosts see each other, use the same key, are in service and have the same
-    /// release and settings.
+    /// releases, tokens and settings.
     private var isSettled: Bool {
         activeHosts.count == 1 && hosts.allSatisfy { clusterView(of: $0).count == hosts.count } && newestKeys.count == 1
             && hosts.allSatisfy { snapshot(of: $0)?.keysAreConverged == true }
             && hosts.allSatisfy { snapshot(of: $0)?.isDraining == false }
             && Set(hosts.map { site(of: $0) }).count == 1 && hosts.allSatisfy { site(of: $0).isServing }
+            && Set(hosts.map { work(of: $0)?.contents }).count == 1
             && Set(hosts.map { settings(of: $0)?.values }).count == 1
             && Set(hosts.map { settings(of: $0)?.history }).count == 1
             && hosts.allSatisfy { programs[$0.index]?.settingsDaemon.isBusy == false }
@@ -161,6 +195,8 @@ extension SimulatedNetwork where Host == NodeHost {
         let views = hosts.map { "\($0) sees \(clusterView(of: $0).count)" }.joined(separator: ", ")
         return "Active: \(activeHosts); \(views); \(newestKeys.count) newest keys; "
             + "settings: \(hosts.map { settings(of: $0)?.values.text ?? "-" }); "
+            + "\(Set(hosts.map { work(of: $0)?.contents }).count) versions of the records; "
+            + "not serving: \(hosts.filter { !site(of: $0).isServing }); "
             + "sites: " + hosts.map { "\(site(of: $0).edition?.description ?? "-")" }.joined(separator: ", ")
     }
 

@@ -12,6 +12,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case publish, rollback, full, damage, service
     // The cluster's settings.
     case set, protect, undo, file
+    // The order of changes.
+    case sites, tokens, date, outdated
 
     /// The description in `--help`.
     package var explanation: String {
@@ -48,6 +50,10 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .protect: "somebody protects a path, or removes its protection"
         case .undo: "somebody makes a change that a node refuses, or that is undone"
         case .file: "a node is killed, its file is edited, and it is started again"
+        case .sites: "somebody publishes a hosted site, or removes it"
+        case .tokens: "somebody creates a token, or revokes one"
+        case .date: "wall clocks are unset, or far in the future"
+        case .outdated: "a card misses changes and then runs alone; the others start in any order"
         case .forgery: "somebody without the key changes what was heard, and sends it"
         }
     }
@@ -56,7 +62,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     package var minNodes: Int {
         switch self {
         case .partial: 3
-        case .oneway, .partition, .clog, .card, .lifelines, .service: 2
+        case .oneway, .partition, .clog, .card, .lifelines, .service, .outdated: 2
         default: 1
         }
     }
@@ -97,6 +103,10 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .protect: \.protectionChanges
         case .undo: \.badChanges
         case .file: \.fileEdits
+        case .sites: \.siteChanges
+        case .tokens: \.tokenChanges
+        case .date: \.wrongClocks
+        case .outdated: \.unplugs
         }
     }
 }

@@ -19,7 +19,8 @@ struct FaultPlan: Hashable, Sendable {
         var plan = FaultPlan()
         var at = Duration.zero
         let settingsKinds = kinds.filter(FaultKind.settingsKinds.contains)
-        let kinds = kinds.filter { !settingsKinds.contains($0) }
+        let owner = OwnerPlan(seed: seed, hosts: hosts, length: length, kinds: kinds)
+        let kinds = kinds.filter { !settingsKinds.contains($0) && !OwnerPlan.kinds.contains($0) }
         while let kind = kinds.randomElement(using: &random) {
             // One in four starts together with the previous one.
             let isSimultaneous = Int.random(in: 0..<4, using: &random) == 0
@@ -28,6 +29,7 @@ struct FaultPlan: Hashable, Sendable {
             plan.add(kind, among: kinds, hosts: hosts, at: at, &random)
         }
         plan.steps += settingsSteps(seed: seed, hosts: hosts, length: length, kinds: settingsKinds, near: plan.steps)
+        plan.steps = owner.steps + plan.steps
         plan.steps = plan.steps.enumerated().sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }.map(
             \.element)
         return plan
@@ -105,6 +107,7 @@ struct FaultPlan: Hashable, Sendable {
                 ))
         case .forgery: for _ in 0..<Int.random(in: 1...20, using: &random) { schedule(.forge(id)) }
         case .set, .protect, .undo, .file: break  // see `settingsSteps`
+        case .sites, .tokens, .date, .outdated: break  // see `OwnerPlan`
         }
     }
 }

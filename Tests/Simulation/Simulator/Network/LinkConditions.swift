@@ -81,6 +81,11 @@ struct FaultCounters: Hashable, Sendable {
     /// Changes that a check refuses, or that fail their verification.
     var badChanges = 0
     var fileEdits = 0
+    /// Publications and removals of hosted sites.
+    var siteChanges = 0
+    var tokenChanges = 0
+    var wrongClocks = 0
+    var unplugs = 0
     var restarts = 0
     var restartsWithoutDisk = 0
     var powerCuts = 0

@@ -25,6 +25,7 @@ struct Machine {
     var deadline: Instant?
     /// How far its monotonic clock is ahead of the network's.
     var clockOffset = Duration.zero
+    var wallClock = WallClock.right
     var addressChanges = 0
     /// When a slow host's next stall starts or its current one ends; nil if it isn't slow.
     var nextStallToggle: Instant?

@@ -52,7 +52,7 @@ struct SettingsWatcher: Sendable {
             guard settings != before else { return nil }
             seen[host] = (world.bootCount(of: host), settings)
             return Update(
-                card: Card(host: host, generation: world.diskGeneration(of: host)), settings: settings,
+                card: world.card(of: host), settings: settings,
                 newEvents: settings.events.dropFirst(before?.events.count ?? 0))
         }
     }

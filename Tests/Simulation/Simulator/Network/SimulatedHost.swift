@@ -101,6 +101,10 @@ protocol SimulatedHost {
     mutating func addressChanged(at now: Instant) -> [HostAction]
     /// Applies an operator's command or a local failure.
     mutating func intervene(_ intervention: Intervention, at now: Instant) -> [HostAction]
+    /// Called before each event, with the milliseconds since 1970.
+    mutating func setWallClock(_ milliseconds: UInt64)
+    /// Called after each event, before the host is observed.
+    mutating func finishEvent(at now: Instant)
     var hasStopped: Bool { get }
     var nextDeadline: Instant? { get }
     /// Whether the host can serve. A partition with a healthy host must have a holder for each floating address.
@@ -113,6 +117,8 @@ protocol SimulatedHost {
     var site: SiteObservation { get }
     /// Its settings; nil for a host without any.
     var settings: SettingsObservation? { get }
+    /// Its sites and tokens; nil for a host without records.
+    var work: WorkObservation? { get }
     /// The plan by which its kernel forwards packets for the floating addresses; nil if it forwards none.
     var sharePlan: SharePlan? { get }
     /// The floating addresses about which its status reports no problem.
@@ -125,6 +131,9 @@ extension SimulatedHost {
     var lights: String { "" }
     var site: SiteObservation { SiteObservation() }
     var settings: SettingsObservation? { nil }
+    var work: WorkObservation? { nil }
+    mutating func setWallClock(_ milliseconds: UInt64) {}
+    mutating func finishEvent(at now: Instant) {}
     var sharePlan: SharePlan? { nil }
     var reportedAsServed: [IPAddress] { [] }
     mutating func fetchCompleted(_ name: String, _ succeeded: Bool, at now: Instant) -> [HostAction] { [] }

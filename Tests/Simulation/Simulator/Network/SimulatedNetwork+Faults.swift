@@ -7,6 +7,9 @@ enum Fault: Hashable, Sendable {
     case crash(HostID)
     /// A power cut: the process and its addresses are gone at once.
     case powerOff(HostID)
+    /// Like `powerOff`, but counted as the owner's doing.
+    case unplug(HostID)
+    case setWallClock(HostID, WallClock)
     /// The process is suspended, as by SIGSTOP, until `.resume`.
     case hang(HostID)
     case resume(HostID)
@@ -43,7 +46,7 @@ enum Fault: Hashable, Sendable {
     /// Sends the host a corrupted or truncated copy of a captured datagram, or random bytes.
     case forge(HostID)
     case intervene(Intervention, HostID)
-    /// Corrupts the replicated site state or deletes a release, on a host that is powered off.
+    /// Corrupts both copies of the replicated site state or deletes a release, on a host that is powered off.
     case corruptDisk(HostID)
     /// Kills the process, and appends a line to its `bramble.toml`.
     case editFile(SettingEdit, HostID)
@@ -57,6 +60,11 @@ extension SimulatedNetwork {
             if hasProcess(id) { counters.kills += 1 }
             crash(id)
         case .powerOff(let id): powerOff(id)
+        case .unplug(let id): powerOff(id, counter: \.unplugs)
+        case .setWallClock(let id, let clock):
+            addTrace("the wall clock of \(id) is \(clock)")
+            if clock != .right { counters.wrongClocks += 1 }
+            machines[id.index].wallClock = clock
         case .hang(let id): hang(id)
         case .resume(let id): resume(id)
         case .slow(let id, let maxStall): slow(id, maxStall)
@@ -127,6 +135,8 @@ extension SimulatedNetwork {
         case .publish: counters.publications += 1
         case .rollBack: counters.rollbacks += 1
         case .changeSettings(let edits): counters.count(edits)
+        case .publishSite, .removeSite: counters.siteChanges += 1
+        case .addToken, .revokeToken: counters.tokenChanges += 1
         case .fillDisk: counters.fullDisks += 1
         case .resume, .resumeOther, .cure, .emptyDisk: break
         }

@@ -28,10 +28,10 @@ extension SimulatedNetwork {
         closeLifelines(to: id)
     }
 
-    mutating func powerOff(_ id: HostID) {
+    mutating func powerOff(_ id: HostID, counter: WritableKeyPath<FaultCounters, Int> = \.powerCuts) {
         guard machines[id.index].state != .off else { return }
         counters.crashes += 1
-        counters.powerCuts += 1
+        counters[keyPath: counter] += 1
         machines[id.index].leases = [:]
         machines[id.index].neighbours = [:]
         setState(.off, of: id, "loses its power")

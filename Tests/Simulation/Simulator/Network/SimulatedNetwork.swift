@@ -127,7 +127,9 @@ struct SimulatedNetwork<Host: SimulatedHost> {
     mutating func withHost(_ id: HostID, _ body: (inout Host, Instant) -> [HostAction]) {
         // Move the host out of the array, to avoid a copy-on-write of its state.
         guard machines[id.index].state == .running, var host = programs[id.index].take() else { return }
+        host.setWallClock(wallClock(of: id).milliseconds(at: now))
         let actions = body(&host, time(on: id))
+        host.finishEvent(at: time(on: id))
         updateObservation(of: host, id: id)
         programs[id.index] = host
         perform(actions, on: id)
@@ -139,7 +141,8 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         machines[id.index].deadline = host.nextDeadline?.advanced(by: .zero - machines[id.index].clockOffset)
         let observation = HostObservation(
             isHealthy: host.isHealthy, clusterView: host.clusterView, lights: host.lights, site: host.site,
-            settings: host.settings, sharePlan: host.sharePlan, reportedAsServed: host.reportedAsServed)
+            settings: host.settings, work: host.work, sharePlan: host.sharePlan, reportedAsServed: host.reportedAsServed
+        )
         guard observation != machines[id.index].observation else { return }
         machines[id.index].observation = observation
         hasChanged = true
@@ -262,6 +265,8 @@ extension SimulatedNetwork: WorldView {
     func sharePlan(of host: HostID) -> SharePlan? { machines[host.index].observation.sharePlan }
     func reportedAsServed(by host: HostID) -> [IPAddress] { machines[host.index].observation.reportedAsServed }
     func bootCount(of host: HostID) -> Int { machines[host.index].bootCount }
-    func hasFile(_ name: String, on host: HostID) -> Bool { machines[host.index].disk[name] != nil }
+    func work(of host: HostID) -> WorkObservation? { machines[host.index].observation.work }
+    func wallClock(of host: HostID) -> WallClock { machines[host.index].wallClock }
+    func file(_ name: String, on host: HostID) -> [UInt8]? { machines[host.index].disk[name] }
     func diskGeneration(of host: HostID) -> Int { machines[host.index].diskGeneration }
 }

@@ -39,6 +39,7 @@ struct HostObservation: Hashable, Sendable {
     var lights = ""
     var site = SiteObservation()
     var settings: SettingsObservation?
+    var work: WorkObservation?
     var sharePlan: SharePlan?
     var reportedAsServed: [IPAddress] = []
 }
@@ -72,12 +73,17 @@ protocol WorldView {
     func reportedAsServed(by host: HostID) -> [IPAddress]
     /// How often the host's process has started.
     func bootCount(of host: HostID) -> Int
-    func hasFile(_ name: String, on host: HostID) -> Bool
+    func work(of host: HostID) -> WorkObservation?
+    func wallClock(of host: HostID) -> WallClock
+    func file(_ name: String, on host: HostID) -> [UInt8]?
     /// Changes when the host's disk is wiped, replaced or corrupted.
     func diskGeneration(of host: HostID) -> Int
 }
 
 extension WorldView {
+    func hasFile(_ name: String, on host: HostID) -> Bool { file(name, on: host) != nil }
+    func card(of host: HostID) -> Card { Card(host: host, generation: diskGeneration(of: host)) }
+
     /// The hosts in this component that have `address`, whether or not their process runs.
     func holders(of address: IPAddress, in component: Component) -> [HostID] {
         (component.members + component.stoppedHosts).filter { holds($0, address) }.sorted()

@@ -37,6 +37,14 @@ enum Flaw: Hashable, Sendable {
     case reappliesSettingsFile
     /// Its status reports no problem with any floating address.
     case hidesAddressProblems
+    /// Orders changes only by how many came before them.
+    case ignoresWallClock
+    /// Removes a release that has lost against one whose author didn't know of it.
+    case dropsLosers
+    /// Applies a site's removal to releases that its author hadn't seen.
+    case removesUnseenReleases
+    /// Reports records without any token as stored without writing them.
+    case losesLastRevocation
 }
 
 /// Applies the flaws that concern floating addresses to a host's actions.

@@ -14,6 +14,9 @@ enum Intervention: Hashable, Sendable {
     /// `bramble publish`, of `sampleRelease` of this number.
     case publish(UInt64)
     case rollBack
+    /// `bramble publish` for a hosted site, and `bramble sites remove`.
+    case publishSite(HostName, UInt64), removeSite(HostName)
+    case addToken(UInt64), revokeToken
     /// `bramble config set`, `unset` or `bramble password`.
     case changeSettings([SettingEdit])
     /// The disk becomes full, or has free space again.
@@ -29,6 +32,10 @@ extension NodeHost {
         case .sicken: setHealth(Health([.storeUnreadable("the card is worn out")]), at: now)
         case .cure: setHealth(.healthy, at: now)
         case .publish(let number): publish(sampleRelease(number), at: now)
+        case .publishSite(let host, let number): publish(sampleRelease(number), as: host, at: now)
+        case .removeSite(let host): removeSite(host, at: now)
+        case .addToken(let number): addToken(number, at: now)
+        case .revokeToken: revokeToken(at: now)
         case .rollBack: rollBack(at: now)
         case .changeSettings(let edits): changeSettings(edits, at: now)
         case .fillDisk, .emptyDisk: setDisk(isFull: intervention == .fillDisk)

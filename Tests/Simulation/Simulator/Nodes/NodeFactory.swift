@@ -1,6 +1,7 @@
 import ClusterState
 import Membership
 import NodeCore
+import Publishing
 import Releases
 import Wire
 
@@ -48,13 +49,19 @@ struct NodeFactory: Sendable {
 
     /// Creates the node of a starting process from its disk.
     func makeNode(
-        _ session: Session, from boot: HostBoot, settings: SettingsStore, active: ReleaseID,
+        _ session: Session, from boot: HostBoot, settings: SettingsStore, store: SiteStore,
         using random: inout SeededGenerator
     )
         -> Node
     {
-        makeNode(
-            session, keys: KeyRing(text: boot.text("keys")), site: boot.disk["site"], active: active,
+        var (site, loss) = (boot.disk["site"], boot.text("loss").isEmpty ? nil : RecordLoss(text: boot.text("loss")))
+        // As in the daemon's `StartupRecords`.
+        if site.map(SiteReplication.isIntact) == false {
+            site = store.active == SiteStore.packaged || store.isDamaged ? nil : []
+            loss = loss ?? RecordLoss(history: store.history, peers: peers.map(\.id))
+        }
+        return makeNode(
+            session, keys: KeyRing(text: boot.text("keys")), site: site, loss: loss, active: store.active,
             settings: settings, using: &random,
             at: boot.now)
     }
@@ -68,13 +75,14 @@ struct NodeFactory: Sendable {
         storedPairing?.renewSecret(using: &random)
         var node = makeNode(
             session, keys: previous.keyRing.isRotated ? previous.keyRing : nil, site: previous.storedSiteState,
-            active: active, live: previous.liveSettings, using: &random, at: now)
+            loss: previous.site.loss, active: active, live: previous.liveSettings, using: &random, at: now)
         node.inheritReports(from: previous)
         return node
     }
 
     private func makeNode(
-        _ session: Session, keys: KeyRing?, site: [UInt8]?, active: ReleaseID, live: LiveSettings? = nil,
+        _ session: Session, keys: KeyRing?, site: [UInt8]?, loss: RecordLoss?, active: ReleaseID,
+        live: LiveSettings? = nil,
         settings: SettingsStore = SettingsStore(),
         using random: inout SeededGenerator, at now: Instant
     ) -> Node {
@@ -83,7 +91,7 @@ struct NodeFactory: Sendable {
             name: id.description, httpPort: 80, sealingKeys: sealingKeys, floatingAddresses: cluster.floating,
             priority: cluster.priority, interval: cluster.interval)
         if let live { configuration.live = live }
-        configuration.settings = settings
+        (configuration.settings, configuration.recordLoss) = (settings, loss)
         configuration.membership.versions = versions
         (configuration.storedSiteState, configuration.activeRelease) = (site, active)
         configuration.keyRing = keys?.applying(file: storedPairing == nil ? sealingKeys : nil).ring
@@ -117,5 +125,5 @@ struct NodeFactory: Sendable {
 }
 
 extension HostBoot {
-    fileprivate func text(_ name: String) -> String { String(decoding: disk[name] ?? [], as: UTF8.self) }
+    func text(_ name: String) -> String { String(decoding: disk[name] ?? [], as: UTF8.self) }
 }

@@ -1,3 +1,4 @@
+import ClusterState
 import NodeCore
 import Publishing
 import Releases
@@ -14,29 +15,35 @@ extension NodeHost {
     /// Draws the duration of a disk operation.
     mutating func randomDiskLatency() -> Duration { .milliseconds(Int.random(in: 1...30, using: &random)) }
 
-    /// Tells the node which release is active, which ones are on the disk, and which one was lost.
+    /// Tells the node which release is active, and which ones are on the disk.
     mutating func reportLocalSite(at now: Instant) -> [HostAction] {
         let localSite = LocalSite(
             PublishedRelease(Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: store.active)),
             isPackaged: store.active == SiteStore.packaged)
-        // The lost release may have been fetched again since.
-        let lost = store.lost.flatMap { store.releases.contains($0) ? nil : $0 }
         let stored = Array(store.releases)
         return execute(
             node.updateSite(at: now) { site in
-                (lost.map { site.releaseLost($0, at: now) } ?? []) + site.setLocalSite(localSite, at: now)
+                site.setLocalSite(store.isDamaged ? nil : localSite, at: now)
                     + site.setStoredReleases(stored, at: now)
             }, at: now)
     }
 
+    /// Returns the list entry of new files.
+    func makeEntry(of release: ReleaseID) -> PublishedRelease {
+        let edition = Edition(number: 0, publisher: node.session.node, release: release)
+        let entry = PublishedRelease(edition, time: node.site.clock.milliseconds / 1000)
+        return entry.isTimeKnown ? entry : PublishedRelease(edition)
+    }
+
     /// Simulates `bramble publish` with new files.
     mutating func publish(_ release: ReleaseID, at now: Instant) -> [HostAction] {
-        // The real command fails on a full disk.
-        guard !store.isFull else { return [] }
+        // The real command fails on a full disk, and while the records are lost.
+        guard !store.isFull, node.site.loss == nil else { return [] }
+        commands.begin(Work(subject: .site(nil), value: release.description))
         let areas = settingsDaemon.observation.protectedAreas
         settingsDaemon.record(.published(SiteStore.fileName(of: release), protectedAreas: areas))
         let added = store.add(release)
-        let new = PublishedRelease(Edition(number: 0, publisher: node.session.node, release: release))
+        let new = makeEntry(of: release)
         return added + execute(node.updateSite(at: now) { $0.publish(new, at: now).actions }, at: now)
     }
 
@@ -46,7 +53,8 @@ extension NodeHost {
         let earlier = node.site.releaseList.releases.first { release in
             release.edition.release != current && store.releases.contains(release.edition.release)
         }
-        guard let earlier else { return [] }
+        guard let earlier, node.site.loss == nil else { return [] }
+        commands.begin(Work(subject: .site(nil), value: earlier.edition.release.description))
         return execute(node.updateSite(at: now) { $0.publish(earlier, at: now).actions }, at: now)
     }
 

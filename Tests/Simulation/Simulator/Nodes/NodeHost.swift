@@ -14,7 +14,10 @@ struct NodeHost: SimulatedHost {
     var node: Node
     var random: SeededGenerator
     private(set) var flawInjector: FlawInjector
-    private(set) var health = Health.healthy
+    private var checkedHealth = Health.healthy
+    /// `store.isDamaged`, as the node was last told.
+    private var isSiteDamaged: Bool
+    var health: Health { isSiteDamaged ? Health([.storeUnreadable("the site is damaged")]) : checkedHealth }
     /// The drain state that was on the disk at the start. It is stored apart from the replicated records.
     private var wasDraining: Bool
     private var hasStoppedReceiving = false
@@ -22,6 +25,7 @@ struct NodeHost: SimulatedHost {
     private var pendingTCPProbes: [SocketAddress: LifelinePeer] = [:]
     var store: SiteStore
     var settingsDaemon: SettingsDaemon
+    var commands = CommandTracker()
     /// Nil unless the cluster has a drain timeout.
     var drain: DrainReporter?
     /// Keys that were written, and when the node is told so. See `ClusterSettings.keyStoreDelay`.
@@ -42,19 +46,22 @@ struct NodeHost: SimulatedHost {
         random = boot.random
         flawInjector = FlawInjector(flaw)
         store = SiteStore(boot)
+        isSiteDamaged = store.isDamaged
         settingsDaemon = SettingsDaemon(boot, firstFile: firstFile, flaw: flaw)
         wasDraining = boot.disk["draining"] == [1]
         drain = cluster.drainTimeout.map { DrainReporter(timeout: $0, at: boot.now) }
         let session = NodeFactory.session(for: boot, using: &random)
         factory = NodeFactory(boot, cluster, using: &random)
         node = factory.makeNode(
-            session, from: boot, settings: settingsDaemon.startupStore, active: store.active, using: &random)
+            session, from: boot, settings: settingsDaemon.startupStore, store: store, using: &random)
     }
 
     // MARK: - Events
 
     mutating func start(at now: Instant) -> [HostAction] {
-        factory.storeIdentity(node.session) + [settingsDaemon.fileWrite]
+        // The first line tells a loss without releases and peers from none.
+        let lossWrite = HostAction.store("loss", node.site.loss.map { Array("lost\n\($0.text)".utf8) } ?? [])
+        return factory.storeIdentity(node.session) + [settingsDaemon.fileWrite, lossWrite]
             + execute(node.restoreDraining(wasDraining, at: now), at: now)
             + execute(node.update(health: health, release: 1, at: now), at: now) + reportLocalSite(at: now)
             + execute(node.setShareCapability(shareCapability, at: now), at: now)
@@ -107,10 +114,13 @@ struct NodeHost: SimulatedHost {
             actions = execute(node.keysStored(pending.ring, at: now), at: now)
         }
         while let (writes, notify) = store.completeNextOperation(at: now) {
-            let keepsWrites = flawInjector.flaw != .losesSiteWrites
+            let keepsWrites =
+                flawInjector.flaw != .losesSiteWrites
+                && (flawInjector.flaw != .losesLastRevocation || !node.records.tokens.isEmpty)
             actions += (keepsWrites ? writes : []) + execute(node.updateSite(at: now, notify), at: now)
         }
-        actions += completeSettingsOperations(at: now)
+        if isSiteDamaged != store.isDamaged { actions += setHealth(checkedHealth, at: now) }
+        actions += completeSettingsOperations(at: now) + recoverRecords(at: now) + applyReleaseFlaws(at: now)
         return actions + execute(node.deadlineReached(at: now), at: now) + reportCounts(at: now)
     }
 
@@ -145,8 +155,8 @@ struct NodeHost: SimulatedHost {
 
     /// Reports the result of the daemon's health check to the node.
     mutating func setHealth(_ health: Health, at now: Instant) -> [HostAction] {
-        self.health = health
-        return execute(node.update(health: health, release: 1, at: now), at: now)
+        (checkedHealth, isSiteDamaged) = (health, store.isDamaged)
+        return execute(node.update(health: self.health, release: 1, at: now), at: now)
     }
 
     mutating func setDraining(_ draining: Bool, at now: Instant) -> [HostAction] {
@@ -289,7 +299,7 @@ struct NodeHost: SimulatedHost {
             let host = HostID(ip: destination.ip)
             let address = node.snapshot.members.compactMap(\.address).first { HostID(ip: $0.ip) == host }
             return address.map { [.send(bytes, to: $0)] } ?? []
-        // Garbage collection, drafts and virtual hosts aren't simulated.
+        // Garbage collection, drafts and requests for hosted sites aren't simulated.
         case .removeReleases, .serveDrafts, .serveHosts: return []
         // Apps aren't simulated.
         case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms, .recordConnectors, .receiveTelemetry:

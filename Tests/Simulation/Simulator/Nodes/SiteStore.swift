@@ -24,10 +24,12 @@ struct SiteStore: Sendable {
     private(set) var releases: Set<ReleaseID>
     /// The release that is served.
     private(set) var active: ReleaseID
+    /// The releases that were served, the latest first.
+    private(set) var history: [ReleaseID]
     /// Whether requests are refused for now, as they are after a start.
     var isWithheld = true
-    /// The previously active release, if it was missing from the disk at the start.
-    private(set) var lost: ReleaseID?
+    /// Whether the active release is missing from the disk. Nothing is served in its place.
+    var isDamaged: Bool { !releases.contains(active) }
     /// The write of the drain state that a full disk has deferred, or empty.
     private var unwrittenDrainState: [HostAction] = []
     var isFull = false
@@ -39,9 +41,8 @@ struct SiteStore: Sendable {
 
     init(_ boot: HostBoot) {
         releases = Set(boot.disk.keys.compactMap { Self.release(in: $0) }).union([Self.packaged])
-        active = ReleaseID(String(decoding: boot.disk["active"] ?? [], as: UTF8.self)) ?? Self.packaged
-        guard !releases.contains(active) else { return }
-        (lost, active) = (active, Self.packaged)
+        history = boot.text("active").split(separator: "\n").compactMap { ReleaseID($0) }
+        active = history.first ?? Self.packaged
     }
 
     static func fileName(of release: ReleaseID) -> String { "release \(release)" }
@@ -107,7 +108,9 @@ struct SiteStore: Sendable {
             return (unwrittenDrainState + [.store("site", bytes)], { $0.persistCompleted(number, at: now) })
         case .activate(let release):
             active = release.edition.release
-            return ([.store("active", Array("\(active)".utf8))], { $0.activationCompleted(release.edition, at: now) })
+            history = [active] + history.filter { $0 != active }
+            let text = history.map { "\($0)" }.joined(separator: "\n")
+            return ([.store("active", Array(text.utf8))], { $0.activationCompleted(release.edition, at: now) })
         }
     }
 }
