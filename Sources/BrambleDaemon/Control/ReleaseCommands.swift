@@ -16,6 +16,7 @@ struct ReleaseCommands {
     /// site.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
         let node = driver.node.snapshot
+        if let reason = node.lossRefusal { return .failure(reason) }
         var closed: ClosedRelease?
         if case .found(let target) = ReleaseLookup.find(name, in: node.site, of: host) {
             closed = ClosedRelease.find(target.edition.release, of: host, in: node.settings.values)

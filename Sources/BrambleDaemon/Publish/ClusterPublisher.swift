@@ -48,9 +48,7 @@ struct ClusterPublisher: Sendable {
             })
     }
 
-    private var lossRefusal: String? {
-        daemonState.snapshot.node?.hasLostRecords == true ? SiteAccess.recordsLost.unavailableMessage : nil
-    }
+    private var lossRefusal: String? { daemonState.snapshot.node?.lossRefusal }
 
     /// Publishes a release on all nodes, without waiting for the result.
     func publish(_ manifest: Manifest, origin: String) {

@@ -30,3 +30,10 @@ extension SiteAccess {
     /// The same reason as a full sentence, for clients.
     var unavailableMessage: String? { unavailableReason.map(StatusBuilder.sentence) }
 }
+
+extension NodeSnapshot {
+    /// Why no release may go live here: no peer would get it, and then none could end the loss.
+    var lossRefusal: String? {
+        hasLostState ? (hasLostRecords ? SiteAccess.recordsLost : .settingsDamaged).unavailableMessage : nil
+    }
+}

@@ -55,6 +55,8 @@ def test_a_node_waits_for_its_peer(name, damage):
         stays_closed(node, name)
         assert role(node, contents.revoked) == 401 and claim(node)[0] >= 400
         assert "doesn't have the cluster's" in run(node, "backup", "create", "lost.tar.age").stderr
+        for words in (["publish", node.site_path, "--force"], ["rollback"]):
+            assert "damaged" in run(node, *words).stderr
         peer.start()
         for each in lab.nodes:
             contents.wait_at(each)
