@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import pytest
 from guestbook import publish
 from harness.crowd import crowd
 from harness.programs import well
@@ -86,7 +85,6 @@ def stalled_backup(machine: Machine, frozen: Machine) -> Iterator[subprocess.Pop
         yield process
 
 
-@pytest.mark.short
 def test_a_lone_pi_pauses_its_app_for_a_bounded_time(installed: Machine, tmp_path: Path) -> None:
     start([installed])
     with crowd(installed.lab, visitors=1, method="POST") as seen:
@@ -143,3 +141,11 @@ def test_a_long_pause_ends_when_anything_fails(three: tuple[Rack, Machine]) -> N
             rack.stays_true(lambda: is_frozen(first), "the other copies allow a long pause", seconds=6)
             fault()
             rack.wait_until(lambda: not is_frozen(first), "the app thaws")
+
+
+def test_a_frozen_app_does_not_hold_up_a_shutdown(installed: Machine) -> None:
+    start([installed])
+    with stalled_backup(installed, installed):
+        installed.run("systemctl", "poweroff", "--no-block")
+        # systemd would wait 90 seconds for a frozen process.
+        installed.process.wait(timeout=80)

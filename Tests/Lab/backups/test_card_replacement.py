@@ -7,6 +7,7 @@ from backups.creating import cluster_with_apps, succeeds
 from backups.nightly import confirm_key, wait_good
 from backups.restoring import command, fill_state, state
 from harness.cluster_settings import config
+from harness.dashboard import expect, open_dashboard
 from lab import Lab
 from node import Node
 
@@ -58,5 +59,12 @@ def test_cards_that_are_replaced_one_by_one_keep_their_last_backup():
         command(first, "restore", f"{folder}/{last}", "--yes", "--app-state", "--assign", f"{first.name}=drop")
         assert state(helpers[second].state_of("guestbook")) == before
         lab.wait_until(lambda: list(details(first, "app_state_lost")) == [first.name], "one loss is repaired")
-        succeeds(first, "dismiss", "app_state_lost")
+        with open_dashboard(lab) as dashboard:
+            dashboard.condition("app_state_lost").get_by_role("button", name="Give it up").click()
+            dashboard.dialog.get_by_role("button", name="Give it up").click()
+            expect(dashboard.condition("app_state_lost")).to_have_count(0)
+            lab.wait_until(lambda: first.status().report.get("card_warnings"), "the restored state is known")
+            dashboard.go("nodes")
+            dashboard.button(f"Switch off {second.name}").click()
+            expect(dashboard.dialog).to_contain_text("the app guestbook stored")
         assert last not in names_after_backups() and not details(second, "app_state_lost")
