@@ -191,6 +191,18 @@ def test_a_running_node_writes_lost_files_again(single):
     contents.wait_at(node)
 
 
+def test_the_owner_starts_over_by_removing_the_pairing_file_which_a_reboot_would_repair():
+    with Lab(1, KEYLESS) as lab:
+        (node,) = lab.nodes
+        fingerprints = []
+        for boot in ("first", "second", "second"):
+            node.start(environment={"BRAMBLE_BOOT_ID": boot})
+            fingerprints.append(lab.wait_until(lambda: pairing(node), "it has started")["fingerprint"])
+            node.stop()
+            Path(node.data_path, "pairing").unlink()
+        assert fingerprints[0] == fingerprints[1] != fingerprints[2]
+
+
 def test_a_node_without_its_key_joins_again():
     with Lab(2, KEYLESS) as lab:
         node, peer = lab.nodes
