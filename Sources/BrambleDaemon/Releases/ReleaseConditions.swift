@@ -19,7 +19,7 @@ struct ReleaseConditions {
             found.append(node.condition(.releasePort, StatusBuilder.sentence(problem)))
         }
         if let outage { found.append(Condition(.noNodeServes, message: outage)) }
-        return found + damagedFiles.map { node.condition(.releaseDamaged, $0) }
+        return found + damagedFiles
     }
 
     /// A node that is stuck alerts at once. One that is copying gets time for it.
@@ -35,8 +35,8 @@ struct ReleaseConditions {
         }
     }
 
-    /// Messages about damaged files on this node's disk, and how they get repaired.
-    private var damagedFiles: [String] {
+    /// The damaged files on this node's disk, and how they get repaired.
+    private var damagedFiles: [Condition] {
         let site = node.site
         return snapshot.incompleteReleases.sorted { $0.key < $1.key }.map { release, path in
             let edition = site.allReleases.first { $0.edition.release == release }?.edition
@@ -44,13 +44,16 @@ struct ReleaseConditions {
                 "A file of release \(edition.map { "\($0)" } ?? release.short) is damaged on this node's disk: \(path)."
             let others = site.nodes.filter { $0.node != node.session.node }
             if others.contains(where: { $0.hasOnDisk(release) }) {
-                return file + " The node is getting it from another one."
+                return node.condition(.releaseDamaged, file + " The node is getting it from another one.")
             }
-            let remedy =
+            let isLive =
                 site.served.map { $0.release == release } ?? true
-                    || site.hosts.contains { $0.current?.edition.release == release }
+                || site.hosts.contains { $0.current?.edition.release == release }
+            let remedy =
+                isLive
                 ? "Publish your site again." : "You can't go back to this release until a node that has it is back."
-            return file + " No other node that can be reached has it. " + remedy
+            return node.condition(.releaseDamaged, file + " No other node that can be reached has it. " + remedy).with(
+                \.severity, isLive ? .risk : .advice)
         }
     }
 
