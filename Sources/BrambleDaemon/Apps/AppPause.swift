@@ -11,15 +11,13 @@ struct AppPause: Sendable {
     private let owner = RestartLock.Owner.pause(.random(in: 0 ... .max))
 
     private static let pollInterval = Duration.milliseconds(100)
-    /// Enough for a release that fails and is rolled back, with the default start timeout.
-    private static let lockTimeout = Duration.seconds(180)
 
     /// Waits for the lock, and drains the copy. Nil if Bramble doesn't run the app here, or the lock stays taken.
-    init?(_ name: String, monitor: AppHealthMonitor) async {
+    init?(_ name: String, monitor: AppHealthMonitor, lockTimeout: Duration) async {
         let app = monitor.state.withLock { $0.programPorts[name] == nil ? nil : $0.apps.first { $0.name == name } }
         guard let app else { return nil }
         (self.app, self.monitor) = (app, monitor)
-        guard await wait(atMost: Self.lockTimeout, until: { _ in monitor.acquireLock(of: name, for: owner) }) else {
+        guard await wait(atMost: lockTimeout, until: { _ in monitor.acquireLock(of: name, for: owner) }) else {
             monitor.releaseLock(of: name, for: owner)
             return nil
         }

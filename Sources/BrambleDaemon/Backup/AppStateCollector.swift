@@ -25,6 +25,8 @@ struct AppStateCollector: Sendable {
     static let service = "app-state"
     /// How long a node may be silent: while it measures its folders, and while it waits for an `AppPause` and copies.
     private static let timeout = (survey: Duration.seconds(120), read: Duration.seconds(600))
+    /// Enough for a release that fails and is rolled back, with the default start timeout.
+    private static let lockTimeout = Duration.seconds(180)
     /// What `du` reports for an empty folder, depending on its version.
     private static let emptySizes: Set<UInt64> = [0, 4096]
     private static let maxProblemLength = 300
@@ -109,7 +111,9 @@ struct AppStateCollector: Sendable {
                 guard !app.isEmpty else {
                     return Trailer(sizes: try helper.stateSizes(), used: try helper.appsWithState())
                 }
-                guard try helper.appsWithState().contains(app), let pause = await AppPause(app, monitor: monitor) else {
+                guard try helper.appsWithState().contains(app),
+                    let pause = await AppPause(app, monitor: monitor, lockTimeout: Self.lockTimeout)
+                else {
                     return try await copy(try helper.readState(of: app), to: sink)
                 }
                 return try await copy(app, during: pause, to: sink)

@@ -5,6 +5,7 @@ internal import ControlAPI
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
+internal import Publishing
 internal import Settings
 internal import Wire
 
@@ -13,6 +14,7 @@ final class CardStateJob: Job {
     /// A change of this makes the node look at its state folders at once.
     private struct Trigger: Equatable {
         let apps: Set<String>
+        let programs: Set<String>
         let recorded: CardState?
         let isDraining: Bool
     }
@@ -20,7 +22,7 @@ final class CardStateJob: Job {
     private let context: JobContext
 
     private static let pollInterval = Duration.seconds(2)
-    /// The longest time between two calls of the root helper: while an app has no state yet, and once all have.
+    /// The longest time between two calls of the root helper: while a program has no state yet, and once all have.
     private static let maxBackoff = (empty: Duration.seconds(60), used: Duration.seconds(3600))
 
     init(_ context: JobContext) { self.context = context }
@@ -36,12 +38,14 @@ final class CardStateJob: Job {
             let (key, apps) = (
                 CardState.key(node.session.node), Set(snapshot.configuration.apps.filter(\.savesState).map(\.name))
             )
-            let trigger = Trigger(apps: apps, recorded: node.records[key], isDraining: node.isDraining)
+            let programs = apps.intersection(node.site.hosts.compactMap { $0.site.flatMap(AppSite.app(of:)) })
+            let trigger = Trigger(
+                apps: apps, programs: programs, recorded: node.records[key], isDraining: node.isDraining)
             if trigger != last { (last, changedAt, dueAt) = (trigger, .now, .now) }
             guard dueAt <= .now, !apps.isEmpty || trigger.recorded != nil else { continue }
             let used = try? await helper.usedStates()
-            let isComplete = apps.isSubset(of: used ?? [])
-            dueAt = .now + (isComplete ? Self.maxBackoff.used : min((.now - changedAt) / 20, Self.maxBackoff.empty))
+            let maxBackoff = programs.isSubset(of: used ?? []) ? Self.maxBackoff.used : Self.maxBackoff.empty
+            dueAt = .now + (apps.isSubset(of: used ?? []) ? maxBackoff : min((.now - changedAt) / 20, maxBackoff))
             guard let used else { continue }
             let state = CardState(name: snapshot.configuration.node.name, apps: apps.intersection(used))
             if state != trigger.recorded { context.mailbox.post(.updateRecords { $0.write(state, to: key) }) }

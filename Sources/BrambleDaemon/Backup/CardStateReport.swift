@@ -59,7 +59,9 @@ struct CardStateReport {
         return Condition(
             .appStateLost, "\(id)", name: name,
             message: "The old card of \(name) has left the cluster, with the state that \(Self.subject(state.apps)) "
-                + "stored there. \(source) If you don't need it, run `sudo bramble dismiss app_state_lost`.")
+                + "stored there. \(source) In a restore, send the state of each other Pi to “Nowhere” "
+                + "(--assign NAME=drop), or it loses what it has stored since. "
+                + "If you don't need the old state, run `sudo bramble dismiss app_state_lost`.")
     }
 
     private func isMember(_ id: NodeID) -> Bool { node.knownMembers.contains { $0.id == id && !$0.info.isForgotten } }

@@ -18,6 +18,8 @@ struct AppStateInstaller: Sendable {
     private static let pollInterval = Duration.milliseconds(500)
     /// How long a claim has to stand. Of two nodes that claim one state at once, one loses in that time.
     private static let claimDelay = Duration.seconds(3)
+    /// Longer than the pauses of several backups. Without the lock, the app is stopped undrained.
+    private static let lockTimeout = Duration.seconds(3600)
     private static let chunkSize = 64 << 10
 
     /// Runs until the task is cancelled.
@@ -98,7 +100,7 @@ struct AppStateInstaller: Sendable {
         let helper = StorageHelper()
         do {
             for app in state.apps {
-                let pause = await AppPause(app, monitor: context.backups.states.monitor)
+                let pause = await AppPause(app, monitor: context.backups.states.monitor, lockTimeout: Self.lockTimeout)
                 defer { pause?.end() }
                 try await BlockingThread.run(name: "bramble-restore") { try helper.commitState(of: app) }
                 await pause?.waitForRestart()
@@ -109,10 +111,13 @@ struct AppStateInstaller: Sendable {
             }
             return TerminalText.escape("\(error)")
         }
-        let lost = context.daemonState.snapshot.node.map { CardStateReport(node: $0).lost } ?? []
-        for (node, card) in lost where node == state.source {
+        // If the old card comes back, it writes its record again.
+        let key = CardState.key(state.source)
+        if let node = context.daemonState.snapshot.node, let card = node.records[key],
+            !StateChooser(node).nodes.contains(where: { $0.id == state.source && $0.isPresent })
+        {
             let rest = CardState(name: card.name, apps: Set(card.apps).subtracting(state.apps))
-            context.mailbox.post(.updateRecords { $0.write(rest, to: CardState.key(node)) })
+            context.mailbox.post(.updateRecords { $0.write(rest, to: key) })
         }
         return nil
     }
