@@ -19,6 +19,15 @@ struct NoAddressLeftBehind: Checker {
         self.handover = handover ?? bound
     }
 
+    /// A host without its records holds the address until it knows a serving peer, so that a linked home can reach it.
+    private func mayHold(_ host: HostID, in world: some WorldView) -> Bool {
+        guard world.site(of: host).hasLostRecords else { return world.isHealthy(host) }
+        let peers = world.components.first { $0.isCleanPartition && $0.members.contains(host) }?.members ?? []
+        return !peers.contains {
+            world.isHealthy($0) && world.site(of: $0).isServing && world.clusterView(of: host).contains($0.description)
+        }
+    }
+
     mutating func check(_ world: some WorldView, at now: Instant) -> Violation? {
         func heldAddresses(on hosts: [HostID]) -> [HeldAddress] {
             hosts.flatMap { host in
@@ -26,7 +35,9 @@ struct NoAddressLeftBehind: Checker {
             }
         }
         let stopped = world.hosts.filter { world.processState(of: $0) != .running }
-        let stoppedOrUnhealthy = world.hosts.filter { world.processState(of: $0) != .running || !world.isHealthy($0) }
+        let stoppedOrUnhealthy = world.hosts.filter {
+            world.processState(of: $0) != .running || !mayHold($0, in: world)
+        }
         let overdueOnStopped = stoppedTimer.updateAndGetOverdue(heldAddresses(on: stopped), bound: bound, at: now)
         let overdueOnUnhealthy = unhealthyTimer.updateAndGetOverdue(
             heldAddresses(on: stoppedOrUnhealthy), bound: handover, at: now)

@@ -52,6 +52,7 @@ struct SiteObservation: Hashable, Sendable {
     var isServing = false
     /// The release's file on the simulated disk; empty for the packaged page.
     var fileName = ""
+    var hasLostRecords = false
 }
 
 /// A read-only view of all hosts and the network, for checkers.

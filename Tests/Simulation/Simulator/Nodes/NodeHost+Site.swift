@@ -9,7 +9,8 @@ extension NodeHost {
     var site: SiteObservation {
         SiteObservation(
             edition: node.site.served, isServing: health.isServing && !store.isWithheld,
-            fileName: store.active == SiteStore.packaged ? "" : SiteStore.fileName(of: store.active))
+            fileName: store.active == SiteStore.packaged ? "" : SiteStore.fileName(of: store.active),
+            hasLostRecords: node.site.loss != nil)
     }
 
     /// Draws the duration of a disk operation.
