@@ -13,8 +13,8 @@ from harness import links
 from node import NoAnswer
 from year.model import Change, Key, Value, candidates
 from year.pi import Pi
-from year.visitor import REFUSED, look, page
-from year.world import MAIN, Violation, World, visible
+from year.visitor import REFUSED, look, page, request
+from year.world import APP, MAIN, Violation, World, visible
 
 # Seconds. The slowest recovery is the retry after a full card, within a minute.
 TIMEOUT = 90
@@ -39,8 +39,8 @@ def settle(world: World) -> None:
             if not pi.node.running:
                 raise Violation(f"visitors: the daemon of {pi} has ended")
             pi.view = look(world, pi)
-            _check_safety(pi)
-        checks = (_divergence, _disconnection, _concealment, _outage, _silent_loss)
+            _check_safety(world, pi)
+        checks = (_divergence, _disconnection, _rollout, _concealment, _outage, _silent_loss)
         return next((found for check in checks for pi in world.running for found in check(world, pi)), None)
 
     eventually(problem)
@@ -52,6 +52,7 @@ def settle(world: World) -> None:
         if is_well:
             for key, value in pi.view.items():
                 pi.knowledge.observe(key, value)
+            pi.knowledge.settled = set(pi.knowledge.known)
             pi.is_damaged &= not is_healing
         pi.is_blank &= all(other.is_blank for other in world.neighbors(pi))
 
@@ -83,7 +84,7 @@ def _is_closed(pi: Pi, key: Key) -> bool:
     """Whether the node refuses, instead of showing something wrong."""
     value = pi.view[key]
     if key.kind == "setting":
-        return REFUSED in pi.view.values()
+        return any(shown == REFUSED for other, shown in pi.view.items() if other != APP)
     # A damaged object may be served until the node has verified it.
     is_garbled = pi.is_damaged and value is not None and value.startswith("(")
     return value == REFUSED or is_garbled or (key.is_credential and value is None)
@@ -94,9 +95,13 @@ def _mismatch(pi: Pi, key: Key, allowed: set[Value]) -> str:
     return f"{check}: {key} is {pi.view[key]} at {pi}, and should be {' or '.join(sorted(map(str, allowed)))}"
 
 
-def _check_safety(pi: Pi) -> None:
+def _check_safety(world: World, pi: Pi) -> None:
     for key, value in pi.view.items():
-        if value not in (allowed := pi.knowledge.allowed(key)) and not _is_closed(pi, key):
+        allowed = pi.knowledge.allowed(key)
+        # During a rollout, any copy in reach may answer, with the program that it had before.
+        for other in world.neighbors(pi) if key == APP else ():
+            allowed |= {c.value for c in candidates(key, other.knowledge.settled, other.knowledge.possible)}
+        if value not in allowed and not _is_closed(pi, key):
             raise Violation(_mismatch(pi, key, allowed))
 
 
@@ -126,6 +131,13 @@ def _disconnection(world: World, pi: Pi) -> Iterator[str]:
             yield f"status: {pi} doesn't answer: {error}"
 
 
+def _rollout(world: World, pi: Pi) -> Iterator[str]:
+    """The right answer doesn't prove that a rollout has ended, because it may come from another node's copy."""
+    for app in pi.node.status().report.get("apps", []) if pi.view.get(APP) and _must_work(world, pi) else ():
+        if not any(c["name"] == pi.node.name and c.get("release") == app.get("release") for c in app["copies"]):
+            yield f"visitors: {pi} doesn't run release {app.get('release')} of the app"
+
+
 def _concealment(world: World, pi: Pi) -> Iterator[str]:
     told = _told(world, pi)
     wrong = [key for key, value in pi.view.items() if value not in pi.knowledge.allowed(key, told)]
@@ -134,8 +146,10 @@ def _concealment(world: World, pi: Pi) -> Iterator[str]:
 
 
 def _outage(world: World, pi: Pi) -> Iterator[str]:
-    release = pi.view[MAIN]
-    if release and pi.node.reachable and pi is world.neighbors(pi)[0] and _must_work(world, pi):
+    if pi.is_drained and request(pi, "/.bramble/health", {})[0] == 200:
+        yield f"visitors: {pi} was drained, and is in service"
+    release, in_service = pi.view[MAIN], [other for other in world.neighbors(pi) if not other.is_drained]
+    if release and pi.node.reachable and pi in in_service[:1] and _must_work(world, pi):
         try:
             if (body := pi.node.lab.http(timeout=1).body) != page(MAIN, release).encode():
                 yield f"visitors: the floating address of {pi.home} shows {body[:40]!r}, and not {release}"
@@ -160,16 +174,20 @@ def _silent_loss(world: World, pi: Pi) -> Iterator[str]:
             yield f"status: {loser.value} of {key} at {pi} has lost against {value}, and is in no list of releases"
 
 
+def forget_replaced_cards(world: World, pi: Pi) -> None:
+    """As the status tells the owner to do. All nodes of its home must run."""
+    cards = {other.node.status().node_id for other in world.cluster(pi)}
+    for member in pi.node.status().report["cluster"]["members"]:
+        if member["id"] not in cards:
+            pi.run("forget", member["id"])
+
+
 def wait_healthy(world: World) -> None:
     """A status that is never 0 would pass the other checks."""
-    cards = {pi.node.status().node_id for pi in world.pis}
 
     def problem() -> str | None:
         for pi in world.running:
-            # As the status tells the owner to do with a replaced card.
-            for member in pi.node.status().report["cluster"]["members"]:
-                if member["id"] not in cards:
-                    pi.run("forget", member["id"])
+            forget_replaced_cards(world, pi)
             if (done := pi.run("status")).returncode != 0:
                 return f"status: all is repaired, but {pi} says: {' '.join(done.stdout.split())[:300]}"
         return None

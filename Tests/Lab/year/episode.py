@@ -10,11 +10,12 @@ import traceback
 from pathlib import Path
 
 from harness.internet import Internet
-from year import faults, owner
+from year import faults, maintenance, owner, programs
 from year.checks import settle, wait_healthy
 from year.world import BLOG, MAIN, Violation, World
 
-KINDS = owner.ACTIONS | faults.FAULTS | faults.REPAIRS
+ACTIONS = owner.ACTIONS | maintenance.ACTIONS | programs.ACTIONS
+KINDS = ACTIONS | faults.FAULTS | faults.REPAIRS
 
 
 def play(world: World, seed: int, steps: int, without: list[str]) -> None:
@@ -24,6 +25,8 @@ def play(world: World, seed: int, steps: int, without: list[str]) -> None:
     haste = world.random.choice([0.3, 1])
     weights |= {kind: weight * haste for kind, weight in faults.REPAIRS.items()}
     weights[owner.publish] = KINDS[owner.publish]
+    # Most episodes have no app: rollouts are slow, and without a program the status is never 0.
+    weights[programs.publish_program] *= world.random.choice([0, 1])
     weights = {kind: weight for kind, weight in weights.items() if kind.__name__ not in without}
     world.start()
     first = world.pis[0]
@@ -31,6 +34,8 @@ def play(world: World, seed: int, steps: int, without: list[str]) -> None:
     owner.publish_release(world, first, MAIN, is_private=True)
     owner.publish_release(world, first, BLOG, is_private=False)
     owner.new_token(world, first)
+    if weights.get(programs.publish_program):
+        programs.add_app(world, first)
     settle(world)
     if weights.get(owner.restore):
         owner.back_up(world, first)
@@ -39,10 +44,10 @@ def play(world: World, seed: int, steps: int, without: list[str]) -> None:
         world.random = random.Random(f"{seed}/{world.step}")
         while True:
             kind = world.random.choices(list(weights), list(weights.values()))[0]
-            pi = world.random.choice(world.running if kind in owner.ACTIONS else world.pis)
+            pi = world.random.choice(world.running if kind in ACTIONS else world.pis)
             if kind(world, pi):
                 break
-        if kind in owner.ACTIONS and weights.get(faults.power_cycle) and world.random.random() < 0.06:
+        if kind in ACTIONS and weights.get(faults.power_cycle) and world.random.random() < 0.06:
             # Right after the acknowledgement.
             faults.power_cycle(world, pi)
         settle(world)
@@ -50,6 +55,10 @@ def play(world: World, seed: int, steps: int, without: list[str]) -> None:
     world.say("everything is repaired")
     faults.repair_all(world)
     settle(world)
+    for pi in world.pis:
+        maintenance.resume(world, pi)
+    if weights.get(programs.publish_program):
+        programs.publish_program(world, first)
     owner.protect(world, first)
     owner.publish_release(world, first, MAIN, is_private=True)
     settle(world)
@@ -82,6 +91,8 @@ def main(seed: int, steps: int, folder: Path, without: list[str]) -> int:
             return 1
         finally:
             print(world.step)
+            for pi in world.running:
+                pi.power_off()
     return 0
 
 

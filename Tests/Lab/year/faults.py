@@ -15,9 +15,9 @@ def start(world: World, pi: Pi) -> bool:
     """Plugs a Pi in."""
     if pi.is_on:
         return False
-    days = world.random.choice([1, 3, 400]) if world.random.random() < world.unset_clock_rate else 0
+    days = world.random.choice([1, 3, 400, -3650]) if world.random.random() < world.unset_clock_rate else 0
     pi.power_on(days)
-    world.say(f"{pi} starts" + (f" with its clock {days} d behind" if days else ""))
+    world.say(f"{pi} starts" + (f" with its clock off by {-days:+} d" if days else ""))
     # It must ask the nodes that already run before it lets anyone in.
     for other in world.neighbors(pi):
         if other.view and other.is_sound:
@@ -70,7 +70,7 @@ def drawer(world: World, pi: Pi) -> bool:
 
 def set_clock(world: World, pi: Pi) -> bool:
     """A time server answers."""
-    if not pi.is_on or pi.has_clock:
+    if not pi.is_on or not pi.days_behind:
         return False
     world.say(f"{pi} gets the time")
     pi.set_clock()

@@ -30,7 +30,7 @@ class Key(NamedTuple):
 
 @dataclass(eq=False)
 class Change:
-    """One command's effect on one key. `time` is None if the author's clock was unset."""
+    """One command's effect on one key. `time` is None if a wrong clock may have decided its order."""
 
     key: Key
     value: Value
@@ -76,6 +76,8 @@ class Knowledge:
     known: set[Change] = field(default_factory=set)
     stored: set[Change] = field(default_factory=set)
     possible: set[Change] = field(default_factory=set)
+    # What it knew when it last converged. A rollout of a later program may be incomplete.
+    settled: set[Change] = field(default_factory=set)
 
     def allowed(self, key: Key, also_known: Iterable[Change] = ()) -> set[Value]:
         """The values that this card may show."""
@@ -99,3 +101,4 @@ class Knowledge:
     def lose_power(self) -> None:
         """Forgets what was only in memory."""
         self.known = set(self.stored)
+        self.settled &= self.stored

@@ -11,11 +11,12 @@ import tarfile
 from pathlib import Path
 from typing import Any
 
+from harness.dashboard import PORT
 from year.checks import eventually, settle
 from year.model import Key, Value
 from year.pi import Pi
 from year.visitor import REFUSED, SECRET, page, request
-from year.world import BLOG, EMAIL, FAMILY, MAIN, SITES, World
+from year.world import APP, BLOG, EMAIL, FAMILY, MAIN, SITES, Violation, World
 
 Reply = dict[str, Any]
 # The suffix of a release that has the private page.
@@ -27,7 +28,7 @@ HELD = "floating.mdns"
 
 def command(world: World, pi: Pi, *words: str, typed: str = "", may_fail: bool = False) -> Reply | None:
     """Runs a command, and repeats it until it works. Returns None if it may fail, and does."""
-    may_fail |= any(other.is_damaged or (other.is_full and words[0] == "publish") for other in world.neighbors(pi))
+    may_fail |= any(other.is_damaged or (other.is_full and "publish" in words) for other in world.neighbors(pi))
     replies = []
 
     def problem() -> str | None:
@@ -58,17 +59,19 @@ def record(world: World, pi: Pi, key: Key, value: Value, reply: Reply | None) ->
             other.knowledge.learn({change}, is_stored=True)
 
 
-def _has(pi: Pi, key: Key) -> bool:
+def has(pi: Pi, key: Key) -> bool:
+    """Whether the node showed a value at the latest check."""
     return not (pi.view.get(key) or REFUSED).startswith("(")
 
 
-def _option(site: Key) -> tuple[str, ...]:
+def site_option(site: Key) -> tuple[str, ...]:
+    """The arguments that select a site."""
     return () if site == MAIN else ("--site", site.name)
 
 
-def _archive(world: World, site: Key, release: str) -> Path:
+def _archive(world: World, site: Key, release: str, is_partial: bool = False) -> Path:
     files = {"index.html": page(site, release)}
-    if release.endswith(PRIVATE):
+    if release.endswith(PRIVATE) and not is_partial:
         files["family/index.html"] = f"{release}, {SECRET}"
     path = Path(world.internet.directory, f"{release}.tar")
     with tarfile.open(path, "w") as archive:
@@ -83,7 +86,7 @@ def publish_release(world: World, pi: Pi, site: Key, is_private: bool) -> bool:
     """Publishes a new release, and returns whether that was acknowledged."""
     release = world.unique("r") + (PRIVATE if is_private else "")
     world.say(f"{pi}: publish {release} as {site}")
-    reply = command(world, pi, "publish", str(_archive(world, site, release)), *_option(site))
+    reply = command(world, pi, "publish", str(_archive(world, site, release)), *site_option(site))
     record(world, pi, site, release, reply)
     if reply:
         world.handles[release] = reply["outcome"]["release"]
@@ -94,13 +97,13 @@ def publish(world: World, pi: Pi) -> bool:
     """Sometimes several times, so that the nodes' release numbers drift apart."""
     site = world.random.choice([MAIN, MAIN, BLOG])
     for _ in range(world.random.choice([1, 1, 3])):
-        publish_release(world, pi, site, world.random.random() < 0.7 and _has(pi, FAMILY))
+        publish_release(world, pi, site, world.random.random() < 0.7 and has(pi, FAMILY))
     return True
 
 
 def upload(world: World, pi: Pi) -> bool:
     """Publishes with a token."""
-    tokens = [key.name for key in pi.view if key.kind == "token" and not key.home and _has(pi, key)]
+    tokens = [key.name for key in pi.view if key.kind == "token" and not key.home and has(pi, key)]
     if not tokens:
         return False
     release = world.unique("r")
@@ -111,35 +114,62 @@ def upload(world: World, pi: Pi) -> bool:
     return True
 
 
-def draft(world: World, pi: Pi) -> bool:
-    """Visitors must never get it."""
-    release = world.unique("draft")
-    world.say(f"{pi}: publish --draft {release}")
-    command(world, pi, "publish", "--draft", str(_archive(world, MAIN, release)), may_fail=pi.is_blank)
+def add_file(world: World, pi: Pi) -> bool:
+    """Replaces only index.html, as the dashboard does. A private page stays in the release."""
+    logins = [key for key in pi.view if key.is_credential and key.home and has(pi, key)]
+    if not logins or not has(pi, MAIN):
+        return False
+    secret = world.handles[logins[0].name if logins[0].kind == "token" else str(pi.view[logins[0]])]
+    release = world.unique("r") + (PRIVATE if str(pi.view[MAIN]).endswith(PRIVATE) else "")
+    body = _archive(world, MAIN, release, is_partial=True).read_bytes()
+    status, text = request(pi, "/api/site/add/archive", {"Authorization": f"Bearer {secret}"}, PORT, body)
+    world.say(f"{pi}: add the index of {release} to {MAIN}: {status}")
+    if status != 200 and all(other.is_sound for other in world.neighbors(pi)):
+        raise Violation(f"visitors: {pi} refuses to add a file: {text}")
+    record(world, pi, MAIN, release, json.loads(text) if status == 200 else None)
     return True
 
 
-def roll_back(world: World, pi: Pi) -> bool:
-    """To one of the latest releases that the node lists."""
-    site = world.random.choice([MAIN, MAIN, BLOG])
-    if not _has(pi, site):
-        return False
-    listed = pi.run("releases", "--json", *_option(site)).stdout
+def draft(world: World, pi: Pi) -> bool:
+    """Visitors only get it with its preview's cookie."""
+    release = world.unique("draft") + (PRIVATE if has(pi, FAMILY) else "")
+    world.say(f"{pi}: publish --draft {release}")
+    if reply := command(world, pi, "publish", "--draft", str(_archive(world, MAIN, release)), may_fail=pi.is_blank):
+        world.previews[release] = cookie = {"Cookie": f"bramble-draft={Path(reply['outcome']['draft']).name}"}
+        if pi.is_sound and has(pi, MAIN):
+            eventually(lambda: None if release in request(pi, "/", cookie)[1] else f"visitors: {pi} has no preview")
+    return True
+
+
+def listed_releases(pi: Pi, site: Key) -> str:
+    """The node's list, as JSON."""
+    words = ("app", "releases", APP.name) if site == APP else ("releases", *site_option(site))
+    return pi.run(*words, "--json").stdout
+
+
+def earlier_release(world: World, pi: Pi, site: Key) -> Value:
+    """One of the latest releases that the node lists and doesn't show."""
+    listed = listed_releases(pi, site) if has(pi, site) else ""
     releases = [c.value for c in world.changes if c.key == site and c.value and c.value != pi.view[site]]
     releases = [release for release in releases if release in world.handles and world.handles[release] in listed]
-    if not releases:
+    return world.random.choice(releases[-3:]) if releases else None
+
+
+def roll_back(world: World, pi: Pi) -> bool:
+    """Makes an earlier release live."""
+    site = world.random.choice([MAIN, MAIN, BLOG])
+    if not (release := earlier_release(world, pi, site)):
         return False
-    release = world.random.choice(releases[-3:])
     world.say(f"{pi}: roll {site} back to {release}")
     # Only a node that is off may have its files.
-    reply = command(world, pi, "rollback", world.handles[release][:16], *_option(site), may_fail=True)
+    reply = command(world, pi, "rollback", world.handles[release][:16], *site_option(site), may_fail=True)
     record(world, pi, site, release, reply)
     return True
 
 
 def remove_site(world: World, pi: Pi) -> bool:
     """Removes the second site."""
-    if not _has(pi, BLOG):
+    if not has(pi, BLOG):
         return False
     world.say(f"{pi}: remove {BLOG}")
     record(world, pi, BLOG, None, command(world, pi, "sites", "remove", BLOG.name))
@@ -169,7 +199,7 @@ def mistype(world: World, pi: Pi) -> bool:
 
 def unprotect(world: World, pi: Pi) -> bool:
     """Publishes without the private page, and then removes its protection."""
-    if not _has(pi, FAMILY) or REFUSED in pi.view.values() or pi.is_damaged:
+    if not has(pi, FAMILY) or REFUSED in pi.view.values() or pi.is_damaged:
         return False
     for site in SITES:
         if any(release and release.endswith(PRIVATE) for release in pi.knowledge.allowed(site)):
@@ -217,7 +247,7 @@ def new_token(world: World, pi: Pi) -> bool:
 
 def revoke(world: World, pi: Pi) -> bool:
     """Revokes a token that works at this node."""
-    tokens = [key for key in pi.view if key.kind == "token" and _has(pi, key)]
+    tokens = [key for key in pi.view if key.kind == "token" and has(pi, key)]
     if not tokens:
         return False
     key = world.random.choice(tokens)
@@ -268,6 +298,6 @@ def restore(world: World, pi: Pi) -> bool:
 
 # With their weights.
 ACTIONS = {
-    publish: 7, upload: 1, draft: 1, roll_back: 5, remove_site: 4, protect: 4, mistype: 0.5, unprotect: 3,
-    configure: 3, set_admin_password: 2, new_token: 3, revoke: 4, back_up: 1.5, restore: 3,
+    publish: 7, upload: 1, draft: 2, roll_back: 5, remove_site: 4, protect: 4, mistype: 0.5, unprotect: 3,
+    configure: 3, set_admin_password: 2, new_token: 3, revoke: 4, back_up: 1.5, restore: 3, add_file: 4,
 }

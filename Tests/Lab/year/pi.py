@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 
 from harness.internet_homes import HomeNode
+from harness.published_programs import System
 from node import Node
 from year.model import Change, Key, Knowledge, Value
 
@@ -37,8 +38,10 @@ class Pi:
         self.knowledge = Knowledge()
         # What it showed at the latest check.
         self.view: dict[Key, Value] = {}
-        self.is_on = self.is_full = False
-        self.has_clock = True
+        self.is_on = self.is_full = self.is_drained = False
+        # Negative if its clock is ahead.
+        self.days_behind = 0
+        self._system: System | None = None
         # It has lost every copy of a file, and hasn't healed yet. `lost` is what it knew before.
         self.is_damaged = False
         self.lost: set[Change] = set()
@@ -54,25 +57,30 @@ class Pi:
         return not self.is_full and not self.is_damaged
 
     def power_on(self, days_behind: int = 0) -> None:
-        """Starts the daemon. A clock that is behind is also not marked as synchronized."""
-        self.is_on, self.has_clock = True, not days_behind
+        """Starts the daemon and the apps. A clock that is wrong is also not marked as synchronized."""
+        self.is_on, self.days_behind = True, days_behind
         through: tuple[str, ...] = ()
         if days_behind:
             preload = _clock_library(self.node.lab.internet.directory)
             script = f'rm /{CLOCK_MARK}; LD_PRELOAD="$0" DAYS_BEHIND={days_behind} exec "$@"'
             through = ("sh", "-ec", script, preload)
-        self.node.start(through, write=False)
+        self._system = System(self.node)
+        self.node.start(through, write=False, environment={"BRAMBLE_STARTED_APPS": self._system.started})
 
     def power_off(self) -> None:
-        """Kills the daemon."""
+        """Kills the daemon and the apps."""
         self.node.kill()
+        if self._system:
+            self._system.close()
+            shutil.rmtree(self._system.started)
+            self._system = None
         self.is_on, self.view = False, {}
         self.knowledge.lose_power()
 
     def set_clock(self) -> None:
         """Does what systemd-timesyncd does when it has reached a time server."""
         Path(self.node.directory, CLOCK_MARK).touch()
-        self.has_clock = True
+        self.days_behind = 0
 
     def fill(self) -> None:
         """Takes all free space, as another program would."""
@@ -96,7 +104,7 @@ class Pi:
         self.make_room()
         with contextlib.suppress(FileNotFoundError):
             shutil.rmtree(self.data)
-        self.knowledge, self.is_damaged, self.is_blank = Knowledge(), False, True
+        self.knowledge, self.is_damaged, self.is_drained, self.is_blank = Knowledge(), False, False, True
 
     def run(self, *words: str, typed: str = "") -> subprocess.CompletedProcess:
         """Runs a command. Unlike `HomeNode.run`, it leaves the clock alone."""

@@ -11,9 +11,10 @@ from ipaddress import IPv4Address
 
 from harness.dashboard import PORT
 from namespace import socket_in
+from node import NoAnswer
 from year.model import Key, Value
 from year.pi import Pi
-from year.world import FAMILY, MAIN, SITES, Violation, World
+from year.world import APP, FAMILY, MAIN, SITES, Violation, World
 
 # The node gave an error or no answer.
 REFUSED = "(no service)"
@@ -46,12 +47,12 @@ def page(site: Key, release: str) -> str:
 
 def look(world: World, pi: Pi) -> dict[Key, Value]:
     """The value of each key. Raises `Violation` if a private page is open."""
-    for site in SITES:
-        status, text = request(pi, "/family/", _host(site))
+    for site, headers in ({str(site): _host(site) for site in SITES} | world.previews).items():
+        status, text = request(pi, "/family/", headers)
         if SECRET in text:
             raise Violation(f"private: {pi} shows a private page of {site} without a password: {status} {text}")
     readers = {"site": _release, "setting": _setting, "password": _password, "token": _token}
-    return {key: readers[key.kind](world, pi, key) for key in world.keys(pi)}
+    return {key: _program(pi) if key == APP else readers[key.kind](world, pi, key) for key in world.keys(pi)}
 
 
 def _host(site: Key) -> dict[str, str]:
@@ -66,6 +67,17 @@ def _release(_: World, pi: Pi, site: Key) -> Value:
         # A host without a site shows the main one.
         return match[2] if match[1] == site.name else None
     return None if status == 200 and "<html" in text else f"({status} {text[:40]!r})"
+
+
+def _program(pi: Pi) -> Value:
+    """Only the status tells a removed program from one that is down."""
+    status, text = request(pi, "/app", {})
+    if status < 500:
+        return None if status == 404 else text
+    try:
+        return None if any(not app.get("release") for app in pi.node.status().report.get("apps", [])) else REFUSED
+    except NoAnswer:
+        return REFUSED
 
 
 def _setting(_: World, pi: Pi, key: Key) -> Value:

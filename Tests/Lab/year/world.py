@@ -14,6 +14,8 @@ from year.pi import Pi
 
 MAIN, BLOG = Key("site", "main"), Key("site", "blog.example.org")
 SITES = (MAIN, BLOG)
+# A program has releases, as a site does.
+APP = Key("site", "guestbook")
 FAMILY = Key("password", "/family")
 EMAIL = Key("setting", "https.email")
 
@@ -43,6 +45,10 @@ class World:
         self.handles: dict[str, str] = {}
         # Each file, with what its node showed when it was made.
         self.backups: list[tuple[str, dict[Key, Value]]] = []
+        # By draft: the headers of a browser that has opened its preview.
+        self.previews: dict[str, dict[str, str]] = {}
+        # The changes whose hybrid time may be in the future.
+        self._postdated: set[Change] = set()
         self._numbers = itertools.count(1)
 
     def start(self) -> None:
@@ -98,9 +104,12 @@ class World:
     def attempt(self, pi: Pi, key: Key, value: Value) -> Change:
         """Records a change that may take effect, and isn't acknowledged yet."""
         self.spread()
-        order = len(self.changes) if pi.has_clock else None
+        is_postdated = pi.days_behind < 0 or any(c.key == key for c in self._postdated & pi.knowledge.possible)
+        order = None if pi.days_behind or is_postdated else len(self.changes)
         change = Change(key, value, order, frozenset(pi.knowledge.known), frozenset(pi.knowledge.possible))
         self.changes.append(change)
+        if is_postdated:
+            self._postdated.add(change)
         pi.knowledge.possible.add(change)
         self.spread()
         return change
