@@ -28,7 +28,8 @@ extension Node {
 
     /// Sets the wall clock, in milliseconds since 1970. It only orders concurrent changes, so it may be wrong.
     public mutating func setWallClock(_ milliseconds: UInt64) {
-        (site.clock.milliseconds, settings.clock.milliseconds) = (milliseconds, milliseconds)
+        settings.clock.milliseconds = milliseconds
+        site.clock = settings.clock
     }
 
     /// Changes shared records on every node.

@@ -35,8 +35,10 @@ public struct HybridClock: Hashable, Sendable {
     public var milliseconds: UInt64 = 0
     private var author: UInt16 = 0
 
-    /// Creates the clock of a node.
-    public init(_ node: NodeID) { author = max(1, UInt16(truncatingIfNeeded: Checksum64.of("\(node)".utf8))) }
+    /// Creates the clock of a node. Its name tells apart two machines that run copies of one card.
+    public init(_ node: NodeID, name: String = "") {
+        author = max(1, UInt16(truncatingIfNeeded: Checksum64.of("\(node)\(name)".utf8)))
+    }
 
     /// Creates the clock that estimates the stamp of an older version's change.
     /// - Parameter seconds: The change's time since 1970; 0 if it is unknown.

@@ -80,7 +80,7 @@ public struct SettingsReplica: Sendable {
     ) {
         (self.session, self.name, startedAt, self.discoveryEndsAt) = (session, name, now, discoveryEndsAt)
         random = SeededGenerator(seed: session.salt ^ session.node.low)
-        clock = HybridClock(session.node)
+        clock = HybridClock(session.node, name: name)
         var restored = store
         if store.keyFingerprint != 0, !keyFingerprints.contains(store.keyFingerprint) {
             restored.leaveCluster(as: .newKey, bringsPeers: false)
@@ -206,7 +206,7 @@ public struct SettingsReplica: Sendable {
 
     /// Continues under a new node ID.
     public mutating func renew(_ session: Session) {
-        (self.session, peers, clock) = (session, [], HybridClock(session.node))
+        (self.session, peers, clock) = (session, [], HybridClock(session.node, name: name))
     }
 
     // MARK: - Events from the daemon
