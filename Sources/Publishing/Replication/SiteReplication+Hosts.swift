@@ -151,7 +151,7 @@ extension SiteReplication {
         if status.hasOnDisk(id) { return true }
         let cannotStore = [.noSpace, .diskFailure].contains(status.problem(fetching: id))
         // Clients connect to the leader, so it must be able to relay their requests. After a timeout, that is unknown.
-        if node == leader { return cannotStore && status.hostedProblem != nil }
+        if node == leader { return cannotStore && (status.hostedProblem != nil || status.records.storage != nil) }
         let timeout = Self.baseRolloutTimeout + rollout.release.maxTransferDuration
         return cannotStore || rollout.startedAt.advanced(by: timeout) <= now
     }
