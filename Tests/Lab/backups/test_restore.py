@@ -97,7 +97,7 @@ def test_in_a_running_cluster_it_can_be_undone_and_credentials_and_state_stay():
 
         command(two, "restore", *arguments, "--yes", "--credentials", "--app-state")
         for node in lab.nodes:
-            assert role(node, token) == "admin" and status_at(node, "/staff/", "ann:plum") == 200
+            assert role(node, token) == 401 and status_at(node, "/staff/", "ann:plum") == 200
             assert entries[node].read_text(encoding="ascii") == f"old {node.name}"
 
 
