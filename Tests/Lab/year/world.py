@@ -84,10 +84,12 @@ class World:
         """The running Pis of its home that a running Pi reaches, including itself."""
         return [p for p in self.cluster(pi) if p is pi or (p.is_on and p.node.reachable and pi.node.reachable)]
 
-    def group(self, pi: Pi) -> list[Pi]:
+    def group(self, pi: Pi, is_upper_bound: bool = False) -> list[Pi]:
         """As `neighbors`, with those of the other home."""
         online = [p for p in self.running if p.node.reachable]
         is_linked = not self.is_line_cut and len({p.home for p in online if not p.is_blank}) == 2
+        # Links go to the first home's floating address, which no drained node holds. An open one may last.
+        is_linked &= is_upper_bound or any(p.home == self.pis[0].home and not p.is_drained for p in online)
         return online if is_linked and pi in online else self.neighbors(pi)
 
     def keys(self, pi: Pi) -> list[Key]:
@@ -98,7 +100,7 @@ class World:
     def spread(self) -> None:
         """Raises the upper bounds: a change may reach every connected node at once."""
         for pi in self.running:
-            for other in self.group(pi):
+            for other in self.group(pi, is_upper_bound=True):
                 pi.knowledge.possible |= visible(other.knowledge.possible, pi)
 
     def attempt(self, pi: Pi, key: Key, value: Value) -> Change:
