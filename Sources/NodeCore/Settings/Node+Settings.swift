@@ -75,7 +75,7 @@ extension Node {
         of key: ClusterKey, as kind: SettingsStore.OfferKind, bringsPeers: Bool = false, at now: Instant
     ) {
         let fingerprint = KeyRing.DroppedKey.fingerprintValue(of: key)
-        settings.inventory = site.inventory
+        (settings.inventory, settings.hasPublishedRelease) = (site.inventory, site.served != nil)
         settings.joinCluster(withKey: fingerprint, as: kind, bringsPeers: bringsPeers, at: now)
         (settingsSync.areMembersStale, settingsSync.needsReconcile) = (true, true)
     }
