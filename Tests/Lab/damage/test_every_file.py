@@ -73,7 +73,6 @@ def is_copy(path: Path) -> bool:
     return path.suffix == ".copy" or path.parent.name == "release-copies"
 
 
-@pytest.mark.promise(11)
 @alone_and_with_a_peer
 def test_one_copy_of_all_files_at_once(nodes, damage):
     with stopped_victim(nodes) as victim:

@@ -88,6 +88,7 @@ def test_a_card_that_knows_less_does_not_end_the_wait(lab, card):
     contents.wait_at(good)
 
 
+@pytest.mark.short
 def test_the_owner_of_a_lone_node_goes_on_without_a_shell(single):
     node = single.nodes[0]
     contents = start(single)
@@ -122,6 +123,7 @@ def test_a_backup_repairs_a_lone_node(single, names):
     assert single.http("/", node.address, headers={"Host": "later.example.org"}).body != b"later"
 
 
+@pytest.mark.short
 def test_a_site_that_the_peer_never_saw_is_kept():
     with Lab(2) as lab:
         node, peer = lab.nodes
@@ -181,6 +183,7 @@ def test_a_lone_node_keeps_its_sites_and_passwords_without_any_other_file():
             assert name == "inventory" or "state_repaired" in codes(node)
 
 
+@pytest.mark.short
 def test_a_running_node_writes_lost_files_again(single):
     node = single.nodes[0]
     contents = start(single)
@@ -191,6 +194,7 @@ def test_a_running_node_writes_lost_files_again(single):
     contents.wait_at(node)
 
 
+@pytest.mark.short
 def test_the_owner_starts_over_by_removing_the_pairing_file_which_a_reboot_would_repair():
     with Lab(1, KEYLESS) as lab:
         (node,) = lab.nodes
