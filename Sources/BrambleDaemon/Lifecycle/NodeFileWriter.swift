@@ -150,6 +150,7 @@ final class NodeFileWriter: ThreadService {
             if isStopping || repairAt <= MonotonicClock.now() {
                 let repair = StateRepair(files, fromMemory: true)
                 onRepair(repair)
+                if isStopping, repair.isComplete { PairingReset(files).recordStop() }
                 passCount += 1
                 if passCount.isMultiple(of: 60) { repair.evictCache() }
                 repairAt = MonotonicClock.now().advanced(by: Self.repairInterval)

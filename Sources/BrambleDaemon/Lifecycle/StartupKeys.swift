@@ -85,8 +85,8 @@ struct StartupKeys {
     static let keyRemovedWarning =
         "bramble.toml no longer has a cluster key. This node keeps using the old one and stays in its cluster. If the "
         + "line was removed by mistake, put it back: `sudo bramble key show` prints it. If you want this node to look "
-        + "for other nodes without a key, stop bramble, remove the files pairing, keys and inventory and their copies "
-        + "in the [node] data directory, and start bramble."
+        + "for other nodes without a key, stop bramble, remove the files pairing and keys in the [node] data "
+        + "directory, and start bramble."
 
     private static let makeNonce: @Sendable () -> PairingNonce = {
         var random = SystemRandomNumberGenerator()

@@ -45,7 +45,7 @@ struct StartupState {
         files = NodeFiles(directory: configuration.node.dataDirectory)
         do {
             try Self.checkSocketsAvailable(configuration)
-            try PairingReset(files)?.applyIfRequested()
+            try PairingReset(files).applyIfRequested()
             repair = StateRepair(files)
             try repair.discardLostFiles()
             if !repair.lost.isEmpty { settings = StartupSettings(readResult) ?? settings }
@@ -53,7 +53,6 @@ struct StartupState {
             settings.saveIfNew(in: files)
             session = try files.startSession(hasCurrentCopies: repair.isComplete)
             keys = try StartupKeys(configuration, files)
-            if repair.isComplete { PairingReset(files)?.recordBoot() }
             store = try ObjectStore(directory: configuration.node.dataDirectory + "/store", copiesManifests: true)
             records = try StartupRecords(files, store: store)
             store.setCollectsGarbage(records.loss == nil && !settings.store.isDamaged)

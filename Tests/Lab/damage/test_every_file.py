@@ -31,6 +31,8 @@ class Victim:
         self.contents = Contents.create(self.node)
         self.identity = self.node.status().node_id, fingerprints(lab, self.node)
         assert self.node.stop() == 0
+        # As after a reboot, when a missing pairing file is damage.
+        Path(self.node.data_path, "stopped").unlink()
 
     def check(self, what: object) -> None:
         """Starts the node, and kills it once it has everything."""
