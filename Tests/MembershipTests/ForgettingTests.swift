@@ -145,8 +145,8 @@ struct ForgettingTests {
     @Test("what is forgotten is kept on the disk, and stays so after a start")
     func kept() throws {
         var fixture = bereaved()
-        _ = fixture.swim.forget(RuleTests.session(2).node, at: fixture.now)
-        let lists = fixture.wait(.seconds(70)).compactMap { if case .store(let peers) = $0 { peers } else { nil } }
+        let actions = fixture.swim.forget(RuleTests.session(2).node, at: fixture.now) ?? []
+        let lists = actions.compactMap { if case .store(let peers) = $0 { peers } else { nil } }
         let lines = try #require(lists.last).map(\.line)
         #expect(lines.count == 2 && lines[1].hasPrefix("forgotten 1.1.0 "))
         var next = RuleTests.Fixture(known: lines.compactMap { KnownPeer(line: $0) })

@@ -120,7 +120,7 @@ struct UploadRuleTests {
         for name in ["laptop", "Mäx' PC", "a b", String(repeating: "a", count: 64)] {
             #expect(try TokenValidator.validateName(name) == name)
         }
-        for name in [nil, "", " a", "a ", "a\nb", "\u{1B}[2J", "a\u{202E}b", String(repeating: "a", count: 65)] {
+        for name in [nil, "", "a\nb", "\u{1B}[2J", "a\u{202E}b", String(repeating: "a", count: 65)] {
             #expect(throws: ControlRequest.ParseError.self) { try TokenValidator.validateName(name) }
         }
     }

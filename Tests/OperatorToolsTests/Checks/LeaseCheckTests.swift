@@ -66,7 +66,7 @@ struct LeaseCheckTests {
         #expect(floating.leasedRouterID == nil)
     }
 
-    @Test("what is kept of a lease is read again, and a damaged file is as good as none")
+    @Test("what is kept of a lease is read again, and two damaged copies are as good as none")
     func files() throws {
         let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
@@ -78,6 +78,8 @@ struct LeaseCheckTests {
         try files.save(read)
         #expect(files.loadLease() == read)
         try TestFiles.write("\0\0\0", to: place.file("lease"))
+        #expect(files.loadLease() == read)
+        try TestFiles.write("\0\0\0", to: place.file("lease.copy"))
         #expect(files.loadLease() == nil)
     }
 }
