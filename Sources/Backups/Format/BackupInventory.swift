@@ -73,6 +73,7 @@ public enum BackupInventory {
         "backup": .credential,
         "git": .credential,
         "restore": .content,
+        "private": .content,
         "homes": .homeLink,
         "received": .homeLink,
         "provisional": .leftOut("the timer of a change that waits to be kept"),
