@@ -29,7 +29,7 @@ struct Layer: Sendable {
             others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
         Layer(
             name: "Settings", butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange", "Archives"],
-            others: ["CTOML", "Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
+            others: ["CTOML", "Crypto", "FoundationEssentials", "Glibc", "Synchronization", "SystemPackage"]),
         Layer(
             name: "Outside", butNot: ["HomeLink", "WebServer", "ReverseProxy", "Exchange", "NodeCore"],
             others: [
