@@ -51,7 +51,7 @@ private final class Source: Sendable {
         remote = ObjectPipe(incoming: there, outgoing: back, limit: limit)
         channel = ObjectChannel(ObjectPipe(incoming: back, outgoing: there))
         let server = ObjectServer(store)
-        server.share(releases, bases: releases)
+        server.share(releases)
         Task { [channel] in await channel.run(answeringWith: ObjectServer(store)) }
         if !isSilent { Task { [remote] in await ObjectChannel(remote).run(answeringWith: server) } }
     }

@@ -51,7 +51,8 @@ struct ReleaseConditions {
                 || site.hosts.contains { $0.current?.edition.release == release }
             let remedy =
                 isLive
-                ? "Publish your site again." : "You can't go back to this release until a node that has it is back."
+                ? "Publish your site again."
+                : "You can't go back to this release until a node or a linked home that has it is back."
             return node.condition(.releaseDamaged, file + " No other node that can be reached has it. " + remedy).with(
                 \.severity, isLive ? .risk : .advice)
         }

@@ -55,6 +55,12 @@ extension ReleaseManager {
         return ReleaseRetention.fetchLimit(used: ReleaseRetention.saturatingSum(sizes), free: free)
     }
 
+    /// Whether an earlier release may be fetched: it only lacks damaged files, or all of it fits the budget.
+    func hasRoom(for release: PublishedRelease) -> Bool {
+        daemonState.snapshot.incompleteReleases[release.edition.release] != nil
+            || release.maxDiskUsage <= fetchBudget(for: release)
+    }
+
     /// Deletes the oldest evictable release to make space for the next one. Returns false if nothing was evicted.
     func evictOldestRelease() -> Bool {
         guard let site = daemonState.snapshot.node?.site else { return false }

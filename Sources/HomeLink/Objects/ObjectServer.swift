@@ -7,7 +7,6 @@ internal import Synchronization
 public final class ObjectServer: Sendable {
     private struct State {
         var shared = Set<ReleaseID>()
-        var bases = Set<ReleaseID>()
         /// The manifests in use, the latest last.
         var manifests: [Manifest] = []
         var delta: (release: ReleaseID, base: ReleaseID, bytes: [UInt8])?
@@ -21,12 +20,10 @@ public final class ObjectServer: Sendable {
     /// Creates a server that shares nothing yet.
     public init(_ store: ObjectStore) { self.store = store }
 
-    /// Sets the releases that other homes may fetch.
-    /// - Parameter bases: The releases that a delta may start from.
-    public func share(_ releases: Set<ReleaseID>, bases: Set<ReleaseID>) {
+    /// Sets the releases that other homes may fetch, and that a delta may start from.
+    public func share(_ releases: Set<ReleaseID>) {
         state.withLock { state in
             if state.shared != releases { state = State(shared: releases) }
-            state.bases = bases
         }
     }
 
@@ -60,7 +57,7 @@ public final class ObjectServer: Sendable {
     }
 
     private func delta(from base: ReleaseID, to manifest: Manifest) throws(StoreError) -> [UInt8] {
-        let (isAllowed, cached) = state.withLock { ($0.bases.contains(base), $0.delta) }
+        let (isAllowed, cached) = state.withLock { ($0.shared.contains(base), $0.delta) }
         guard isAllowed else { throw .releaseMissing(base) }
         if let cached, cached.release == manifest.id, cached.base == base { return cached.bytes }
         let bytes = ManifestDelta(from: try store.manifest(base), to: manifest).bytes

@@ -1,13 +1,12 @@
 """Both copies of a file are damaged: the node fails closed, and each way out works."""
 
-import hashlib
 import subprocess
 from pathlib import Path
 
 import pytest
 from backups.restoring import back_up, command, flash, wait_serving
 from harness.cluster_settings import admit, run, status_at, wait_private
-from harness.damage import Contents, codes, lose, serves, wait_code
+from harness.damage import Contents, codes, lose, object_path, serves, wait_code
 from harness.dashboard import PASSWORD
 from harness.dashboard_access import boot_card, ready_call, role, sign_in
 from harness.data_folder import HOST, publish
@@ -24,11 +23,6 @@ def start(lab: Lab, *nodes: Node) -> Contents:
     lab.start(*nodes)
     lab.wait_formed(*nodes)
     return Contents.create(lab.nodes[0])
-
-
-def object_path(node: Node, content: bytes) -> Path:
-    digest = hashlib.sha256(content).hexdigest()
-    return Path(node.data_path, "store/objects", digest[:2], digest[2:])
 
 
 def stays_closed(node: Node, name: str = "shared") -> None:

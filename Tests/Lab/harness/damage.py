@@ -1,6 +1,7 @@
 """Ways to damage a file, and a cluster with something to lose."""
 
 import dataclasses
+import hashlib
 from collections.abc import Callable
 from pathlib import Path
 
@@ -32,6 +33,11 @@ def lose(node: Node, name: str, damage: str = "missing") -> None:
     node.kill()
     for copy in (name, f"{name}.copy"):
         DAMAGES[damage](Path(node.data_path, copy))
+
+
+def object_path(node: Node, content: bytes) -> Path:
+    digest = hashlib.sha256(content).hexdigest()
+    return Path(node.data_path, "store/objects", digest[:2], digest[2:])
 
 
 def codes(node: Node) -> set[str]:

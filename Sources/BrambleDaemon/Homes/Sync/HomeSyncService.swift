@@ -41,7 +41,7 @@ struct HomeSyncService: Service {
     private func work(as home: HomeID) async {
         await SyncWorker(home, peers: peers, server: server, stores: stores, mirror: mirror, logger: logger).run()
         peers.outgoing.publish(nil)
-        server.share([], bases: [])
+        server.share([])
     }
 
     private static func linkedID(_ homes: LinkedHomes) -> HomeID? { homes.others.isEmpty ? nil : homes.own.id }

@@ -1,6 +1,7 @@
 internal import HomeLink
 internal import Homes
 internal import LinuxPlatform
+internal import Publishing
 internal import Releases
 internal import Settings
 internal import Synchronization
@@ -14,6 +15,8 @@ final class SyncDownloads: Sendable {
         /// The site's current release in this home.
         let base: ReleaseID?
         var sources: [HomeID: ObjectChannel] = [:]
+        /// The release, if it is an earlier one. Nothing is evicted for it.
+        var earlier: PublishedRelease?
     }
 
     private struct Download {
@@ -94,7 +97,7 @@ final class SyncDownloads: Sendable {
                         // This download continues with the files of the cancelled ones.
                         for task in obsolete { await task?.value }
                         if isInherited { await mirror.catchUp(with: release) }
-                        await run(release, base: request.base)
+                        await run(release, base: request.base, earlier: request.earlier)
                     }
                     downloads[release] = Download(
                         sources: request.sources, homes: homes, task: task, isRecorded: isInherited)
@@ -112,20 +115,26 @@ final class SyncDownloads: Sendable {
         for task in tasks { await task.value }
     }
 
-    private func run(_ release: ReleaseID, base: ReleaseID?) async {
+    private func run(_ release: ReleaseID, base: ReleaseID?, earlier: PublishedRelease?) async {
         let download = ReleaseDownload(release, base: base, store: releaseManager.store) { [self] in
             downloads.withLock { $0[release]?.sources ?? [:] }
         }
         async let _ = recordAfterDelay(release)
         let result: Result<Manifest, DownloadError>
         do throws(DownloadError) {
-            result = .success(try await download.run { [releaseManager] in releaseManager.evictOldestRelease() })
+            if let earlier, await !hasRoom(for: earlier) { throw .interrupted }
+            result = .success(
+                try await download.run { [releaseManager] in earlier == nil && releaseManager.evictOldestRelease() })
             releaseManager.pin(release)
         } catch {
             result = .failure(error)
         }
         downloads.withLock { $0[release]?.result = result }
         onChange()
+    }
+
+    private func hasRoom(for release: PublishedRelease) async -> Bool {
+        (try? await DiskThreads.run { [releaseManager] in releaseManager.hasRoom(for: release) }) == true
     }
 
     private func recordAfterDelay(_ release: ReleaseID) async {

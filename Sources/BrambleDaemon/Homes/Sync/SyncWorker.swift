@@ -29,13 +29,16 @@ actor SyncWorker {
     private var results: [ReleaseID: Result<Manifest, DownloadError>] = [:]
     /// Whether this node has had the same records as the others since it became the worker.
     private var hasCaughtUp = false
-    /// When to ask the other homes again for a release that is damaged here.
+    /// When to ask the other homes again for a current release that is damaged here.
     private var repairRetryAt = Instant.zero
+    private var repairs = ReleaseRepairs()
     private var loggedProblems: [String] = []
 
     /// How soon to look again while something is outstanding that no event announces. It starts short, because a
     /// release goes to the other homes only once this node has activated it, which may change no record.
     private static let pollInterval = (initial: Duration.milliseconds(10), max: Duration.milliseconds(500))
+    /// How often to look for damaged releases, which no event announces.
+    private static let repairInterval = Duration.seconds(30)
 
     init(
         _ home: HomeID, peers: SyncPeers, server: ObjectServer, stores: SyncStores, mirror: DownloadMirror,
@@ -55,6 +58,7 @@ actor SyncWorker {
             group.addTask { for await _ in daemonState.settingsCommits.values() { wake.yield() } }
             group.addTask { await daemonState.recordFeed.observe { _ in wake.yield() } }
             group.addTask { await isOutstanding.run(forEach: { $0 ? true : nil }) { _ in await Self.poll(wake) } }
+            group.addTask { while await sleepUnlessCancelled(Self.repairInterval) { wake.yield() } }
             for await _ in steps.stream { isOutstanding.publish(await step()) }
         }
         daemonState.homeLinks.caughtUp.publish([])
@@ -124,8 +128,9 @@ actor SyncWorker {
     ) {
         // A joining home must not conclude that this one has no site.
         let entries = local.unpublishedSite == nil && local.site.loss == nil ? local.replica.sharedEntries : nil
-        let listed = local.site.report.allReleases.filter { !$0.isDraft }.map(\.edition.release)
-        server.share(Set(entries?.values.compactMap(\.value?.release?.edition.release) ?? []), bases: Set(listed))
+        let listed = local.site.report.allReleases.filter { !$0.isDraft && $0.site != AppSite.restoredState }
+        let shared = entries.map { $0.values.compactMap(\.value?.release) + listed } ?? []
+        server.share(Set(shared.map(\.edition.release)))
         let release = local.replica.isJoining ? "" : local.site.served.map { "\($0)" } ?? ""
         var problems = SyncMessages.problems(
             failures: failures.messages, plans: offers.map { ($0.home, $0.plan) }, local: local)
@@ -169,7 +174,12 @@ actor SyncWorker {
 
     /// Stores some of one home's updates. Returns false if there were none to try.
     private func storeNext(of offers: [Offer], local: SyncStores.Snapshot, homes: LinkedHomes) async -> Bool {
-        results.merge(downloads.takeResults()) { $1 }
+        let ended = downloads.takeResults()
+        results.merge(ended) { $1 }
+        for release in Set(ReleaseRepairs.missing(in: local.site).map(\.edition.release)) where ended[release] != nil {
+            repairs.didAttempt(release, at: MonotonicClock.now())
+            if case .success = ended[release] { await stores.markRepaired(release) }
+        }
         for release in damagedReleases(local) {
             switch results[release] {
             case .success: await stores.markRepaired(release)
@@ -265,6 +275,9 @@ actor SyncWorker {
         for release in damagedReleases(local)
         where repairRetryAt <= now && !wanted.contains(where: { $0.release == release }) {
             wanted.append((release, SyncDownloads.Request(base: nil, sources: sources)))
+        }
+        if wanted.isEmpty, let earlier = repairs.next(in: local.site, at: now) {
+            wanted.append((earlier.edition.release, .init(base: nil, sources: sources, earlier: earlier)))
         }
         downloads.update(wanted, connected: Set(offers.map(\.home.id)))
     }
