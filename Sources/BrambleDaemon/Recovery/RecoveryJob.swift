@@ -99,6 +99,16 @@ final class RecoveryJob: Job {
         }
     }
 
+    /// Tells the owner which settings a linked home couldn't bring back.
+    func reportSettings(from origin: String, hasClosedReleases: Bool) {
+        note(
+            "This node got the shared settings back from \(origin). Check the private pages: changes that hadn't reached "
+                + "that home are lost. So are this home's own settings, unless they are in bramble.toml: addresses, ports, "
+                + "limits, SSH keys, your own certificate, backups and their recovery key, [update], [internet], [git] and [[service]]."
+                + (hasClosedReleases
+                    ? " Releases that may have other private pages stay closed until you open them." : ""))
+    }
+
     private static func effect(of kind: StateFileKind) -> String {
         switch kind {
         case .identity: " This node has a new ID. Its apps' state is still there."

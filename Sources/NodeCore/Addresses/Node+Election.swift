@@ -29,9 +29,16 @@ extension Node {
     /// Whether this node may hold a virtual router's addresses.
     func isEligible(for router: FloatingRouter, at now: Instant) -> Bool {
         health.isServing && !site.isBehind && router.fault == nil && !isDraining && !isStopping && lifecycle.hasSynced
-            && settings.hold == nil && !isInConflict(router) && canAdvertise(router) && !router.isPending
+            && settingsAllowAddresses && !isInConflict(router) && canAdvertise(router) && !router.isPending
             // Without its records, a node holds the address only so that a linked home can reach it.
             && (site.loss == nil || !membershipView.presentMembers.contains(where: \.info.isServing))
+    }
+
+    /// Whether the settings let this node hold addresses. With damaged ones, it does only so that a home can reach it.
+    var settingsAllowAddresses: Bool {
+        guard settings.hold == .damaged else { return settings.hold == nil }
+        return !membershipView.presentMembers.contains(where: \.info.isServing)
+            && settings.store.values.keys.contains(where: \.isHomeEntry)
     }
 
     func isInConflict(_ router: FloatingRouter) -> Bool {

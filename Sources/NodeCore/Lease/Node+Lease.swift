@@ -181,7 +181,7 @@ extension Node {
     /// not.
     private mutating func reconcileLeaseSearch(at now: Instant, into actions: inout [Action]) {
         // The settings that the node is waiting for may have fixed addresses.
-        guard health.isServing, settings.hold == nil, !isDraining, !isStopping, now >= startupDelayEndsAt,
+        guard health.isServing, settingsAllowAddresses, !isDraining, !isStopping, now >= startupDelayEndsAt,
             let link = leaseManager?.link
         else {
             leaseManager?.client = nil

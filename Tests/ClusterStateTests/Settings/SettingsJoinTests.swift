@@ -87,6 +87,23 @@ struct SettingsJoinTests {
         #expect(network.holds == [nil, nil])
     }
 
+    @Test("damaged settings take a link and a home's changes, and stay damaged until the last of them")
+    func damagedJoinsHome() {
+        var network = SettingsNetwork(stores: [.offering([portKey: "81"], as: .damaged)])
+        let linkKey = SettingKey(SettingKey.homesPrefix + ["key"])
+        network.set(linkKey, to: "1", on: 0)
+        #expect(network.hosts[0].disk.isDamaged && !network.hosts[0].disk.shared.isEstablished)
+        var proposal = SettingsProposal([SettingEdit(areaKey, to: "{}")], source: .command)
+        proposal.author = "another home"
+        _ = network.submit(proposal, on: 0)
+        network.restart(0)
+        network.run(for: .seconds(3))
+        #expect(network.holds == [.damaged] && network.values == [[portKey: "81", linkKey: "1", areaKey: "{}"]])
+        proposal.acceptsMissingProtection = true
+        _ = network.submit(proposal, on: 0)
+        #expect(network.holds == [nil])
+    }
+
     @Test("nodes that get a new key one at a time keep their settings")
     func newKey() {
         var network = SettingsNetwork(files: [own, [:]])

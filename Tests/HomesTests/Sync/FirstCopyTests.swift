@@ -1,4 +1,5 @@
 import ClusterState
+import Releases
 import Testing
 import Wire
 
@@ -20,6 +21,21 @@ struct FirstCopyTests {
         second.activate()
         second.take(from: first)
         #expect(second.served == first.served && second["tunnel", "cloudflare"] == "{}")
+    }
+
+    @Test("without its settings, it closes the releases whose private pages the other home may not know")
+    mutating func unknownReleases() throws {
+        var second = SyncedHome(2, hasJoined: true)
+        first.protect("/private")
+        for number in 1...2 { first.publish(number) }
+        second.take(from: first)
+        first.publish(3)
+        let before = try #require(second.sentEntries)
+        #expect(UnknownReleases.find(in: first.site, states: [before]) == [SyncedHome.releaseID(3).prefix])
+        second.open("/private")
+        let after = try #require(second.sentEntries)
+        let expected = Set([1, 3].map { SyncedHome.releaseID($0).prefix })
+        #expect(UnknownReleases.find(in: first.site, states: [after]) == expected)
     }
 
     @Test("it awaits the first copy from the join until it serves the site, also after a restart")

@@ -50,6 +50,12 @@ actor HomeStore {
         let value = try edit(&editor)
         let edits = editor.stored.edits(from: old)
         guard !edits.isEmpty else { return value }
+        // Only a joining home offers nothing to the others.
+        if store.isDamaged, let own = editor.stored.linked?.own,
+            !SettingRegisters(store).awaitsFirstCopy(own) || !editor.stored.invitations.isEmpty
+        {
+            throw HomeProblem.other(ProposalOutcome.settingsLost.problem ?? "")
+        }
         if let own = editor.stored.linked?.own, own.isRemoved, old.linked?.others.isEmpty == false,
             await submit(edits, dropping: SharedCredentials(store, own: own.id).received)
         {
@@ -82,7 +88,8 @@ actor HomeStore {
 
     private func waitUntilCurrent() async throws(HomeProblem) {
         for _ in 0..<Self.catchUpAttempts {
-            if daemonState.snapshot.node?.hasCurrentSettings == true { return }
+            let node = daemonState.snapshot.node
+            if node?.hasCurrentSettings == true || node?.siteAccess == .settingsDamaged { return }
             guard await sleepUnlessCancelled(.milliseconds(100)) else { break }
         }
         throw .other("Nothing was changed, because this node doesn't have the cluster's settings yet. Use another one.")

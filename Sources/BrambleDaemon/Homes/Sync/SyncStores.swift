@@ -13,6 +13,10 @@ struct SyncStores: Sendable {
         let replica: SyncReplica
         let site: SiteReplication
         let rejectedPrograms: [HostName]
+        let settings: SettingsStore
+
+        /// Whether this home gives nothing to the others, because it has lost its records or its settings.
+        var hasLostState: Bool { site.loss != nil || settings.isDamaged }
 
         /// The site from this node's folder, while nothing is published. The welcome page doesn't count.
         var unpublishedSite: PublishedRelease? {
@@ -30,7 +34,9 @@ struct SyncStores: Sendable {
     /// - Parameter needsSameRecords: Whether to wait until the records of all nodes are equal.
     func read(_ homes: LinkedHomes, needsSameRecords: Bool) async -> Snapshot? {
         let store = await settings.store
-        guard [.open, .recordsLost].contains(daemonState.snapshot.node?.siteAccess), store.startupProposal == nil,
+        let isRejoining = store.isDamaged && SettingRegisters(store).awaitsFirstCopy(homes.own)
+        let allowed: [SiteAccess?] = isRejoining ? [.settingsDamaged] : [.open, .recordsLost]
+        guard allowed.contains(daemonState.snapshot.node?.siteAccess), store.startupProposal == nil,
             let site = await mailbox.updateSite({ site, _ in (site, []) }),
             !needsSameRecords || !site.replica.hasUnsyncedPeers,
             site.served != nil || site.localSite != nil || daemonState.snapshot.siteProblem != nil,
@@ -42,14 +48,28 @@ struct SyncStores: Sendable {
             home: homes.own.id, isFollower: homes.own.followsOnly,
             isJoining: settings.isJoining(homes.own),
             registers: settings.registers(where: homes.own.shares).merging(sites.registers) { $1 })
-        return Snapshot(replica: replica, site: site, rejectedPrograms: sites.rejectedPrograms)
+        return Snapshot(replica: replica, site: site, rejectedPrograms: sites.rejectedPrograms, settings: store)
     }
 
     /// Makes one change of the settings on all nodes. Returns why it failed.
-    func submit(_ edits: [SettingEdit], from home: Home) async -> String? {
+    func submit(_ edits: [SettingEdit], from home: Home, endsDamage: Bool = false) async -> String? {
         var proposal = SettingsProposal(edits, source: .command, time: SettingsProposal.now)
-        proposal.author = home.origin
+        (proposal.author, proposal.acceptsMissingProtection) = (home.origin, endsDamage)
         return await settings.submit(proposal).problem
+    }
+
+    /// Ends the wait for the first copy. If that has replaced damaged settings, the same change closes the releases that
+    /// the other homes' `states` don't cover.
+    func finishFirstCopy(of own: HomeID, _ local: Snapshot, from home: Home, states: [[SyncKey: SyncEntry]]) async {
+        let finish = [SettingRegisters.finishFirstCopy]
+        guard local.settings.isDamaged else { return _ = await submit(finish, from: home) }
+        let stored = try? await DiskThreads.run { () throws(StoreError) in try releaseManager.store.releases }
+        guard let stored else { return }
+        let unknown = UnknownReleases.find(
+            in: local.site, unlisted: local.site.loss == nil ? [] : stored, states: states)
+        let closing = ClosedPages(local.settings.values).edits(closingUnknown: unknown, by: "unknown \(own)")
+        guard await submit(finish + closing, from: home, endsDamage: true) == nil else { return }
+        daemonState.recovery?.reportSettings(from: home.origin, hasClosedReleases: !unknown.isEmpty)
     }
 
     /// Stores a token or a release. A new release must be in the store. Returns why that failed.

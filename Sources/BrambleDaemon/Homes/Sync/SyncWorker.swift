@@ -103,20 +103,21 @@ actor SyncWorker {
         stores.write(downloads.record, to: RunningDownloads.key, in: local)
         // One home's word isn't enough, as it may be waiting for its own first copy.
         if stores.daemonState.homeLinks.awaitsFirstCopy.value, let offer = offers.first,
-            offers.allSatisfy(\.plan.servesAllSites)
+            offers.allSatisfy({ $0.plan.servesAllSites && !(local.settings.isDamaged && $0.plan.isBehind) })
         {
-            _ = await stores.submit([SettingRegisters.finishFirstCopy], from: offer.home)
+            let states = offers.compactMap { connected[$0.home.id]?.state.entries }
+            await stores.finishFirstCopy(of: home, local, from: offer.home, states: states)
             return true
         }
         // A site from the folder is only published if the other homes have none.
-        if let site = local.unpublishedSite, local.site.loss == nil, local.replica.sharedEntries != nil,
+        if let site = local.unpublishedSite, !local.hasLostState, local.replica.sharedEntries != nil,
             !connected.isEmpty,
             connected.allSatisfy({ $0.value.state.release.isEmpty || homes.other($0.key)?.followsOnly == true })
         {
             await stores.publishLocalSite(site)
         }
         return !failures.isEmpty || !damagedReleases(local).isEmpty || downloads.hasInherited
-            || local.site.served == nil || local.site.loss != nil
+            || local.site.served == nil || local.hasLostState
             || local.site.siteVersions.contains(where: \.isChanging)
     }
 
@@ -127,7 +128,7 @@ actor SyncWorker {
         _ local: SyncStores.Snapshot, offers: [Offer], connected: [HomeID: SyncPeers.Peer], homes: LinkedHomes
     ) {
         // A joining home must not conclude that this one has no site.
-        let entries = local.unpublishedSite == nil && local.site.loss == nil ? local.replica.sharedEntries : nil
+        let entries = local.unpublishedSite == nil && !local.hasLostState ? local.replica.sharedEntries : nil
         let listed = local.site.report.allReleases.filter { !$0.isDraft && $0.site != AppSite.restoredState }
         let shared = entries.map { $0.values.compactMap(\.value?.release) + listed } ?? []
         server.share(Set(shared.map(\.edition.release)))

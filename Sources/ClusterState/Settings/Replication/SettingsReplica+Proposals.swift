@@ -24,7 +24,7 @@ extension SettingsReplica {
     private mutating func write(_ request: ChangeCoordinator.Request, nonce: UInt64, at now: Instant) {
         var store = journal.working.store
         let (proposal, byteCount) = (request.proposal, store.shared.byteCount)
-        guard !store.isDamaged || proposal.acceptsMissingProtection else {
+        guard !store.isDamaged || proposal.acceptsMissingProtection || proposal.isAllowedWhileDamaged else {
             return finish(request, .settingsLost, at: now)
         }
         let number = apply(proposal, nonce: nonce, to: &store, at: now)
@@ -50,8 +50,13 @@ extension SettingsReplica {
             values[$0.key] != $0.value || conflicts.contains($0.key) || $0.key.isProvisionalMarker || $0.order != nil
         }
         guard !edits.allSatisfy(\.key.isProvisionalMarker) || proposal.acceptsMissingProtection else { return nil }
-        store.resolveOffer(author: name, seniority: seniority ?? makeSeniority(at: now), using: &random)
-        store.establish(nonce: nonce)
+        let staysDamaged = store.isDamaged && !proposal.acceptsMissingProtection
+        // A join may fail, and must not establish the file's values. A home's receipts need their revisions.
+        if !staysDamaged || proposal.author != nil {
+            store.resolveOffer(author: name, seniority: seniority ?? makeSeniority(at: now), using: &random)
+            store.establish(nonce: nonce)
+            if staysDamaged { store.offer = SettingsStore.Offer(kind: .damaged, values: [:], time: 0) }
+        }
         if proposal.acceptsMissingProtection {
             store.shared.acceptedProtection.formUnion(store.shared.requiredProtection)
         }

@@ -99,8 +99,8 @@ public struct ClosedPages: Hashable, Sendable {
     }
 
     /// Returns the edits that close whole releases, because it is no longer known which of their pages were private.
-    public func edits(closingUnknown releases: Set<Release>) -> [SettingEdit] {
-        edits(closing: releases, at: "/", by: "unknown", listed: releases)
+    public func edits(closingUnknown releases: Set<Release>, by writer: String = "unknown") -> [SettingEdit] {
+        edits(closing: releases, at: "/", by: writer, listed: releases)
     }
 
     /// Returns the edits that keep a node's releases closed at the paths that are protected `before`, but not `after`.

@@ -30,6 +30,9 @@ public struct SettingsProposal: Hashable, Sendable {
     /// The provisional change to keep, in place of edits.
     public var keptChange: ProvisionalChange?
 
+    /// Whether a damaged store takes the change, because it links to a home or comes from one. The store stays damaged.
+    var isAllowedWhileDamaged: Bool { author != nil || !edits.isEmpty && edits.allSatisfy(\.key.isHomeEntry) }
+
     /// Creates a proposal.
     public init(_ edits: [SettingEdit], source: ChangeStamp.Source, time: UInt64 = 0, baseline: FileBaseline? = nil) {
         (self.edits, self.source, self.time, self.baseline) = (edits, source, time, baseline)

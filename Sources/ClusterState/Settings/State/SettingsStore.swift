@@ -12,7 +12,7 @@ public struct SettingsStore: Hashable, Sendable {
         case upgrade = 3
         /// A person admitted the node to another cluster. Its values only go to the history.
         case admitted = 4
-        /// The stored settings were damaged, so only the file's are left. The node waits for those of a peer.
+        /// The stored settings were damaged, so only the file's are left. The node waits for those of a peer or a home.
         case damaged = 5
 
         /// Whether the node waits for another one to establish the cluster's settings.
