@@ -18,6 +18,7 @@ final class ReleaseActivator: ThreadService {
         /// Releases that were removed from the release list.
         var unlisted: [ReleaseID] = []
         var needsGarbageCollection = false
+        var needsScan = false
         var isStopping = false
     }
 
@@ -60,6 +61,9 @@ final class ReleaseActivator: ThreadService {
     /// Queues the complete set of virtual host sites to serve.
     func serveHosts(_ hosts: [HostedSite]) { inbox.post { $0.hosts = hosts } }
 
+    /// Schedules a scan for damaged releases.
+    func scheduleScan() { inbox.post { $0.needsScan = true } }
+
     /// Schedules a garbage collection, which also deletes `releases` unless they are on the release list again.
     func scheduleGarbageCollection(_ releases: [ReleaseID]) {
         inbox.post {
@@ -89,14 +93,14 @@ final class ReleaseActivator: ThreadService {
             let work = inbox.withLock { work in
                 defer {
                     (work.releaseToActivate, work.manifestToStage, work.drafts, work.hosts) = (nil, nil, nil, nil)
-                    (work.unlisted, work.needsGarbageCollection) = ([], false)
+                    (work.unlisted, work.needsGarbageCollection, work.needsScan) = ([], false, false)
                 }
                 return work
             }
             if work.isStopping { return }
             if let manifest = work.manifestToStage { performStaging(manifest) }
             if let release = work.releaseToActivate { performActivation(release) }
-            if let hosts = work.hosts, !releaseManager.serveHosts(hosts) {
+            if work.hosts.map({ releaseManager.serveHosts($0) }) == false || work.needsScan {
                 _ = releaseManager.scanForMissingObjects()
                 reportIntactReleases()
             }

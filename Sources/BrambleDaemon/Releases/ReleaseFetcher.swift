@@ -159,6 +159,10 @@ final class ReleaseFetcher: Service {
                 return
             }
             logger.debug("release \(release.edition) hasn't come: \(error)")
+            // A rollback has found damage before the scrubber has.
+            if problem == .unreachable, stored.contains(id), daemonState.snapshot.incompleteReleases[id] == nil {
+                activator.scheduleScan()
+            }
             let isNeeded =
                 request.isForActivation
                 || daemonState.snapshot.node.map { releaseManager.requiredReleases(in: $0.site).contains(id) } ?? false

@@ -70,8 +70,12 @@ def test_an_earlier_release_is_repaired(internet, lost):
         if lost == "empty manifest":
             path.touch()
     node.start()
+    wait_page(home, "second")
+    # A missing manifest is noticed at the start, other damage by the daily scan or by a rollback.
+    if lost != "missing manifest":
+        node.run("rollback", release[:8])
     internet.wait_until(lambda: all(path.exists() and path.stat().st_size for path in paths), "it is back", 120)
     internet.wait_until(lambda: "release_damaged" not in codes(node), "the condition ends")
-    parents.nodes[0].kill()
-    internet.wait_until(lambda: node.run("rollback").returncode == 0, "it rolls back")
+    if lost == "missing manifest":
+        internet.wait_until(lambda: node.run("rollback", release[:8]).returncode == 0, "it rolls back")
     wait_page(home, "first")
