@@ -1,8 +1,10 @@
 """Random actions of an owner and random faults in two linked homes, in independent episodes with consecutive seeds."""
 
 import argparse
+import contextlib
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -15,11 +17,27 @@ from node import BRAMBLE, PROJECT
 from year.episode import KINDS
 
 EPISODE_STEPS = 40
+# Seconds. Longer than the timeouts of a command and its checks, whose failures say more.
+STALL_TIMEOUT = 600
 # An episode's namespaces, cards and files go away with its processes, and those end with this one.
 ISOLATED = (
     "setpriv", "--pdeathsig=KILL", "unshare", "--mount", "--propagation=private", "sh", "-ec",
     'mkdir -p /run/netns; mount -t tmpfs year /run/netns; mount -t tmpfs year /dev/shm; TMPDIR=/dev/shm exec "$@"', "-",
 )
+
+
+def supervise(command: list[str], folder: Path) -> int:
+    """Returns an episode's exit status. Ends it if its list of steps stops growing."""
+    # Not a pipe, which a process that outlives the episode would keep open.
+    with open(folder / "output", "wb") as output, subprocess.Popen(command, stdout=output, stderr=output) as episode:
+        while True:
+            size = (folder / "steps").stat().st_size
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                return episode.wait(STALL_TIMEOUT)
+            if (folder / "steps").stat().st_size == size:
+                os.write(output.fileno(), f"no progress for {STALL_TIMEOUT} s\n".encode())
+                episode.terminate()
+                return episode.wait()
 
 
 def run_episode(seed: int, steps: int, output: Path, without: list[str]) -> tuple[int, str]:
@@ -29,15 +47,16 @@ def run_episode(seed: int, steps: int, output: Path, without: list[str]) -> tupl
     folder.mkdir(parents=True)
     (folder / "steps").touch()
     command = [*ISOLATED, sys.executable, "-B", "-m", "year.episode", str(seed), str(steps), str(folder), *without]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode == 0:
+    if supervise(command, folder) == 0:
         print(f"seed {seed}: {steps} steps passed in {time.monotonic() - start:.0f} s", flush=True)
         return steps, ""
-    taken, reason = int(done.stdout or 0), folder / "failure"
-    failure = f"seed {seed}, step {taken}: {reason.read_text() if reason.exists() else 'test: ' + done.stderr}".strip()
+    listed, reason = (folder / "steps").read_text(), folder / "failure"
+    taken = max(map(int, re.findall(r"^[\d:]{8} +(\d+) ", listed, re.MULTILINE)), default=0)
+    printed = (folder / "output").read_text(errors="replace")
+    failure = f"seed {seed}, step {taken}: {reason.read_text() if reason.exists() else 'test: ' + printed}".strip()
     repeat = f"make test-year SEED={seed} STEPS={steps} EPISODES=1 BRAMBLE={BRAMBLE}"
     repeat += f' WITHOUT="{" ".join(without)}"' if without else ""
-    print(f"\n{(folder / 'steps').read_text()}FAILED {failure}\nlogs: {folder}\nrepeat: {repeat}\n", flush=True)
+    print(f"\n{listed}FAILED {failure}\nlogs: {folder}\nrepeat: {repeat}\n", flush=True)
     return taken, failure
 
 

@@ -3,8 +3,10 @@
 The KINDs of steps are left out. FOLDER gets the steps, and after a failure its reason and each node's log and card.
 """
 
+import faulthandler
 import random
 import shutil
+import signal
 import sys
 import traceback
 from pathlib import Path
@@ -79,7 +81,8 @@ def keep_evidence(world: World) -> None:
 
 
 def main(seed: int, steps: int, folder: Path, without: list[str]) -> int:
-    """Prints the number of steps taken, and returns the exit status."""
+    """Returns the exit status. SIGTERM prints each thread's stack before it ends the process."""
+    faulthandler.register(signal.SIGTERM, chain=True)
     with Internet() as internet:
         world = World(internet, seed, folder)
         try:
@@ -90,7 +93,6 @@ def main(seed: int, steps: int, folder: Path, without: list[str]) -> int:
             keep_evidence(world)
             return 1
         finally:
-            print(world.step)
             for pi in world.running:
                 pi.power_off()
     return 0

@@ -4,6 +4,8 @@ import os
 import subprocess
 import sys
 
+from year import __main__ as runner
+
 
 def year(output, **environment):
     command = [sys.executable, "-B", "-m", "year", "--seed=1", "--steps=40", "--episodes=1", f"--output={output}"]
@@ -18,3 +20,11 @@ def test_an_episode_passes(tmp_path):
 def test_a_failure_says_how_to_repeat_it(tmp_path):
     done = year(tmp_path, BRAMBLE="/bin/false")
     assert done.returncode == 1 and "repeat: make test-year SEED=1 STEPS=40" in done.stdout, done.stdout + done.stderr
+
+
+def test_an_episode_that_hangs_fails_with_its_steps(tmp_path, monkeypatch, capsys):
+    script = 'echo "12:00:00   7 publish" >"$0"; exec sleep 600'
+    monkeypatch.setattr(runner, "ISOLATED", ("sh", "-c", script, str(tmp_path / "1/steps")))
+    monkeypatch.setattr(runner, "STALL_TIMEOUT", 5)
+    assert runner.run_episode(1, 40, tmp_path, []) == (7, "seed 1, step 7: test: no progress for 5 s")
+    assert "7 publish\nFAILED" in capsys.readouterr().out
