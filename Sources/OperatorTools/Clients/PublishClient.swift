@@ -31,9 +31,13 @@ public struct PublishClient: Sendable {
     }
 
     private let path: String
+    private let idleTimeout: Duration?
 
     /// Creates a client for the daemon whose control socket is at `controlPath`.
-    public init(controlPath: String) { path = PublishSocket.path(forControlSocket: controlPath) }
+    /// - Parameter idleTimeout: How long the daemon may be silent; nil for a site, whose compression has no bound.
+    public init(controlPath: String, idleTimeout: Duration? = nil) {
+        (path, self.idleTimeout) = (PublishSocket.path(forControlSocket: controlPath), idleTimeout)
+    }
 
     /// Publishes a directory, an archive, or (for `-`) an archive on standard input, and waits for the result.
     public func publish(
@@ -64,7 +68,7 @@ public struct PublishClient: Sendable {
     ) throws(Failure) -> PublishReport {
         let connection = PublishConnection(try Self.connect(to: path), onProgress)
         connection.sendRequest(PublishRequest(source: .archive, name: name, options: options), with: archive)
-        return try connection.receiveReport()
+        return try connection.receiveReport(idleTimeout: idleTimeout)
     }
 
     private func publish(
@@ -87,7 +91,7 @@ public struct PublishClient: Sendable {
             // If the daemon stopped reading, its report gives the reason.
             if error != .cancelled { throw .failed(PublishErrorMessage.text(error)) }
         }
-        return try connection.receiveReport()
+        return try connection.receiveReport(idleTimeout: idleTimeout)
     }
 
     /// Connects to the publish socket at `path`.
@@ -137,9 +141,9 @@ private final class PublishConnection {
     }
 
     /// Receives progress updates until the daemon's final report arrives.
-    func receiveReport() throws(PublishClient.Failure) -> PublishReport {
+    func receiveReport(idleTimeout: Duration?) throws(PublishClient.Failure) -> PublishReport {
         do {
-            while let line = try channel.receiveLine() {
+            while let line = try channel.receiveLine(until: idleTimeout.map { MonotonicClock.now().advanced(by: $0) }) {
                 let reply = try JSONCoding.decode(PublishReply.self, from: line.utf8)
                 if let progress = reply.progress { onProgress(progress) }
                 if var report = reply.report {
@@ -147,6 +151,9 @@ private final class PublishConnection {
                     return report
                 }
             }
+        } catch let error as SystemError where error.code == ETIMEDOUT {
+            throw PublishClient.Failure.unreachable(
+                "the daemon has stopped answering. `bramble status` shows whether it is published. If not, try again.")
         } catch {
             throw PublishClient.Failure.malformedResponse
         }

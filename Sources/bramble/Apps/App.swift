@@ -96,7 +96,10 @@ struct App: ParsableCommand {
             let progressLine = ProgressLine()
             let report: PublishReport
             do throws(PublishClient.Failure) {
-                report = try PublishClient(controlPath: options.controlPath).publish(package.folder, publishOptions) {
+                // A short --timeout must not cancel the import.
+                let publisher = PublishClient(
+                    controlPath: options.controlPath, idleTimeout: .seconds(max(timeout, 600)))
+                report = try publisher.publish(package.folder, publishOptions) {
                     progressLine.show($0.text)
                 }
                 progressLine.clear()

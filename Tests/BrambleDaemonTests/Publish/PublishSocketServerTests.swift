@@ -70,6 +70,19 @@ struct PublishSocketServerTests {
         #expect(publishServer.sites.map(\.filesRead) == [1002, 1002, 1])
     }
 
+    @Test("isn't waited for without end if the daemon is silent")
+    func silentDaemon() throws {
+        let publishServer = try TestPublishServer(in: directory.path) { _, _, _ in
+            sleep(60)
+            return .rejected("late")
+        }
+        let client = PublishClient(controlPath: publishServer.control, idleTimeout: .milliseconds(50))
+        let failure = #expect(throws: PublishClient.Failure.self) {
+            try client.publish(folder, PublishOptions(origin: "")) { _ in }
+        }
+        #expect(failure?.description.contains("stopped answering") == true)
+    }
+
     @Test("needs to be readable for the person only")
     func permissions() throws {
         let publishServer = try TestPublishServer(in: directory.path)
