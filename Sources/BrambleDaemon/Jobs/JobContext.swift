@@ -16,6 +16,7 @@ struct JobContext: Sendable {
     let publisher: FolderPublisher
     let backups: BackupCreator
     let site: ServedSite
+    let siteMonitor: SiteSettingsMonitor
     let webhooks: WebhookReceiver
     let files: NodeFiles
     let logger: Logger

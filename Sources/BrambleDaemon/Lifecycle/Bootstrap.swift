@@ -174,8 +174,8 @@ struct Bootstrap {
         let jobs = Jobs(
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
-                publisher: folderPublisher, backups: backups, site: site, webhooks: webhooks, files: files,
-                logger: logger))
+                publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
+                webhooks: webhooks, files: files, logger: logger))
         jobSettings.set(jobs)
         daemonState.recovery?.report(startup.repair)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)

@@ -30,7 +30,9 @@ struct SiteSettingsMonitor: Service {
                 )
             var checkedClosed: [ReleaseID: [PrivateArea]] = [:]
             while true {
-                self.updateClosedPages(unless: &checkedClosed)
+                if let closed = self.closedReleases(unless: &checkedClosed) {
+                    self.daemonState.update { $0.closedReleases = closed }
+                }
                 let current = (self.privatePages.all, self.site.releases, self.site.allOptions, self.appPaths)
                 // Check only after a change, because searching a large site is slow.
                 if current != checked, self.updateWarnings() { checked = current }
@@ -39,8 +41,14 @@ struct SiteSettingsMonitor: Service {
         }
     }
 
+    /// Returns the live releases that have closed pages now. The snapshot lags by up to `pollInterval`.
+    func currentClosedReleases() -> [ClosedRelease] {
+        var checked: [ReleaseID: [PrivateArea]] = [:]
+        return closedReleases(unless: &checked) ?? daemonState.snapshot.closedReleases
+    }
+
     /// Finds the live releases with closed pages, unless the releases and their closed areas are `checked`.
-    private func updateClosedPages(unless checked: inout [ReleaseID: [PrivateArea]]) {
+    private func closedReleases(unless checked: inout [ReleaseID: [PrivateArea]]) -> [ClosedRelease]? {
         let hosts = daemonState.snapshot.node?.site.hosts.map(\.site) ?? []
         let served = ([nil] + hosts).compactMap { host -> (host: HostName?, site: ServedSite, id: ReleaseID)? in
             let own = if let host { site.virtualHostSite(serving: host.description) } else { Optional(site) }
@@ -48,12 +56,12 @@ struct SiteSettingsMonitor: Service {
             return (host, own, id)
         }
         let current = Dictionary(served.map { ($0.id, privatePages.closedAreas(in: $0.id)) }) { $1 }
-        guard current != checked else { return }
+        guard current != checked else { return nil }
         checked = current
         let closed = served.map {
             ClosedRelease(id: $0.id, host: $0.host, paths: privatePages.closedPathsWithPages(in: $0.site))
         }
-        daemonState.update { $0.closedReleases = closed.filter { !$0.paths.isEmpty } }
+        return closed.filter { !$0.paths.isEmpty }
     }
 
     /// The paths of the apps, on any host.

@@ -84,7 +84,7 @@ final class UpdateJob: Job {
             case .cancel: try await cancel()
             case .proceed: try await command { (commands) throws(UpdateRefusal) in try commands.allowDowntime() }
             case .rollback:
-                if let closed = context.daemonState.snapshot.closedReleases.first {
+                if let closed = context.siteMonitor.currentClosedReleases().first {
                     return .failure(
                         "Nothing has changed, because an earlier version may show closed pages. \(closed.note).")
                 }

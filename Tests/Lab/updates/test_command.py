@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from backups.restoring import command, publish
 from harness.cluster_settings import config, run
 from lab import FLOATING
 from node import PROJECT, Node
@@ -54,6 +55,19 @@ def test_the_manuals_commands_update_and_roll_back_through_a_restart_of_their_ow
 
         pc.paste(block("update.md", "update.from").replace("https://example.org", f"http://{FLOATING}"))
         assert "update.json" in config(node, "get", "update.from")
+
+
+def test_a_rollback_is_refused_exactly_while_live_pages_are_closed(single):
+    with cards(single) as (card,):
+        start(single, [card])
+        node = card.node
+        publish(node, {"index.html": "old", "private/index.html": "secret"})
+        publish(node, {"index.html": "new"})
+        config(node, "unset", "protect./private")
+        command(node, "rollback")
+        assert "closed pages" in update(node, "rollback", "--yes", code=1)
+        command(node, "releases", "open")
+        assert "No card with the newest version" in update(node, "rollback", "--yes", code=1)
 
 
 def test_a_script_must_consent_to_downtime_and_gets_the_reason_of_a_failure(single):
