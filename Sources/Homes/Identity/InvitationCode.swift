@@ -35,7 +35,7 @@ public struct InvitationCode: Hashable, Sendable {
     public init(_ text: String) throws(HomeProblem) {
         guard text.utf8.count <= Self.maxLength else { throw .notACode }
         func essential(_ text: String) -> String {
-            text.lowercased().filter { !$0.isWhitespace && !"->\\\"'`.\u{AD}\u{200B}".contains($0) }
+            text.foldingBlanks.lowercased().filter { !$0.isWhitespace && !"->\\\"'`.".contains($0) }
         }
         let (characters, prefix) = (essential(text), essential(Self.prefix))
         guard characters.hasPrefix(prefix) else { throw .notACode }

@@ -13,20 +13,20 @@ extension StringProtocol {
     /// any other whitespace.
     public var foldingBlanks: String {
         if utf8.allSatisfy({ (0x21..<0x80).contains($0) }) { return String(self) }
-        let visible = trimmed.unicodeScalars.lazy.filter { !$0.isZeroWidth }
-        return String(String.UnicodeScalarView(visible.map { $0.isBlank ? " " : $0 }))
+        let visible = String(self).unicodeScalars.lazy.filter { !$0.isInvisible }
+        return String(String.UnicodeScalarView(visible.map { $0.isBlank ? " " : $0 })).trimmed
     }
 }
 
 extension Unicode.Scalar {
-    fileprivate var isBlank: Bool { properties.isWhitespace || isZeroWidth }
+    /// Variation selectors and tags don't count, because emoji end with them. U+2800 is the blank Braille pattern.
+    fileprivate var isBlank: Bool {
+        properties.isWhitespace || value == 0x2800 || isInvisible && !properties.isVariationSelector && value < 0xE0000
+    }
 
-    /// Soft hyphens, zero-width spaces, joiners, direction marks and byte order marks. Variation selectors and tags
-    /// don't count, because emoji end with them.
-    fileprivate var isZeroWidth: Bool {
-        switch value {
-        case 0xAD, 0x61C, 0x180E, 0x200B...0x200F, 0x202A...0x202E, 0x2060...0x2069, 0xFEFF: true
-        default: false
-        }
+    /// Soft hyphens, zero-width spaces, joiners, direction marks and the like. U+FFFC replaces a picture in pasted text.
+    fileprivate var isInvisible: Bool {
+        !isASCII && !properties.isWhitespace
+            && (properties.isDefaultIgnorableCodePoint || value < 0xA0 || value == 0xFFFC)
     }
 }

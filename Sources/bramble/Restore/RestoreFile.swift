@@ -5,6 +5,7 @@ import Glibc
 import LinuxPlatform
 import OperatorTools
 import Settings
+import Wire
 
 struct RestoreFile: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -130,7 +131,7 @@ struct RestoreFile: ParsableCommand {
     private func readPastedKey() -> String {
         Output.writeDiagnostic("Paste the recovery key, and press Enter:")
         // A key file begins with comments.
-        while let line = readLine() {
+        while let line = readLine()?.trimmed {
             if !line.hasPrefix("#"), !line.isEmpty { return line }
         }
         return ""

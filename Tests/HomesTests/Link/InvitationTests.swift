@@ -16,6 +16,7 @@ struct InvitationTests {
         #expect(code.text == text && code.name == "friend" && code.addresses.map(\.description) == ["home.example.org"])
         let wrapped = text.enumerated().map { $0.offset % 9 == 8 ? "\($0.element)\r\n> " : "\($0.element)" }.joined()
         #expect(try InvitationCode(" `\(wrapped.uppercased())`.\n") == code)
+        #expect(try InvitationCode("\u{FEFF}" + text.replacing("-", with: "-\u{2060}")) == code)
         #expect(try InvitationCode(text.replacing("0", with: "O").replacing("1", with: "l")) == code)
     }
 
