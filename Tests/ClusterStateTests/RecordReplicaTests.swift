@@ -120,7 +120,7 @@ struct RecordReplicaTests {
         let records = replica.records
         #expect(
             records.all.map(\.name) == [
-                "acme account 0", "authority https", "drained \(node(2))", "token 17905893263757576704",
+                "acme account 0", "authority https", "drained \(node(2))", "token 17905893261623334661",
             ])
         #expect(records["drained \(node(2))"] == [1] && records["authority https"] == [1, 5, 6])
         #expect(records.multipartValue("acme account") == [0, 1, 100, 0, 1, 1, 0, 0])

@@ -68,4 +68,30 @@ struct TokenTests {
         }
         #expect(records.tokens.isEmpty)
     }
+
+    @Test("a copy of a card neither replaces nor revokes a token of the original", arguments: [false, true])
+    func copiedCard(revokes: Bool) throws {
+        var original = RecordReplica(node: node(1), keyFingerprint: 7)
+        _ = original.add(try Self.token("old"))
+        _ = original.revokeToken(named: "old")
+        var copy = RecordReplica(node: node(1), keyFingerprint: 7, records: original.records, lineage: original.lineage)
+        _ = original.add(try Self.token("a", 2))
+        _ = original.add(try Self.token("b", 3))
+        _ = copy.add(try Self.token("c", 4))
+        if revokes { _ = copy.revokeToken(named: "c") }
+        _ = original.receive(RecordBatch(lineage: copy.lineage, records: copy.records.all))
+        #expect(original.records.tokens.map(\.name) == (revokes ? ["a", "b"] : ["a", "b", "c"]))
+    }
+
+    @Test("the number of slots is bounded, however often the node restarts")
+    func restarts() throws {
+        var records = SharedRecords()
+        for number in 0..<TokenSlotAllocator.maxClearedCount + 5 {
+            var replica = RecordReplica(node: node(1), keyFingerprint: 7, records: records)
+            let results = [replica.add(try Self.token("build", UInt8(number))), replica.revokeToken(named: "build")]
+            #expect(results == [true, true])
+            records = replica.records
+        }
+        #expect(records.tokenSlots.count == TokenSlotAllocator.maxClearedCount)
+    }
 }

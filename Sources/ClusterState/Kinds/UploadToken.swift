@@ -88,19 +88,11 @@ extension SharedRecords {
 
 extension RecordReplica {
     /// Adds a token on every node. Returns false if there are too many.
-    ///
-    /// Nodes may be apart for months, so each has slots of its own, in which no other node puts a token.
     /// - Parameter home: The ID of this home, if it has one.
     public mutating func add(_ token: UploadToken, home: UInt64? = nil) -> Bool {
         guard records.tokens.count < UploadToken.slotCount else { return false }
-        var owner = ByteWriter()
-        for part in [home ?? 0, node.high, node.low] { owner.writeInteger(part) }
-        // The lowest free slot is used, because each slot leaves a tombstone in all homes.
-        let first = (Checksum64.of(owner.bytes) | 1 << 63) & ~0xFF
-        let slots = first..<(first + UInt64(UploadToken.slotCount))
-        let keys = slots.lazy.map { TokenSlot(token.group, $0).key }
-        guard let key = keys.first(where: { records[$0] == nil }) else { return false }
-        return write(token, to: key)
+        let slot = tokenAllocator.allocate(for: token, node: node, home: home, in: records)
+        return write(token, to: slot.key)
     }
 
     /// Stores another home's token or revocation under this version.

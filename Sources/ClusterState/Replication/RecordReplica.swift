@@ -16,6 +16,7 @@ public struct RecordReplica: Sendable {
     public var clock: HybridClock
 
     let node: NodeID
+    var tokenAllocator = TokenSlotAllocator()
     private var peers: [NodeID: RecordPeer] = [:]
     private var outbox: [(batch: RecordBatch, peer: NodeID)] = []
     /// The tombstones, and the digest of the records that they were collected from.
