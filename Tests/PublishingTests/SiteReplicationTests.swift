@@ -132,4 +132,22 @@ struct SiteReplicationTests {
         #expect(
             replication.localSite?.release.edition.release == release(1) && replication.localSite?.isPackaged == false)
     }
+
+    @Test(
+        "after a power cut, a release is listed with its stamp if the store had activated it", arguments: [false, true])
+    func interruptedActivation(isActivated: Bool) {
+        var replication = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)
+        replication.clock.milliseconds = 1_800_000_000_000
+        let (new, actions) = replication.publish(published(1), at: .zero)
+        #expect(changes(in: store(actions, for: &replication)) == [release(1)])
+        // The second start reads what the first one has written.
+        for _ in 1...2 {
+            replication = SiteReplication(
+                Self.session, keyFingerprints: [7], persisted: replication.encodedState,
+                active: isActivated ? release(1) : nil)
+            #expect(replication.target == (isActivated ? new : nil))
+            #expect(replication.releaseList.releases == (isActivated ? [new] : []))
+            #expect(replication.records.count == (isActivated ? 1 : 0))
+        }
+    }
 }

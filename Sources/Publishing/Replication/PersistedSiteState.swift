@@ -19,6 +19,17 @@ struct PersistedSiteState: Hashable, Sendable {
     var records = SharedRecords()
 
     private static let fileHeader = Array("bramble-shared 1\n".utf8)
+    /// Older versions reject trailing bytes, so the target's stamp is encoded as one more record. They would replicate
+    /// it, so its value starts with the edition that it belongs to.
+    private static let stampRecordName = "target-stamp"
+
+    private var stampRecord: SharedRecord? {
+        guard let target, let stamp = target.stamp else { return nil }
+        var writer = ByteWriter()
+        writer.writeEdition(target.edition)
+        stamp.write(to: &writer)
+        return SharedRecord(Self.stampRecordName, .init(count: 1, node: target.edition.publisher), writer.bytes)
+    }
 
     /// The file contents: the header line, the state, and a checksum of both.
     var encoded: [UInt8] {
@@ -30,8 +41,9 @@ struct PersistedSiteState: Hashable, Sendable {
         writer.writeOptional(target) { $0.writePublishedRelease($1) }
         writer.writeOptional(localSite) { $0.writeLocalSite($1) }
         writer.writeOptional(folderRelease) { $0.writeBytes($1.bytes) }
-        writer.writeInteger(UInt32(records.count))
-        for record in records.all { writer.writeRecord(record) }
+        let all = records.all + [stampRecord].compactMap { $0 }
+        writer.writeInteger(UInt32(all.count))
+        for record in all { writer.writeRecord(record) }
         writer.writeInteger(Checksum64.of(writer.bytes))
         return writer.bytes
     }
@@ -58,7 +70,15 @@ struct PersistedSiteState: Hashable, Sendable {
         target = try reader.readOptional { (reader) throws(DecodeError) in try reader.readPublishedRelease() }
         localSite = try reader.readOptional { (reader) throws(DecodeError) in try reader.readLocalSite() }
         folderRelease = try reader.readOptional { (reader) throws(DecodeError) in try reader.readReleaseID() }
-        for _ in 0..<(try reader.readInteger(UInt32.self)) { records.merge(try reader.readRecord()) }
+        for _ in 0..<(try reader.readInteger(UInt32.self)) {
+            let record = try reader.readRecord()
+            if record.name == Self.stampRecordName {
+                var value = ByteReader(record.value ?? [])
+                if (try? value.readEdition()) == target?.edition { target?.stamp = try? CausalStamp(from: &value) }
+            } else {
+                records.merge(record)
+            }
+        }
         try reader.expectEnd()
     }
 }

@@ -102,13 +102,18 @@ extension SiteReplication {
     /// Records that the daemon now serves this edition.
     public mutating func activationCompleted(_ edition: Edition, at now: Instant) -> [Action] {
         guard let release = activating, release.edition == edition else { return [] }
-        if served == nil, let localSite, !localSite.isPackaged, localSite.release.edition.release != edition.release {
-            addToList(localSite.release.unnumbered)
-        }
+        listActivated(release, isFirst: served == nil)
         (served, activating, storageFailures) = (edition, nil, 0)
         storedReleases.insert(edition.release)
-        addToList(release)
         return [.report(.live(release))] + reconcile(at: now)
+    }
+
+    /// Lists a release that has gone live, and the local site that the first one replaces.
+    mutating func listActivated(_ release: PublishedRelease, isFirst: Bool) {
+        if isFirst, let localSite, !localSite.isPackaged, localSite.release.edition.release != release.edition.release {
+            addToList(localSite.release.unnumbered)
+        }
+        addToList(release)
     }
 
     /// Records that the `Action.persist` with this sequence number has reached the disk.

@@ -153,6 +153,8 @@ public struct SiteReplication: Sendable {
         // The node's card was given the key of another cluster.
         if state.keyFingerprint != 0, !keyFingerprints.contains(state.keyFingerprint) {
             _ = joinCluster(withKey: keyFingerprint, at: .zero)
+        } else if served != state.served, let activated = state.target {
+            listActivated(activated, isFirst: state.served == nil)
         }
     }
 
@@ -167,7 +169,7 @@ public struct SiteReplication: Sendable {
         // The power may have failed after the activation but before it was persisted.
         if let target = state.target, target.edition.release == active { served = target.edition }
         target = served.flatMap { edition in
-            // Only the list has the stamp.
+            // After a completed activation, only the list has the stamp.
             (ReleaseList(records).releases + [state.target].compactMap { $0 }).first { $0.edition == edition }
                 ?? PublishedRelease(edition)
         }
@@ -214,6 +216,7 @@ public struct SiteReplication: Sendable {
         (state.localSite, state.folderRelease, state.records) = (localSite, folderRelease, records)
         // A running activation takes precedence, so that after a power cut the file names the release being activated.
         state.target = activating ?? (isTargetOnDisk ? target : nil)
+        if state.target?.edition == served { state.target?.stamp = nil }
         return state
     }
 
