@@ -1,3 +1,4 @@
+import ClusterState
 import Testing
 
 @testable import Updates
@@ -140,5 +141,19 @@ struct HomeTests {
         try cluster.update(to: "3")
         cluster.settle()
         #expect(cluster.summary.state == .needsConsent)
+    }
+
+    @Test("a plan that follows another home loses against an earlier command that its node has missed")
+    func followingIsLogical() throws {
+        let (owner, outdated) = (try TestCluster(2), try cluster(beside: { $0.finished = try bundle("2") }))
+        owner.replica.clock.milliseconds = 1_800_000_000_000
+        outdated.replica.clock.milliseconds = 1_900_000_000_000
+        try owner.update(to: "3")
+        outdated.run(for: 5)
+        var records = outdated.replica.records
+        #expect(records[UpdatePlan.key]?.version.text == "2")
+        for record in owner.replica.records.all { records.merge(record) }
+        #expect(records[UpdatePlan.key]?.version.text == "3")
+        #expect(outdated.replica.clock.milliseconds == 1_900_000_000_000)
     }
 }

@@ -53,14 +53,17 @@ final class UpdateJob: Job {
     func summary(_ snapshot: DaemonState.Snapshot) -> RolloutSummary? { driver.view(snapshot).map(RolloutSummary.init) }
 
     /// Starts a rollout of a bundle that this node has.
-    func start(_ checked: CheckedBundle, allowsDowntime: Bool, retries: Bool) async throws(Failure) {
+    func start(_ checked: CheckedBundle, allowsDowntime: Bool, retries: Bool, isUnattended: Bool = false)
+        async throws(Failure)
+    {
         let bundle = SystemVersion(checked.version).flatMap {
             UpdateBundle(version: $0, compatible: checked.compatible, digest: checked.digest, size: checked.size)
         }
         guard let bundle else { throw Failure(description: "The bundle's version isn't valid. Nothing has changed.") }
         try await command { (commands) throws(UpdateRefusal) in
-            try commands.update(
+            let changes = try commands.update(
                 to: bundle, id: .random(in: 1 ... .max), allowsDowntime: allowsDowntime, retries: retries)
+            return isUnattended ? changes.unattended : changes
         }
     }
 

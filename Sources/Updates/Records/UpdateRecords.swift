@@ -48,6 +48,18 @@ public struct RecordChanges: Sendable {
     /// Performs the writes.
     public func apply(to replica: inout RecordReplica) { for change in changes { change(&replica) } }
 
+    /// The same writes for a decision that no person is making. They only win over what this node knows.
+    public var unattended: RecordChanges {
+        var wrapped = RecordChanges()
+        wrapped.changes.append { replica in
+            let clock = replica.clock
+            replica.clock = clock.logical
+            apply(to: &replica)
+            replica.clock = clock
+        }
+        return wrapped
+    }
+
     mutating func append(_ other: RecordChanges) { changes += other.changes }
 
     mutating func write<Value>(_ value: Value?, to key: RecordKey<Value>) {

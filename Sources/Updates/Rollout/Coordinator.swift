@@ -92,7 +92,7 @@ struct Coordinator: Sendable {
         where !blocked.contains(bundle.version) && cluster.records.plan.map({ $0.version < bundle.version }) ?? true {
             let id = followedPlanID(for: bundle)
             let changes = try? UpdateCommands(cluster).update(to: bundle, id: id, allowsDowntime: false, retries: false)
-            if let changes { return changes }
+            if let changes { return changes.unattended }
         }
         return nil
     }

@@ -102,7 +102,8 @@ struct UpdateFeedWorker {
             return
         }
         do {
-            try await context.daemonState.updates?.start(checked, allowsDowntime: policy.allowsDowntime, retries: false)
+            try await context.daemonState.updates?.start(
+                checked, allowsDowntime: policy.allowsDowntime, retries: false, isUnattended: true)
         } catch {
             throw BundleError(.failed, "Version \(version) isn't installed. \(error)")
         }
