@@ -58,6 +58,7 @@ public enum BackupInventory {
         "alert": .leftOut("alerts are raised again if their cause remains"),
         "alert-failure": .leftOut("found again at the next delivery"),
         "dismissed": .leftOut("is mostly about these nodes and this network"),
+        "dismissal": .leftOut("belongs to the list of dismissed advice"),
         "update-plan": .leftOut("its bundle isn't in the backup"),
         "update-mark": .leftOut("belongs to the plan of an update"),
         "update-turn": .leftOut("names a node by its ID"),

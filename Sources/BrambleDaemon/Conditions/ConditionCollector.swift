@@ -21,7 +21,7 @@ struct ConditionCollector {
         tracker = snapshot.conditionTracker
         list = tracker.update(
             own: (features + members).map(CardStateReport(node: node).addingWarning), peers: peers,
-            dismissed: node.records[Dismissals.key] ?? Dismissals(),
+            dismissed: Dismissals(node.records),
             delay: snapshot.configuration.alerts.delay, at: now)
     }
 

@@ -26,11 +26,9 @@ final class ConditionJob: Job {
             return .failure("Nothing was changed, because " + reason)
         }
         let isStored = await context.records.update { replica in
-            var dismissals = replica.records[Dismissals.key] ?? Dismissals()
-            for id in ids { dismissals.set(id, isDismissed: !isUndo) }
-            replica.write(dismissals, to: Dismissals.key)
+            Dismissals.set(ids, isDismissed: !isUndo, in: &replica)
         } until: { records in
-            ids.allSatisfy { records[Dismissals.key]?.contains($0) == !isUndo }
+            ids.allSatisfy { Dismissals(records).contains($0) == !isUndo }
         }
         guard isStored else { return .failure("Nothing was changed, because this node is busy. Try again.") }
         return .success(isUndo ? "The advice is shown again." : "The advice is dismissed.")
