@@ -16,8 +16,6 @@ final class NodeFileWriter: ThreadService {
     private let pending = Mutex(PendingWrites())
     private let wakeUp: EventFD
     private let onRepair: @Sendable (StateRepair) -> Void
-    /// How often the files are checked, so that one copy is repaired before the other is damaged too.
-    private static let repairInterval = Duration.seconds(60)
     /// A failed write of the settings is retried every few seconds, but logged once.
     private let hasLoggedSettingsFailure = Atomic(false)
     private let isPairingSaved = Atomic(true)
@@ -140,21 +138,13 @@ final class NodeFileWriter: ThreadService {
     func requestStop() { enqueue { $0.isStopping = true } }
 
     func threadMain() {
-        var (repairAt, passCount) = (Instant.zero, 0)
+        var maintenance = StateMaintenance(files, onRepair: onRepair)
         while true {
-            StateReserve(dataDirectory: files.directory).fill()
-            _ = wakeUp.wait(until: min(repairAt, MonotonicClock.now().advanced(by: StateReserve.refillInterval)))
+            maintenance.refillReserve()
+            _ = wakeUp.wait(until: maintenance.nextDeadline)
             wakeUp.clear()
             let isStopping = flush()
-            // The next start may be that of an earlier version, which reads no copies.
-            if isStopping || repairAt <= MonotonicClock.now() {
-                let repair = StateRepair(files, fromMemory: true)
-                onRepair(repair)
-                if isStopping, repair.isComplete { PairingReset(files).recordStop() }
-                passCount += 1
-                if passCount.isMultiple(of: 60) { repair.evictCache() }
-                repairAt = MonotonicClock.now().advanced(by: Self.repairInterval)
-            }
+            maintenance.repairIfDue(isStopping: isStopping)
             if isStopping { return }
         }
     }
