@@ -33,7 +33,7 @@ struct PeerFailureScenarios {
     }
 
     private func tickles(_ network: NodeNetwork) -> [ClientConnection] {
-        network.programs.flatMap { $0?.tickled ?? [] }
+        network.programs.flatMap { $0?.forwarder.tickled ?? [] }
     }
 
     @Test(
@@ -67,7 +67,9 @@ struct PeerFailureScenarios {
             network.apply(.powerOff(victim))
             for _ in 0..<1000 where !isAvoided(victim, in: network) { network.run(for: .milliseconds(1)) }
             if network.state(of: victim, seenBy: leader) == [.suspect] { suspectedFirst += 1 }
-            #expect(network.programs[leader.index]?.rescuedPeers.map(\.ipv4) == [victim.address.ip], network.report)
+            #expect(
+                network.programs[leader.index]?.forwarder.rescuedPeers.map(\.ipv4) == [victim.address.ip],
+                network.report)
         }
         #expect(suspectedFirst > 0)
     }

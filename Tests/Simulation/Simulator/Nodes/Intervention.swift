@@ -1,4 +1,5 @@
 import ClusterState
+import Membership
 import NodeCore
 import Wire
 
@@ -42,6 +43,49 @@ extension NodeHost {
         case .rotateKey(let number):
             changeKeys(at: now) { (node) throws(KeyRotationError) in try node.rotateKey(to: sampleKey(number), at: now)
             }
+        }
+    }
+
+    mutating func setDraining(_ draining: Bool, at now: Instant) -> [HostAction] {
+        execute(node.setDraining(draining, at: now), at: now)
+    }
+
+    /// Drains or resumes another host. Does nothing if that isn't a known member.
+    mutating func setDraining(_ draining: Bool, of other: HostID, at now: Instant) -> [HostAction] {
+        // A host with a new card has a second entry of the same name. Prefer the one that is present.
+        let members = node.snapshot.members.filter { $0.info.name == other.description }
+        guard let member = members.first(where: \.state.isPresent) ?? members.last else { return [] }
+        return execute(node.setDraining(draining, of: member.id, at: now).actions, at: now)
+    }
+
+    /// Simulates `bramble forget` for a node that is gone.
+    mutating func forget(_ node: NodeID, at now: Instant) -> [HostAction] {
+        execute(self.node.forget(node, at: now) ?? [], at: now)
+    }
+
+    mutating func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) -> [HostAction] {
+        execute(node.applyConfiguredKeys(sealingKeys, at: now), at: now)
+    }
+
+    /// Runs an operator's pairing command. An error goes to the trace.
+    mutating func pair(
+        at now: Instant, _ change: (inout Node) throws(PairingError) -> [Action]
+    ) -> [HostAction] {
+        do throws(PairingError) {
+            return execute(try change(&node), at: now)
+        } catch {
+            return [.trace("refused: \(error)")]
+        }
+    }
+
+    /// Runs an operator's key command. An error goes to the trace.
+    mutating func changeKeys(
+        at now: Instant, _ change: (inout Node) throws(KeyRotationError) -> [Action]
+    ) -> [HostAction] {
+        do throws(KeyRotationError) {
+            return execute(try change(&node), at: now)
+        } catch {
+            return [.trace("refused: \(error)")]
         }
     }
 }

@@ -28,16 +28,11 @@ struct NodeHost: SimulatedHost {
     var commands = CommandTracker()
     /// Nil unless the cluster has a drain timeout.
     var drain: DrainReporter?
-    /// Keys that were written, and when the node is told so. See `ClusterSettings.keyStoreDelay`.
-    private var pendingKeys: (ring: KeyRing, notifyAt: Instant)?
+    private var keyStore: KeyStore
     /// Updated whenever the node logs a member change.
     private(set) var clusterView: [String] = []
     private(set) var lights = ""
-    private(set) var sharePlan: SharePlan?
-    /// The connections that this host has sent tickle ACKs for.
-    private(set) var tickled: [ClientConnection] = []
-    /// The peers whose SYNs this host has replayed while its plan still forwarded SYNs to them.
-    private(set) var rescuedPeers: [ShareAddress] = []
+    private(set) var forwarder = ConnectionForwarder()
 
     /// Marks a datagram as an advertisement of standard mode, which really has an IP protocol of its own.
     private static let plainVRRPPrefix = Array("VRRP".utf8)
@@ -45,6 +40,7 @@ struct NodeHost: SimulatedHost {
     init(_ boot: HostBoot, _ cluster: ClusterSettings, firstFile: SettingValues = [:], flaw: Flaw? = nil) {
         random = boot.random
         flawInjector = FlawInjector(flaw)
+        keyStore = KeyStore(delay: cluster.keyStoreDelay, flaw: flaw)
         store = SiteStore(boot)
         isSiteDamaged = store.isDamaged
         settingsDaemon = SettingsDaemon(boot, firstFile: firstFile, flaw: flaw)
@@ -109,10 +105,7 @@ struct NodeHost: SimulatedHost {
 
     mutating func deadlineReached(at now: Instant) -> [HostAction] {
         var actions: [HostAction] = []
-        if let pending = pendingKeys, pending.notifyAt <= now {
-            pendingKeys = nil
-            actions = execute(node.keysStored(pending.ring, at: now), at: now)
-        }
+        if let ring = keyStore.takeStored(at: now) { actions = execute(node.keysStored(ring, at: now), at: now) }
         while let (writes, notify) = store.completeNextOperation(at: now) {
             let keepsWrites =
                 flawInjector.flaw != .losesSiteWrites
@@ -159,56 +152,14 @@ struct NodeHost: SimulatedHost {
         return execute(node.update(health: self.health, release: 1, at: now), at: now)
     }
 
-    mutating func setDraining(_ draining: Bool, at now: Instant) -> [HostAction] {
-        execute(node.setDraining(draining, at: now), at: now)
-    }
-
-    /// Drains or resumes another host. Does nothing if that isn't a known member.
-    mutating func setDraining(_ draining: Bool, of other: HostID, at now: Instant) -> [HostAction] {
-        // A host with a new card has a second entry of the same name. Prefer the one that is present.
-        let members = node.snapshot.members.filter { $0.info.name == other.description }
-        guard let member = members.first(where: \.state.isPresent) ?? members.last else { return [] }
-        return execute(node.setDraining(draining, of: member.id, at: now).actions, at: now)
-    }
-
-    /// Simulates `bramble forget` for a node that is gone.
-    mutating func forget(_ node: NodeID, at now: Instant) -> [HostAction] {
-        execute(self.node.forget(node, at: now) ?? [], at: now)
-    }
-
-    mutating func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) -> [HostAction] {
-        execute(node.applyConfiguredKeys(sealingKeys, at: now), at: now)
-    }
-
-    /// Runs an operator's pairing command. An error goes to the trace.
-    mutating func pair(
-        at now: Instant, _ change: (inout Node) throws(PairingError) -> [Action]
-    ) -> [HostAction] {
-        do throws(PairingError) {
-            return execute(try change(&node), at: now)
-        } catch {
-            return [.trace("refused: \(error)")]
-        }
-    }
-
-    /// Runs an operator's key command. An error goes to the trace.
-    mutating func changeKeys(
-        at now: Instant, _ change: (inout Node) throws(KeyRotationError) -> [Action]
-    ) -> [HostAction] {
-        do throws(KeyRotationError) {
-            return execute(try change(&node), at: now)
-        } catch {
-            return [.trace("refused: \(error)")]
-        }
-    }
-
     // MARK: - Observable state
 
     var snapshot: NodeSnapshot { node.snapshot }
+    var sharePlan: SharePlan? { forwarder.plan }
 
     var nextDeadline: Instant? {
         [
-            node.nextDeadline, node.stopDeadline, pendingKeys?.notifyAt, store.nextDeadline, drain?.nextDeadline,
+            node.nextDeadline, node.stopDeadline, keyStore.nextDeadline, store.nextDeadline, drain?.nextDeadline,
             settingsDaemon.nextDeadline,
         ]
         .compactMap { $0 }.min()
@@ -270,7 +221,9 @@ struct NodeHost: SimulatedHost {
         // No network of the simulation has a DHCP server.
         case .sendDHCP: return []
         case .storeLease(let record): return [.store("lease", Array(record.text.utf8))]
-        case .storeKeys(let ring): return storeKeys(ring, at: now)
+        case .storeKeys(let ring):
+            let (writes, actions) = keyStore.store(ring, of: &node, at: now)
+            return writes + (actions.map { execute($0, at: now) } ?? [])
         case .storePairing(let record): return factory.store(record) + execute(node.pairingStored(record), at: now)
         case .archiveKeys: return [.store("keys", [])]
         case .fetch(let release, let sources, _): return fetch(release.edition.release, from: sources, at: now)
@@ -283,16 +236,15 @@ struct NodeHost: SimulatedHost {
             store.scheduleActivation(release, after: randomDiskLatency(), at: now)
             return []
         case .applySharePlan(let plan):
-            sharePlan = plan
+            forwarder.plan = plan
             return execute(node.didApplySharePlan(plan, at: now), at: now)
         case .divertConnections(let peer, let replaysSYNs):
-            let isForwarding = sharePlan?.members.contains { $0.address == peer && $0.weight > 0 } == true
-            if replaysSYNs, isForwarding { rescuedPeers.append(peer) }
+            if replaysSYNs { forwarder.replaySYNs(of: peer) }
             return []
         // TLS isn't simulated.
         case .addTicketKey: return []
         case .tickle(let connections, _, _):
-            tickled += connections
+            forwarder.tickled += connections
             return []
         case .sendFrom where flawInjector.flaw == .dropsSharedAddressPackets: return []
         case .sendFrom(_, let bytes, let destination):
@@ -325,21 +277,6 @@ struct NodeHost: SimulatedHost {
 
     private mutating func updateClusterView() {
         clusterView = node.snapshot.members.filter { $0.state == .alive }.map(\.info.name).sorted()
-    }
-
-    private mutating func storeKeys(_ ring: KeyRing, at now: Instant) -> [HostAction] {
-        // With this flaw, the node is told that the keys are stored, but nothing is written.
-        let writes = flawInjector.flaw == .losesKeyWrites ? [] : [HostAction.store("keys", Array(ring.text.utf8))]
-        if flawInjector.flaw == .sealsTooSoon, ring.entries.count > 1,
-            let newest = KeyRing([ring.newest], dropGeneration: 0)
-        {
-            return writes + execute(node.setKeyRing(newest, at: now), at: now)
-        }
-        guard factory.cluster.keyStoreDelay > .zero else {
-            return writes + execute(node.keysStored(ring, at: now), at: now)
-        }
-        pendingKeys = (ring, now.advanced(by: factory.cluster.keyStoreDelay))
-        return writes
     }
 
     private mutating func takeNewIdentity(at now: Instant) -> [HostAction] {
