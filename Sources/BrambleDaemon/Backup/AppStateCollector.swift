@@ -17,6 +17,8 @@ struct AppStateCollector: Sendable {
         var sizes: [String: UInt64]?
         /// The apps whose folders have files. Older versions don't send it.
         var used: Set<String>?
+        /// The IDs of those folders. A node that sends them has updated its own `CardState`.
+        var folders: [String: String]?
         var changed: Bool?
         var problem: String?
     }
@@ -33,6 +35,7 @@ struct AppStateCollector: Sendable {
 
     let daemonState: DaemonState
     let monitor: AppHealthMonitor
+    let recorder: CardStateRecorder
     var helper = StorageHelper()
 
     /// Lists the state folders of these apps. `failures` has a sentence for each node that didn't tell.
@@ -47,7 +50,9 @@ struct AppStateCollector: Sendable {
         var failures = node.unseenPeers.map { (name: $0.name, problem: NodeRPCError.down.message(node: $0.name)) }
         for (member, trailer) in zip(members, trailers) {
             if let problem = trailer.problem { failures.append((member.info.name, problem)) }
-            if let sizes = trailer.sizes {
+            if let folders = trailer.folders {
+                await waitForRecord(of: member.id, with: folders.filter { apps.contains($0.key) })
+            } else if let sizes = trailer.sizes {
                 let used = trailer.used ?? Set(sizes.filter { !Self.emptySizes.contains($0.value) }.keys)
                 await record(CardState(name: member.info.name, apps: apps.intersection(used)), of: member.id)
             }
@@ -58,7 +63,16 @@ struct AppStateCollector: Sendable {
         return (states, failures.map { "The state of the apps on \($0.name) is missing: \($0.problem)." })
     }
 
-    /// Retention needs a current record, but a node looks at its folders only now and then, and an older one never.
+    /// Retention must know of a loss that the survey has just revealed.
+    private func waitForRecord(of node: NodeID, with folders: [String: String]) async {
+        let writer = RecordWriter(daemonState: daemonState, mailbox: monitor.mailbox)
+        func isCurrent(_ records: SharedRecords) -> Bool { records[CardState.key(node)]?.folders ?? [:] == folders }
+        guard !isCurrent(writer.records) else { return }
+        await writer.update({ _ in }, until: isCurrent)
+        await writer.waitForPeers()
+    }
+
+    /// Retention needs a current record, but an older node updates its own only now and then, or never.
     private func record(_ state: CardState?, of node: NodeID) async {
         let (writer, key) = (RecordWriter(daemonState: daemonState, mailbox: monitor.mailbox), CardState.key(node))
         guard writer.records[key] != state else { return }
@@ -109,7 +123,8 @@ struct AppStateCollector: Sendable {
         try await BlockingThread.run(name: "bramble-state") {
             do {
                 guard !app.isEmpty else {
-                    return Trailer(sizes: try helper.stateSizes(), used: try helper.appsWithState())
+                    let (sizes, folders) = (try helper.stateSizes(), try await recorder.scan())
+                    return Trailer(sizes: sizes, used: Set(folders.keys), folders: folders)
                 }
                 guard try helper.appsWithState().contains(app),
                     let pause = await AppPause(app, monitor: monitor, lockTimeout: Self.lockTimeout)

@@ -32,7 +32,8 @@ final class BackupCreator: Sendable {
         onCorruption: @escaping @Sendable (ObjectID) -> Void
     ) {
         (self.store, self.daemonState, self.onCorruption) = (store, daemonState, onCorruption)
-        states = AppStateCollector(daemonState: daemonState, monitor: apps)
+        let recorder = CardStateRecorder(daemonState: daemonState, mailbox: apps.mailbox)
+        states = AppStateCollector(daemonState: daemonState, monitor: apps, recorder: recorder)
     }
 
     /// Returns the node's state and the key. Throws if no backup can be made now.

@@ -16,6 +16,7 @@ final class CardStateJob: Job {
         let apps: Set<String>
         let programs: Set<String>
         let recorded: CardState?
+        let lost: [NodeID]
         let isDraining: Bool
     }
 
@@ -28,8 +29,7 @@ final class CardStateJob: Job {
     init(_ context: JobContext) { self.context = context }
 
     func run() async {
-        let helper = StorageHelper()
-        guard helper.path != nil else { return }
+        guard StorageHelper().path != nil else { return }
         var last: Trigger?
         var (changedAt, dueAt) = (ContinuousClock.now, ContinuousClock.now)
         while await sleepUnlessCancelled(Self.pollInterval) {
@@ -40,15 +40,13 @@ final class CardStateJob: Job {
             )
             let programs = apps.intersection(node.site.hosts.compactMap { $0.site.flatMap(AppSite.app(of:)) })
             let trigger = Trigger(
-                apps: apps, programs: programs, recorded: node.records[key], isDraining: node.isDraining)
+                apps: apps, programs: programs, recorded: node.records[key],
+                lost: CardStateReport(node: node).lost.map(\.node), isDraining: node.isDraining)
             if trigger != last { (last, changedAt, dueAt) = (trigger, .now, .now) }
             guard dueAt <= .now, !apps.isEmpty || trigger.recorded != nil else { continue }
-            let used = try? await helper.usedStates()
+            let used = try? await Set(context.backups.states.recorder.scan().keys)
             let maxBackoff = programs.isSubset(of: used ?? []) ? Self.maxBackoff.used : Self.maxBackoff.empty
             dueAt = .now + (apps.isSubset(of: used ?? []) ? maxBackoff : min((.now - changedAt) / 20, maxBackoff))
-            guard let used else { continue }
-            let state = CardState(name: snapshot.configuration.node.name, apps: apps.intersection(used))
-            if state != trigger.recorded { context.mailbox.post(.updateRecords { $0.write(state, to: key) }) }
         }
     }
 
@@ -81,12 +79,5 @@ final class CardStateJob: Job {
     func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
         let hasNightlyBackup = snapshot.configuration.backup.place != nil
         return snapshot.node.map { CardStateReport(node: $0).conditions(hasNightlyBackup: hasNightlyBackup) } ?? []
-    }
-}
-
-extension StorageHelper {
-    /// Calls `appsWithState` on a thread of its own.
-    func usedStates() async throws -> Set<String> {
-        try await BlockingThread.run(name: "bramble-state") { try appsWithState() }
     }
 }

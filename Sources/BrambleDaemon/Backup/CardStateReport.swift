@@ -16,7 +16,7 @@ struct CardStateReport {
         .nodeGone, .drained, .cardFull, .cardFailing, .cardReadOnly,
     ]
 
-    /// The cards with state whose nodes were replaced or forgotten.
+    /// The cards with state whose nodes were replaced or forgotten, and the state that has vanished from a card.
     var lost: [(node: NodeID, state: CardState)] { node.records.cardStates.filter { !isMember($0.node) } }
 
     /// What to know before a node's card is replaced, in full sentences; nil if no app has state there.
@@ -51,16 +51,18 @@ struct CardStateReport {
     private func loss(of id: NodeID, _ state: CardState) -> Condition {
         let (name, backups) = (TerminalText.escape(state.name), node.records[StateBackups.key(id)])
         let files = Set(state.apps.compactMap { backups?.last(of: $0)?.description }).sorted()
+        let (apps, hasLeft) = (Self.subject(state.apps), state.origin == nil)
+        let cause =
+            hasLeft
+            ? "The old card of \(name) has left the cluster, with the state that \(apps) stored there."
+            : "What \(apps) stored on \(name) is no longer on its card. The card may be failing."
         let source =
             files.isEmpty
-            ? "No nightly backup is known to have it. Put the old card back, or restore a backup that has it."
-            : "Its last copy is in \(HumanFormat.list(files)), which Bramble keeps. Restore the apps' state from "
-                + "there, or put the old card back."
+            ? "No nightly backup is known to have it. Restore a backup that has it"
+            : "Its last copy is in \(HumanFormat.list(files)), which Bramble keeps. Restore the apps' state from there"
         return Condition(
             .appStateLost, "\(id)", name: name,
-            message: "The old card of \(name) has left the cluster, with the state that \(Self.subject(state.apps)) "
-                + "stored there. \(source) In a restore, send the state of each other Pi to “Nowhere” "
-                + "(--assign NAME=drop), or it loses what it has stored since. "
+            message: "\(cause) \(source)\(hasLeft ? ", or put the old card back" : ""). "
                 + "If you don't need the old state, run `sudo bramble dismiss app_state_lost`.")
     }
 

@@ -97,12 +97,12 @@ struct AppStateInstaller: Sendable {
     /// Returns why it failed.
     private func install(_ state: RestoredState, from release: ReleaseID) async -> String? {
         if let problem = await stage(state, from: release) { return problem }
-        let helper = StorageHelper()
+        let (helper, recorder) = (StorageHelper(), context.backups.states.recorder)
         do {
             for app in state.apps {
                 let pause = await AppPause(app, monitor: context.backups.states.monitor, lockTimeout: Self.lockTimeout)
                 defer { pause?.end() }
-                try await BlockingThread.run(name: "bramble-restore") { try helper.commitState(of: app) }
+                try await recorder.changeFolder(of: app) { try helper.commitState(of: app) }
                 await pause?.waitForRestart()
             }
         } catch {

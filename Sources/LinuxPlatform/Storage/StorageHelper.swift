@@ -29,6 +29,16 @@ public struct StorageHelper: Sendable {
         Set(try open(["state-used"], idleTimeoutSeconds: 30).readTable().joined())
     }
 
+    /// The IDs of this node's state folders by app: those with a file, and the others. An ID lasts until its folder is
+    /// deleted or replaced.
+    public func stateFolders() throws(StorageError) -> (used: [String: String], empty: [String: String]) {
+        var (used, empty): ([String: String], [String: String]) = ([:], [:])
+        for row in try open(["state-folders"], idleTimeoutSeconds: 30).readTable() where row.count == 3 {
+            if row[2] == "used" { used[row[0]] = row[1] } else { empty[row[0]] = row[1] }
+        }
+        return (used, empty)
+    }
+
     /// The free bytes on the file system of the state folders.
     public func freeStateBytes() throws(StorageError) -> UInt64 {
         try open(["state-free"]).readTable().first?.first.flatMap { UInt64($0) } ?? 0

@@ -9,7 +9,7 @@ struct Dismiss: ParsableCommand {
         discussion: """
             `bramble status` shows this command below each piece of advice. A problem that affects visitors, \
             redundancy or data can't be dismissed. The exception is app_state_lost: dismissing it gives up the apps' \
-            state of replaced cards, and can't be undone.
+            state that is missing, and can't be undone.
 
             Exit status: 0 when it is done, 1 if there is no such advice, 2 if the daemon on this machine can't be \
             reached.

@@ -24,7 +24,7 @@ function dismissButton({ code, title, dismissed }) {
 }
 
 function giveUpButton() {
-  const text = "Your apps go on without what they stored on all cards that have left. The backups that have it then expire like any other.";
+  const text = "Your apps go on without the state that is missing, on all Pis. The backups that have it then expire like any other.";
   const action = async () => toast((await api.put("/api/dismissed/app_state_lost")).message);
   const onclick = () => confirmDialog({ title: "Give up the missing state?", text, confirm: "Give it up", danger: true, action });
   return button("Give it up", { small: true, kind: "quiet", onclick });
