@@ -59,6 +59,15 @@ struct CardRecordsTests {
         }
     }
 
+    @Test("a blank cluster gets the pins of the state that its backup lacks")
+    func restore() {
+        var blank = CardRecords(SharedRecords())
+        blank.restore(records, except: [RestoredState(source: node, name: "oak", apps: ["shop"], bytes: 1)])
+        #expect(blank.cards.isEmpty)
+        blank.restore(records, except: [RestoredState(source: other, name: "oak", apps: ["shop"], bytes: 1)])
+        #expect(blank == records)
+    }
+
     @Test("a record opens with and without the fields that earlier versions lack")
     func coding() throws {
         let card = try #require(CardState(name: "oak", folders: ["shop": "a"], origin: node))

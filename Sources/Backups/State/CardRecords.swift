@@ -60,6 +60,14 @@ public struct CardRecords: Hashable, Sendable {
         cards[node] = CardState(name: card.name, folders: card.folders.merging([app: ""]) { $1 })
     }
 
+    /// Adds a backup's records of the state that isn't among its `states`, so that earlier backups stay pinned.
+    public mutating func restore(_ saved: Self, except states: [RestoredState]) {
+        for (id, card) in saved.cards where cards[id] == nil {
+            guard let missing = card.removing(states.first { $0.source == id }?.apps ?? []) else { continue }
+            (cards[id], backups[id]) = (missing, saved.backups[id])
+        }
+    }
+
     /// Takes apps out of a record, because their state is back.
     public mutating func remove(_ apps: [String], from id: NodeID) { cards[id] = cards[id]?.removing(apps) }
 }

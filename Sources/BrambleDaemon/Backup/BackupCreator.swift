@@ -81,8 +81,14 @@ final class BackupCreator: Sendable {
         let missingReleases = index.missing
         await addStates(of: configuration.apps, node, to: &index)
         let source = StoreBackupSource(store: store, states: states)
+        // The survey may have revealed a loss. The other records must match the releases that were planned.
+        var records = node.records
+        for record in daemonState.snapshot.node?.records.all ?? []
+        where record.name.hasPrefix(CardState.kind) || record.name.hasPrefix(StateBackups.kind) {
+            records.merge(record)
+        }
         let cluster = ClusterSnapshot(
-            settings: node.settings, records: node.records, leaseIdentity: node.lease?.identity.seed)
+            settings: node.settings, records: records, leaseIdentity: node.lease?.identity.seed)
         do {
             try BackupWriter.measure(&index, in: source)
             let age = try AgeProcess(.encrypt, identity: key.secret)

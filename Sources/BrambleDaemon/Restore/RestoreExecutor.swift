@@ -39,6 +39,7 @@ struct RestoreExecutor {
         try await restoreSettings(plan.edits.filter { !sourceEdits.contains($0) }, "settings")
         do throws(RestoreFailure) {
             try await updateSite { site, now in ((), site.updateRecords(at: now) { $0.markRestored() }) }
+            restorePins()
             try await restoreCredentials()
             for site in plan.saved.sites where !site.isProgram { try await restore(site) }
             guard await context.daemonState.recovery?.giveUp() != false else {
@@ -75,6 +76,13 @@ struct RestoreExecutor {
             let free = await thread.value(), free < own.bytes
         else { return }
         throw .noSpace(needed: own.bytes - free)
+    }
+
+    /// A cluster that has its records knows better which state is still missing.
+    private func restorePins() {
+        guard plan.isBlank || plan.node.hasLostRecords else { return }
+        let (saved, states) = (CardRecords(plan.saved.records), plan.saved.states)
+        context.backups.states.recorder.update { $0.restore(saved, except: states) }
     }
 
     /// A source must know its last commit before it starts, or it would deploy that over the restored release. The
