@@ -27,6 +27,8 @@ public struct RestoredState: Hashable, Sendable {
     public var isInstalled = false
     /// Why the target can't install them, in at most 255 bytes.
     public var problem: String?
+    /// The IDs of the `CardState` records of vanished state that this brings back.
+    public var losses: [NodeID] = []
 
     /// Creates a state that has no target yet.
     public init(source: NodeID, name: String, apps: [String], bytes: UInt64) {
@@ -62,6 +64,8 @@ extension RestoredState: RecordValue {
         for _ in 0..<(try reader.readInteger(UInt16.self)) { knownNodes.append(try reader.readNodeID()) }
         (attempt, isInstalled) = (try reader.readInteger(), try reader.readInteger(UInt8.self) != 0)
         problem = try reader.readOptional { (reader) throws(DecodeError) in try reader.readString() }
+        // An earlier version's record ends here.
+        for _ in 0..<((try? reader.readInteger(UInt16.self)) ?? 0) { losses.append(try reader.readNodeID()) }
     }
 
     /// Encodes the state.
@@ -78,6 +82,8 @@ extension RestoredState: RecordValue {
         writer.writeInteger(attempt)
         writer.writeInteger(UInt8(isInstalled ? 1 : 0))
         writer.writeOptional(problem) { $0.writeString($1) }
+        writer.writeInteger(UInt16(clamping: losses.count))
+        for loss in losses { writer.writeNodeID(loss) }
     }
 }
 

@@ -112,13 +112,9 @@ struct AppStateInstaller: Sendable {
             return TerminalText.escape("\(error)")
         }
         // If the old card comes back, it writes its record again.
-        let key = CardState.key(state.source)
-        if let node = context.daemonState.snapshot.node, let card = node.records[key],
-            !StateChooser(node).nodes.contains(where: { $0.id == state.source && $0.isPresent })
-        {
-            let rest = CardState(name: card.name, apps: Set(card.apps).subtracting(state.apps))
-            context.mailbox.post(.updateRecords { $0.write(rest, to: key) })
-        }
+        let members = context.daemonState.snapshot.node.map { StateChooser($0).nodes } ?? []
+        let ids = state.losses + (members.contains { $0.id == state.source && $0.isPresent } ? [] : [state.source])
+        recorder.update { for id in ids { $0.remove(state.apps, from: id) } }
         return nil
     }
 

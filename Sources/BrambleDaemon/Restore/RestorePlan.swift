@@ -30,6 +30,8 @@ struct RestorePlan: Sendable {
     let links: SavedLinks?
     /// The apps' state with its nodes, whether or not it is restored.
     let states: [RestoredState]
+    /// The apps' state that stays out, because only other state is missing.
+    let skippedStates: [RestoredState]
 
     init(
         _ saved: SavedCluster, options: RestoreOptions, isFromDashboard: Bool, node: NodeSnapshot,
@@ -75,9 +77,8 @@ struct RestorePlan: Sendable {
         held = HeldSettings(
             edits: settings.held + (links?.edits(for: confirmed) ?? []), leaseIdentity: identity?.seed,
             hasAppliedNames: settings.appliesHeldNames, removesAdded: !(options.keepAdded ?? !isBlank))
-        let chooser = StateChooser(node)
-        states = chooser.assignment.assign(
-            saved.states, choices: try chooser.choices(options.nodes ?? [:], for: saved.states), usesAnyNode: isBlank)
+        let selection = try StateSelection(saved, stated: options.nodes ?? [:], node: node, isBlank: isBlank)
+        (states, skippedStates) = (selection.states, selection.skipped)
         try checkSites()
     }
 

@@ -35,6 +35,7 @@ struct RestorePreviewBuilder {
         preview.waiting = SettingsRestore.topics(of: plan.held)
         preview.credentials = credentials
         preview.appState = plan.states.map(chooser.report)
+        preview.skippedState = plan.skippedStates.isEmpty ? nil : plan.skippedStates.map(chooser.report)
         preview.nodes = chooser.nodes.filter(\.isPresent).map(\.name)
         preview.losses = plan.settings.losses
         preview.notes = notes
@@ -127,9 +128,18 @@ struct RestorePreviewBuilder {
     }
 
     private var stateNotes: [String] {
-        guard plan.restoresState, !plan.states.isEmpty else { return [] }
-        var notes: [String] = []
-        if !plan.isBlank { notes.append("The apps' state on the nodes is replaced. That can't be undone.") }
+        guard plan.restoresState else { return [] }
+        let chooser = StateChooser(plan.node)
+        var notes = plan.skippedStates.map(chooser.report).map { state in
+            let target = state.to ?? state.from
+            return "\(target) keeps its newer state of \(HumanFormat.list(state.apps)), because only missing state is "
+                + "restored. To replace it, choose that Pi for it (--assign \(state.from)=\(target))."
+        }
+        guard !plan.states.isEmpty else { return notes }
+        if !plan.isBlank {
+            let subject = notes.isEmpty ? "The apps' state on the nodes" : "The rest of the apps' state"
+            notes.append("\(subject) is replaced. That can't be undone.")
+        }
         if plan.node.records.restoredStates.contains(where: { !$0.isInstalled }) {
             notes.append("This replaces the apps' state that still waits for a node after an earlier restore.")
         }

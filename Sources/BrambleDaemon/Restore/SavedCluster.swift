@@ -112,7 +112,7 @@ struct SavedCluster: Sendable {
     func manifest(of states: [RestoredState]) throws(ManifestError) -> Manifest {
         try Manifest(
             entries: states.flatMap { state in
-                stateFolders.filter { $0.node == state.source }.map {
+                stateFolders.filter { $0.node == state.source && state.apps.contains($0.app) }.map {
                     Manifest.Entry(path: state.path(of: $0.app), object: $0.object, size: $0.size)
                 }
             })

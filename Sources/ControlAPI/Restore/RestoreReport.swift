@@ -68,6 +68,8 @@ public struct RestorePreview: Codable, Hashable, Sendable {
     public var credentials: [String] = []
     /// The apps' state in the file, and where it would go. `options` says whether it is restored.
     public var appState: [RestoredAppState] = []
+    /// The apps' state that stays out unless it is assigned, because only other state is missing.
+    public var skippedState: [RestoredAppState]?
     /// The running nodes that can get apps' state.
     public var nodes: [String] = []
     /// What will wait for the confirmation, such as "DNS".
@@ -85,6 +87,7 @@ public struct RestorePreview: Codable, Hashable, Sendable {
         case isBlank = "blank"
         case waitingSettings = "waiting_settings"
         case appState = "app_state"
+        case skippedState = "skipped_state"
     }
 
     /// Creates an empty preview.

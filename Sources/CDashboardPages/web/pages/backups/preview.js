@@ -19,6 +19,7 @@ import { keepSwitch, lossList, stateTable } from "./waiting.js";
  * @property {import("../settings/differences.js").Difference[]} settings
  * @property {string[]} credentials
  * @property {import("./waiting.js").AppState[]} app_state
+ * @property {import("./waiting.js").AppState[]} [skipped_state]
  * @property {string[]} nodes
  * @property {string[]} waiting
  * @property {string[]} [losses]
@@ -53,11 +54,14 @@ function option(label, name, checked, isBlank, hint) {
 
 /** @param {import("./staging.js").Restore} restore @param {Preview} preview */
 export function previewView({ name, options, error }, preview) {
-  const { blank, credentials, app_state: states, nodes, waiting, losses = [], notes } = preview;
+  const { blank, credentials, app_state: restored, nodes, waiting, losses = [], notes } = preview;
+  const skipped = (preview.skipped_state ?? []).filter(({ id }) => !restored.some((state) => state.id === id));
+  const states = [...restored, ...skipped];
+  const targets = { ...Object.fromEntries(skipped.map(({ id }) => [id, "drop"])), ...options.nodes };
   const chosen = { credentials: options.credentials ?? blank, app_state: options.app_state ?? blank };
   const hasState = chosen.app_state && states.length > 0;
   const added = losses.length > 0 && (options.keep_added ? " What was added after the backup stays." : [" This stops working:", lossList(losses)]);
-  const text = ["Visitors get the backup's sites, and its settings replace yours. Both are new changes, so you can undo them.", hasState && " What your apps have stored since is lost for good.", added];
+  const text = ["Visitors get the backup's sites, and its settings replace yours. Both are new changes, so you can undo them.", hasState && " What your apps have stored since is lost for good, where the backup replaces it.", added];
   const onclick = () => (blank ? void apply() : confirmDialog({ title: "Restore this backup?", text, confirm: "Restore", danger: true, action: () => void apply() }));
   return [
     contents(name, preview),
@@ -65,7 +69,7 @@ export function previewView({ name, options, error }, preview) {
       { key: "options", title: "What comes back", text: blank ? "This cluster is new, so it gets everything. Its cluster key and its admin password stay." : "Sites, programs and settings, and what you choose here. The cluster key always stays." },
       option("Credentials", "credentials", chosen.credentials, blank, format.sentence(format.list([...credentials, "secrets in the settings"], 12))),
       states.length > 0 && option("What the apps have stored", "app_state", chosen.app_state, blank, "Each Pi gets the state of one Pi in the backup."),
-      hasState && stateTable(states, nodes, options.nodes ?? {}, (id, node) => choose({ nodes: { [id]: node } })),
+      hasState && stateTable(states, nodes, targets, (id, node) => choose({ nodes: { [id]: node } })),
       keepSwitch(losses, !!options.keep_added, (event) => choose({ keep_added: event.currentTarget.checked })),
       waiting.length > 0 && notice("accent", `So that a trial disturbs nothing, this waits until you confirm it afterwards: ${format.list(waiting, 20)}.`),
       notes.map((note) => message("warn", note)),
