@@ -7,7 +7,7 @@ extension ControlRequest {
     public var changesRecords: Bool {
         switch self {
         case .drain, .resume, .drainApp, .resumeApp, .rollBack, .removeRelease, .removeSite, .newToken, .revokeToken,
-            .renewCertificate, .dismiss:
+            .renewCertificate, .dismiss, .purgeApp:
             true
         case .access(let request): request != .setupReport
         case .update(let request): ![.status, .local].contains(request.action)

@@ -43,6 +43,8 @@ public enum ControlRequest: Hashable, Sendable {
     case draftURL(release: String, site: HostName? = nil)
     /// Removes a host's own site, so that the host serves the main site again.
     case removeSite(site: HostName)
+    /// Removes an app's program, if it has one, and deletes its state folder on all nodes.
+    case purgeApp(String)
     /// Registers a token by its SHA-256 digest in hexadecimal.
     case newToken(name: String, digest: String, scope: TokenScope = .sites)
     /// Changes the dashboard's passwords and sessions.
@@ -102,6 +104,8 @@ public enum ControlRequest: Hashable, Sendable {
         case join(fingerprint: String)
     }
 
+    /// How long `purgeApp` waits for the running nodes.
+    public static let purgeTimeout = Duration.seconds(20)
     /// The maximum length of a request line in bytes, except for `settings`.
     public static let maxLineLength = 4096
     /// The maximum length of a `settings` request in bytes. It has room for two documents of 1 MiB with their escapes.

@@ -65,6 +65,7 @@ struct RequestPayload: Codable {
             return .drainApp(try Self.validateApp(app), node: try node.map(Self.validateNode))
         case "resume_app":
             return .resumeApp(try Self.validateApp(app), node: try node.map(Self.validateNode))
+        case "purge_app": return .purgeApp(try Self.validateApp(app))
         case "resign":
             if let address, address.utf8.count > Self.maxArgumentLength {
                 throw ParseError(description: "the \"address\" is too long")
@@ -213,6 +214,7 @@ extension RequestPayload {
         case .resume(let node): self.init(command: "resume", node: node)
         case .drainApp(let app, let node): self.init(command: "drain_app", node: node, app: app)
         case .resumeApp(let app, let node): self.init(command: "resume_app", node: node, app: app)
+        case .purgeApp(let app): self.init(command: "purge_app", app: app)
         case .resign(let address): self.init(command: "resign", address: address)
         case .forget(let node): self.init(command: "forget", node: node)
         case .route53Failover(let isOn): self.init(command: isOn ? "route53_setup" : "route53_remove")

@@ -64,8 +64,10 @@ struct DaemonOptions: ParsableArguments {
     }
 
     /// Sends a request and prints the reply, or `defaultMessage` if the reply has no message. `isQuiet` prints nothing.
-    func execute(_ request: ControlRequest, json: Bool, defaultMessage: String, isQuiet: Bool = false) throws {
-        let reply = try send(request)
+    func execute(
+        _ request: ControlRequest, json: Bool, defaultMessage: String, isQuiet: Bool = false, timeout: Duration? = nil
+    ) throws {
+        let reply = try send(request, timeout: timeout)
         if isQuiet { return }
         json ? Output.writeLine(try JSONCoding.string(reply)) : Output.writeMessage(reply.message ?? defaultMessage)
     }

@@ -54,6 +54,7 @@ public enum BackupInventory {
         "working-home": .leftOut("the homes elect one again"),
         "drained": .leftOut("names a node by its ID"),
         "app-drained": .leftOut("names a node by its ID"),
+        "state-deletion": .leftOut("names a node by its ID"),
         "hardware": .leftOut("describes a machine"),
         "alert": .leftOut("alerts are raised again if their cause remains"),
         "alert-failure": .leftOut("found again at the next delivery"),

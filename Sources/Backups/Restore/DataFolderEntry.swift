@@ -53,7 +53,7 @@ public enum DataFolderEntry: Hashable, Sendable {
     }
 
     /// Whether a name has 1 to 63 lower-case letters, digits and hyphens, and starts with no hyphen.
-    static func isAppName(_ name: String) -> Bool {
+    public static func isAppName(_ name: String) -> Bool {
         (1...63).contains(name.utf8.count) && !name.hasPrefix("-")
             && name.utf8.allSatisfy { (0x30...0x39).contains($0) || (0x61...0x7A).contains($0) || $0 == 0x2D }
     }

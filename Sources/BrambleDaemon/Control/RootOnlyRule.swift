@@ -84,6 +84,8 @@ enum RootOnlyRule {
             return "Nothing was changed. Only root may manage the SSH keys of sources. Use sudo."
         case .power where userID != 0 && userID != geteuid():
             return "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
+        case .purgeApp where userID != 0 && userID != geteuid():
+            return "Nothing was changed. Only root may delete what an app has stored. Use sudo."
         case .nightly: return refusalOfBackup(by: userID)
         case .update(let update) where update.action != .status: return refusalOfUpdate(by: userID)
         default: return nil

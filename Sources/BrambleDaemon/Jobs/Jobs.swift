@@ -14,6 +14,7 @@ final class Jobs: Service, SettingsSubscriber {
             MirrorJob(context),
             BackupJob(context),
             CardStateJob(context),
+            StateDeletionJob(context),
             RestoreJob(context),
             RecoveryJob(context),
             NightlyJob(context),

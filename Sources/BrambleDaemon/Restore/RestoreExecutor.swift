@@ -193,6 +193,9 @@ struct RestoreExecutor {
             let writing = site.updateRecords(at: now) { replica in
                 for old in replica.records.restoredStates { replica.write(nil, to: old.key) }
                 for var state in states {
+                    if let target = state.target {
+                        for app in state.apps { StateDeletion.set(app, isPending: false, on: target, in: &replica) }
+                    }
                     state.release = manifest.id
                     replica.write(state, to: state.key)
                 }

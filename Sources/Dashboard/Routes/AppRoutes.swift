@@ -28,6 +28,11 @@ enum AppRoutes {
             returns: ActionResult.self
         ) { call in ActionResult(try await call.send(.removeSite(site: call.programHost))) },
         Route(
+            .delete, "/api/apps/{app}/state", scope: .admin,
+            summary: "Takes an app's program off all nodes, and deletes what it has stored there.",
+            returns: ActionResult.self
+        ) { call in ActionResult(try await call.send(.purgeApp(call.required("app")))) },
+        Route(
             .post, "/api/apps/{app}/releases/{release}/publish", scope: .publish,
             summary: "Has all nodes run an earlier release of a program, by its number or ID.",
             returns: ActionResult.self

@@ -73,6 +73,9 @@ public struct StorageHelper: Sendable {
     /// Deletes what is staged for an app, if there is anything.
     public func discardState(of app: String) throws(StorageError) { try open(["state-discard", app]).finish() }
 
+    /// Deletes an app's state folder, if there is one. Throws while the app's program runs.
+    public func deleteState(of app: String) throws(StorageError) { try open(["state-delete", app]).finish() }
+
     /// Starts a request. Only the last word may contain spaces.
     /// - Parameter idleTimeoutSeconds: How long the helper may neither send nor accept a byte. A slow stick takes
     ///   minutes to sync.

@@ -225,14 +225,19 @@ struct App: ParsableCommand {
             commandName: "remove",
             abstract: "Take a program off all nodes.",
             discussion: """
-                The app stays in the settings. What the program has written into its own folder stays on each node.
+                The app stays in the settings. What the program has written into its own folder stays on each node, \
+                unless you add --delete-state. That also works after the program or the app was removed.
 
                 EXAMPLES
                   bramble app remove guestbook
+                  sudo bramble app remove guestbook --delete-state
                 """)
 
         @Argument(help: "The app's name in the settings.")
         var name: String
+
+        @Flag(name: .long, help: "Also delete what it has stored, on all nodes. That can't be undone.")
+        var deleteState = false
 
         @Flag(name: .long, help: "Print the result as JSON, on one line.")
         var json = false
@@ -240,7 +245,10 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            try options.execute(.removeSite(site: App.pseudoHost(for: name)), json: json, defaultMessage: "removed")
+            let host = try App.pseudoHost(for: name)
+            try options.execute(
+                deleteState ? .purgeApp(name) : .removeSite(site: host), json: json, defaultMessage: "removed",
+                timeout: deleteState ? ControlRequest.purgeTimeout * 3 : nil)
         }
     }
 }

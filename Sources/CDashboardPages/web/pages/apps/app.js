@@ -104,6 +104,15 @@ function removeProgram(name) {
   return confirmDialog({ title: `Remove the program of ${name}?`, text, confirm: "Remove", danger: true, action });
 }
 
+/** @param {string} name */
+function stateCard(name) {
+  const action = async () => toast((await api.delete(`/api/apps/${encodeURIComponent(name)}/state`)).message);
+  const text = "Its program and releases are removed, and all Pis delete what it has stored. Only a backup can bring that back.";
+  const onclick = () => confirmDialog({ title: `Delete what ${name} has stored?`, text, confirm: "Delete", danger: true, action });
+  const actions = button("Delete the state", { icon: "trash", small: true, onclick });
+  return card({ key: "state", title: "Stored state", text: "What a published program stores stays on each Pi until you delete it.", actions });
+}
+
 /**
  * Returns the function that makes the tab's content.
  * @param {string} name @param {AbortSignal} signal
@@ -122,6 +131,7 @@ export function appView(name, signal) {
       sourceCard(latest("status"), { app: name }),
       upload,
       app.releases && card({ key: "releases", title: "Releases", actions: remove }, releaseTable("Releases", app.releases, isAdmin && actions, true)),
+      isAdmin && stateCard(name),
     ];
   };
 }

@@ -1,0 +1,119 @@
+internal import Backups
+internal import ClusterState
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Logging
+internal import Membership
+internal import NodeCore
+internal import Publishing
+internal import Settings
+internal import Wire
+
+/// Handles `bramble app remove --delete-state`, and carries out this node's `StateDeletion`.
+///
+/// A new program or a restore cancels a pending deletion, so a late or repeated one never hits state that is in use.
+final class StateDeletionJob: Job {
+    private let context: JobContext
+
+    private static let backoff = (min: Duration.milliseconds(500), max: Duration.seconds(300))
+
+    init(_ context: JobContext) { self.context = context }
+
+    func handles(_ request: ControlRequest) -> Bool { if case .purgeApp = request { true } else { false } }
+
+    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
+        guard case .purgeApp(let app) = request, DataFolderEntry.isAppName(app), let host = AppSite.host(of: app) else {
+            return .failure("Nothing was changed. Write the name of an app, such as guestbook.")
+        }
+        let snapshot = context.daemonState.snapshot
+        guard let node = snapshot.node, node.hasCurrentSettings else {
+            return .failure("Nothing was changed, because this node isn't up to date. Try again, or use another one.")
+        }
+        guard !Self.isRestoring(app, node) else {
+            return .failure(
+                "Nothing was changed, because restored state of \(app) still waits for a Pi. Assign or drop that first."
+            )
+        }
+        if Self.hasProgram(app, node) {
+            let removal = await context.daemonState.control.execute(.removeSite(site: host), userID: 0)
+            guard removal.ok else { return removal }
+            await context.records.waitForPeers()
+        }
+        guard let open = await requestDeletion(of: app, on: node.knownMembers.filter { !$0.info.isForgotten }) else {
+            return .failure(
+                "The program is removed, but not its state, because this node is stopping. Use another one.")
+        }
+        let names = HumanFormat.list(open.map { TerminalText.escape($0.info.name) })
+        let outcome =
+            open.isEmpty
+            ? "No Pi of this cluster has a program or state of \(app) now."
+            : "The program of \(app) is removed, but its state is still on \(names). A Pi that is off, busy or not yet "
+                + "updated deletes it as soon as it can, unless you publish the program again before."
+        let isKnown = snapshot.configuration.apps.contains { $0.name == app }
+        return .success(isKnown ? outcome : "\(outcome) The settings have no app with this name.")
+    }
+
+    /// Writes the records, and waits for the running members. Returns those that aren't done; nil if the node stops.
+    private func requestDeletion(of app: String, on members: [Member]) async -> [Member]? {
+        let written = await context.mailbox.updateSite { site, now -> (Bool, [SiteReplication.Action]) in
+            let actions = site.updateRecords(at: now) { replica in
+                for member in members { StateDeletion.set(app, isPending: true, on: member.id, in: &replica) }
+            }
+            return (true, actions)
+        }
+        guard written != nil else { return nil }
+        var open = members
+        let deadline = ContinuousClock.now + ControlRequest.purgeTimeout
+        while open.contains(where: \.state.isPresent), .now < deadline, await sleepUnlessCancelled(Self.backoff.min) {
+            // The published snapshot may be from before the write.
+            guard let records = await context.mailbox.updateSite({ site, _ in (site.records, []) }) else { break }
+            open = members.filter { records[StateDeletion.key($0.id)]?.apps.contains(app) == true }
+        }
+        return open
+    }
+
+    func run() async {
+        let requests = LatestValue<[RecordKey<StateDeletion>: StateDeletion]>([:])
+        await withDiscardingTaskGroup { group in
+            group.addTask {
+                await self.context.daemonState.recordFeed.observe {
+                    requests.publish($0.values(of: StateDeletion.self))
+                }
+            }
+            await requests.run(forEach: { $0.isEmpty ? nil : $0 }) { _ in await self.deletePending() }
+        }
+    }
+
+    private func deletePending() async {
+        var delay = Self.backoff.min
+        while await sleepUnlessCancelled(delay) {
+            // A node that was off must first learn whether the app has a program again.
+            guard let node = context.daemonState.snapshot.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else {
+                continue
+            }
+            delay = min(delay * 3 / 2, Self.backoff.max)
+            let (id, helper) = (node.session.node, StorageHelper())
+            for app in node.records[StateDeletion.key(id)]?.apps ?? [] {
+                do {
+                    if helper.path != nil, !Self.hasProgram(app, node), !Self.isRestoring(app, node) {
+                        try await context.backups.states.recorder.changeFolder(of: app) {
+                            try helper.deleteState(of: app)
+                        }
+                        context.logger.notice("deleted the state of the app \(app), as requested")
+                    }
+                    context.mailbox.post(.updateRecords { StateDeletion.set(app, isPending: false, on: id, in: &$0) })
+                } catch {
+                    context.logger.notice("the state of \(app) isn't deleted yet: \(TerminalText.escape("\(error)"))")
+                }
+            }
+        }
+    }
+
+    private static func hasProgram(_ app: String, _ node: NodeSnapshot) -> Bool {
+        node.site.hosts.contains { $0.site.flatMap(AppSite.app(of:)) == app }
+    }
+
+    private static func isRestoring(_ app: String, _ node: NodeSnapshot) -> Bool {
+        node.records.restoredStates.contains { !$0.isInstalled && $0.apps.contains(app) }
+    }
+}

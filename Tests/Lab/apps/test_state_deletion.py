@@ -1,0 +1,47 @@
+"""`bramble app remove --delete-state`."""
+
+import os
+from pathlib import Path
+
+from backups.creating import cluster_with_apps
+from backups.restoring import back_up, command, fill_state
+from harness.cluster_settings import run
+from harness.published_programs import publish
+from harness.storage_helper import StorageHelper
+from lab import Lab
+
+
+def test_one_command_deletes_an_apps_state_on_all_nodes_even_one_that_is_off(program):
+    with Lab(3) as lab, cluster_with_apps(lab) as helpers:
+        first, _, third = lab.nodes
+
+        def holders(app: str) -> list[str]:
+            return [node.name for node, helper in helpers.items() if os.path.exists(helper.state_of(app))]
+
+        for helper in helpers.values():
+            fill_state(helper.state_of("guestbook"), "unwanted")
+            fill_state(helper.state_of("cache"), "wanted")
+        back_up(first)
+        assert publish(first, program("one")).returncode == 0
+        third.stop()
+        reply = command(first, "app", "remove", "guestbook", "--delete-state")
+        assert third.name in reply["message"]
+        lab.wait_until(lambda: holders("guestbook") == [third.name], "the running nodes have deleted it")
+        third.start(write=False, environment=helpers[third].environment)
+        lab.wait_until(lambda: not holders("guestbook"), "the last node has deleted it")
+        lab.wait_until(lambda: not first.status().report.get("card_warnings"), "no card has state")
+        assert len(holders("cache")) == 3
+        assert "no app's state is missing" in " ".join(run(first, "dismiss", "app_state_lost").stderr.split())
+
+
+def test_the_helper_only_deletes_the_state_of_a_stopped_app(single):
+    with StorageHelper(single.nodes[0]) as helper:
+        fill_state(helper.state_of("shop"), "in use")
+        running = Path(helper.root, "run/bramble-apps/shop.env")
+        running.touch()
+        for name in ("shop", "", "."):
+            assert helper.ask(f"state-delete {name}")[0].startswith("failed ")
+        assert helper.ask("state-used") == ("ok", b"shop\n")
+        running.unlink()
+        assert helper.ask("state-delete shop")[0] == "ok"
+        assert helper.ask("state-folders") == ("ok", b"")
