@@ -8,7 +8,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Passes the closed paths of a live release on to an edit of it that still has one of their files, changed or not.
+/// Stores the `InheritedPaths` of a new release before it is published.
 struct ClosedPageInheritance {
     let publisher: ClusterPublisher
 
@@ -21,39 +21,51 @@ struct ClosedPageInheritance {
 
     /// Closes the inherited paths, and blocks until that is in force on this node. Returns false on timeout.
     func apply(to manifest: Manifest, of host: HostName?) -> Bool {
-        let (paths, release) = (inheritedPaths(of: manifest, host: host), manifest.id.prefix)
+        guard !snapshot.configuration.closedPaths.isEmpty else { return true }
+        guard wait(until: { snapshot.node != nil }) else { return false }
+        let paths = InheritedPaths.from(
+            predecessors(of: host).map(\.prefix), closed: snapshot.configuration.closedPaths,
+            hasProxyRules: hasProxyRules(manifest), hasFile: manifest.hasFile(inArea:))
         guard !paths.isEmpty else { return true }
-        let closed = LockedOptional<[String]>()
+        let (closed, release) = (LockedOptional<[String]>(), manifest.id.prefix)
         publisher.mailbox.post(.updateSettings { replica, _ in closed.value = replica.close(paths, in: release) })
+        return wait { closed.value == snapshot.configuration.closedPaths[release] ?? [] }
+    }
+
+    /// Tells the owner which paths are closed in a release; nil if it serves nothing at any.
+    func note(about manifest: Manifest, of host: HostName?) -> String? {
+        let paths = (snapshot.configuration.closedPaths[manifest.id.prefix] ?? []).filter {
+            manifest.hasFile(inArea: $0) || hasProxyRules(manifest)
+        }
+        return paths.isEmpty ? nil : ClosedRelease(id: manifest.id, host: host, paths: paths).note + "."
+    }
+
+    private func predecessors(of host: HostName?) -> [ReleaseID] {
+        let snapshot = snapshot
+        let live = snapshot.node?.site.currentEdition(of: host)?.release
+        guard host == nil else { return [live].compactMap { $0 } }
+        // Until the first publication, the main site is served from its folder and has no edition.
+        let folder = snapshot.site.flatMap { ReleaseID($0.release) }
+        return [live ?? folder, snapshot.node?.site.target?.edition.release].compactMap { $0 }
+    }
+
+    private func hasProxyRules(_ manifest: Manifest) -> Bool {
+        (try? publisher.releaseManager.store.hasProxyRules(in: manifest)) ?? true
+    }
+
+    private func wait(until isDone: () -> Bool) -> Bool {
         let deadline = MonotonicClock.now().advanced(by: Self.timeout)
-        while closed.value != snapshot.configuration.closedPaths[release] ?? [] {
+        while !isDone() {
             guard MonotonicClock.now() < deadline else { return false }
             usleep(10_000)
         }
         return true
     }
+}
 
-    /// Tells the owner which paths are closed in a release; nil if it has no file at any.
-    func note(about manifest: Manifest, of host: HostName?) -> String? {
-        let paths = (snapshot.configuration.closedPaths[manifest.id.prefix] ?? []).filter { path in
-            let area = PrivateArea(path: path, users: [:])
-            return manifest.files.contains { area.covers(path: $0.path) }
-        }
-        return paths.isEmpty ? nil : ClosedRelease(id: manifest.id, host: host, paths: paths).note + "."
-    }
-
-    private func inheritedPaths(of manifest: Manifest, host: HostName?) -> [String] {
-        guard let live = snapshot.node?.site.currentEdition(of: host)?.release,
-            let paths = snapshot.configuration.closedPaths[live.prefix]
-        else { return [] }
-        // Without the live manifest, any file may be one of the closed ones.
-        let old = try? publisher.releaseManager.store.manifest(live)
-        if let old, !manifest.files.contains(where: { old.files[$0.path]?.object == $0.object }) { return [] }
-        return paths.filter { path in
-            let area = PrivateArea(path: path, users: [:])
-            return manifest.files.contains {
-                area.covers(path: $0.path) && (old == nil || old?.files[$0.path] != nil)
-            }
-        }
+extension Manifest {
+    fileprivate func hasFile(inArea path: String) -> Bool {
+        let area = PrivateArea(path: path, users: [:])
+        return files.contains { area.covers(path: $0.path) }
     }
 }

@@ -11,6 +11,11 @@ extension ObjectStore {
         return try read(file.object)
     }
 
+    /// Whether a site's `_redirects` passes requests to another server.
+    public func hasProxyRules(in site: Manifest) throws(StoreError) -> Bool {
+        RedirectRules(try readRulesFile("_redirects", of: site)).hasProxyRules
+    }
+
     /// Returns all problems in a site's rules, and separately the first one that disables a Basic-Auth rule.
     func ruleProblems(in site: Manifest) -> (all: [RuleProblem], brokenPasswordRule: RuleProblem?) {
         let redirects = RedirectRules((try? readRulesFile("_redirects", of: site)) ?? [])

@@ -70,13 +70,24 @@ def test_a_new_protection_lets_its_users_in_and_its_removal_opens_the_live_relea
     assert status_at(node) == 200
 
 
-def test_a_new_release_stays_closed_only_if_it_is_an_edit_of_the_closed_one(node):
+def test_new_releases_stay_closed_whatever_changes_until_one_is_opened(node):
     retire(node)
     command(node, "rollback")
-    assert "stay closed" in publish(node, OLD | {"private/index.html": "edited"})["note"]
-    assert status_at(node) == 401
-    assert "note" not in publish(node, {"index.html": "another site", "private/index.html": "for all"})
+    for path in ("private/index.html", "private/renamed.html"):
+        assert "stay closed" in publish(node, {"index.html": path, path: "stamped"})["note"]
+        assert status_at(node, f"/{path}") == 401
+    command(node, "releases", "open")
+    assert "note" not in publish(node, {"index.html": "open", "private/index.html": "for all"})
     assert status_at(node) == 200
+
+
+def test_a_release_without_files_at_a_closed_path_is_open_unless_it_has_a_proxy_rule(node):
+    retire(node)
+    command(node, "rollback")
+    publish(node, {"index.html": "proxy", "_redirects": f"/private/camera/* http://{node.address}/:splat 200"})
+    assert status_at(node) == 401
+    assert "note" not in publish(node, {"index.html": "plain"})
+    assert status_at(node) == 404
 
 
 def test_a_hosted_site_and_a_draft_stay_closed(single, node):

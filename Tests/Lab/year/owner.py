@@ -1,7 +1,8 @@
 """What the owner does. Each action returns False if it makes no sense at that node now.
 
-The owner never means to open a private page: it is only published while its path is protected, and the protection is
-only removed while no live release has it. So a visitor who gets it without a password is always a violation.
+The owner never means to open a private page: it is only published while its path is protected or closed, and the
+protection is only removed while no live release has it. So a visitor who gets it without a password is always a
+violation.
 """
 
 import ctypes
@@ -93,11 +94,18 @@ def publish_release(world: World, pi: Pi, site: Key, is_private: bool) -> bool:
     return reply is not None
 
 
+def _stays_private(world: World, pi: Pi, site: Key) -> bool:
+    """Whether the path is protected, or certainly closed in the live release, from which the next one inherits that."""
+    is_certain = has(pi, site) and all(other.is_sound and not other.is_blank for other in world.group(pi))
+    is_live = all(release and release.endswith(PRIVATE) for release in pi.knowledge.allowed(site))
+    return has(pi, FAMILY) or (is_certain and is_live)
+
+
 def publish(world: World, pi: Pi) -> bool:
     """Sometimes several times, so that the nodes' release numbers drift apart."""
     site = world.random.choice([MAIN, MAIN, BLOG])
     for _ in range(world.random.choice([1, 1, 3])):
-        publish_release(world, pi, site, world.random.random() < 0.7 and has(pi, FAMILY))
+        publish_release(world, pi, site, world.random.random() < 0.7 and _stays_private(world, pi, site))
     return True
 
 
