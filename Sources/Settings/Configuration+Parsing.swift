@@ -57,6 +57,12 @@ extension Configuration {
         for setting in SettingDefinition.all { setting.read(&configuration, &reader) }
         configuration.git.validateBuild(&reader)
         configuration.https.validateCertificateFiles(&reader)
+        for section in StatedSetting.shadowedLocations(in: document.root) {
+            let problem = SettingProblem(
+                "is also there without blanks, so the users of this section can't sign in",
+                advice: "Put all users into one [[protect]].")
+            reader.report("\(section).path", nil, problem, severity: .warning)
+        }
         reader.reportUnknown()
         configuration.validateCombinations(&reader)
         return (configuration, reader.problems.inLineOrder)

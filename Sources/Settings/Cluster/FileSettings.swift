@@ -15,8 +15,13 @@ struct FileSettings: Hashable, Sendable {
         for setting in clusterScoped { values.merge(setting.values) { first, _ in first } }
     }
 
-    /// The settings with cluster scope, including those in `[node] own`.
-    var clusterScoped: [StatedSetting] { StatedSetting.all(in: root).filter { $0.key.definition?.scope != .node } }
+    /// The settings with cluster scope, including those in `[node] own`, but no shadowed private path.
+    var clusterScoped: [StatedSetting] {
+        let shadowed = StatedSetting.shadowedLocations(in: root)
+        return StatedSetting.all(in: root).filter {
+            $0.key.definition?.scope != .node && !shadowed.contains($0.location)
+        }
+    }
 
     /// The document with only the lines that have node scope.
     var nodeScoped: [String: TOMLNode] {

@@ -1,7 +1,8 @@
 internal import ClusterState
 
 /// The private paths in the cluster's settings. A path is private if any key mentions it, whatever the value. Paths that
-/// differ only in case or in stray blanks are one, as they are for the web server.
+/// differ only in case or in stray blanks are one, as they are for the web server. The users of a shadowed spelling
+/// don't count.
 struct ProtectedPaths {
     /// One private path, in all its spellings.
     struct Area {
@@ -27,12 +28,16 @@ struct ProtectedPaths {
     private var areasByID: [String: Area] = [:]
 
     init(_ values: OrderedValues) {
-        for (key, value) in values where key.isProtection && key.parts.count >= 2 {
+        let protections = values.filter { $0.key.isProtection && $0.key.parts.count >= 2 }
+        let shadowed = Self.shadowed(among: protections.map { $0.key.parts[1] })
+        for (key, value) in protections {
             let path = Self.normalized(key.parts[1])
             var area = areasByID.removeValue(forKey: path.lowercased()) ?? Area(path: path)
             area.path = min(area.path, path)
             area.values[key] = value
-            if let name = key.userName, !key.hasStrayBlanks || area.userKeys[name]?.hasStrayBlanks != false {
+            if let name = key.userName, !shadowed.contains(key.parts[1]),
+                !key.hasStrayBlanks || area.userKeys[name]?.hasStrayBlanks != false
+            {
                 area.userKeys[name] = key
             }
             areasByID[path.lowercased()] = area
@@ -49,6 +54,13 @@ struct ProtectedPaths {
         (try? Configuration.ProtectedArea.parsePath(.string(path))) ?? path
     }
 
+    /// Returns the spellings with stray blanks whose path is also there without any. In earlier versions, their users
+    /// had no access to that path.
+    static func shadowed(among spellings: [String]) -> Set<String> {
+        let plain = Set(spellings.filter { !StrayBlanks.occur(inPath: $0) }.map { normalized($0).lowercased() })
+        return Set(spellings.filter { StrayBlanks.occur(inPath: $0) && plain.contains(normalized($0).lowercased()) })
+    }
+
     /// Returns the edits that apply the difference between two sets of users to `path`. The path stays private, or
     /// becomes so.
     func edits(at path: String, from old: [String: TOMLNode], to new: [String: TOMLNode]) -> [SettingEdit] {
@@ -61,6 +73,12 @@ struct ProtectedPaths {
             return keys.map { SettingEdit($0, to: new[name]?.line) }.filter { area.values[$0.key] != $0.value }
         }
         let needsArea = area.values[areaKey] == nil && (!edits.isEmpty || names.contains { new[$0] != nil })
-        return (needsArea ? [SettingEdit(areaKey, to: SettingKey.protectedAreaValue)] : []) + edits
+        guard needsArea else { return edits }
+        // The new key shadows the other spellings, so it takes over their users.
+        let kept = area.userKeys.filter { !names.contains($0.key) && StrayBlanks.occur(inPath: $0.value.parts[1]) }
+        let copies = kept.sorted { $0.key < $1.key }.map {
+            SettingEdit(SettingKey(areaKey.parts + ["users", $0.key]), to: area.values[$0.value])
+        }
+        return [SettingEdit(areaKey, to: SettingKey.protectedAreaValue)] + copies + edits
     }
 }

@@ -80,7 +80,7 @@ extension SettingKey {
     var userName: String? { isProtection && parts.count == 4 && parts[2] == "users" ? parts[3].trimmed : nil }
 
     /// Whether a private path or its user has blanks that earlier versions stored, and take literally.
-    var hasStrayBlanks: Bool { parts.contains { $0.split(separator: "/").contains { $0.trimmed != $0 } } }
+    var hasStrayBlanks: Bool { parts.contains(where: StrayBlanks.occur) }
 
     /// Whether the key is one of `prefixes` or lies below one.
     func isCovered(by prefixes: [SettingKey]) -> Bool { prefixes.contains { parts.starts(with: $0.parts) } }

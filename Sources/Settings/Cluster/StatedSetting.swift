@@ -38,6 +38,13 @@ struct StatedSetting {
         return settings + sections("service", in: root, identifiedBy: "port") { EntryKind.service.key(named: $0.line) }
     }
 
+    /// Returns the locations of the `[[protect]]` sections whose paths are shadowed; see `ProtectedPaths.shadowed`.
+    static func shadowedLocations(in root: [String: TOMLNode]) -> [String] {
+        let paths = (root["protect"]?.elements ?? []).map { $0.fields?["path"]?.text ?? "" }
+        let shadowed = ProtectedPaths.shadowed(among: paths)
+        return paths.indices.filter { shadowed.contains(paths[$0]) }.map { "protect[\($0)]" }
+    }
+
     /// The users of a private path, each with its hash.
     var users: [String: TOMLNode] { node.fields?["users"]?.fields ?? [:] }
 

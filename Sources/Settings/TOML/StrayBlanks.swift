@@ -30,6 +30,9 @@ enum StrayBlanks {
         }
     }
 
+    /// Whether a component of a path starts or ends with a blank.
+    static func occur(inPath path: String) -> Bool { path.split(separator: "/").contains { $0.trimmed != $0 } }
+
     /// Transforms the values and trims the keys. A key that would replace another one stays as it is.
     private static func mapFields(_ table: [String: TOMLNode], _ transform: (String, TOMLNode) -> TOMLNode) -> [String:
         TOMLNode]

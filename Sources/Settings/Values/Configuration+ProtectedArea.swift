@@ -7,7 +7,7 @@ extension Configuration {
         var spellings: Set<[Substring]> = []
         reader.forEachArrayTable("protect", keys: SectionField.protectedArea.map(\.field.key)) { reader, section in
             let area = reader.read(SectionField.protectedArea, in: section, defaults: ProtectedArea())
-            // Paths that differ in blanks were valid in earlier versions. `ProtectedPaths` merges them.
+            // Paths that differ in blanks were valid in earlier versions.
             let spelling = reader.read(section, "path") { $0.text ?? "" } ?? ""
             if !area.path.isEmpty, !spellings.insert(spelling.lowercased().split(separator: "/")).inserted {
                 let problem = SettingProblem("is there twice", advice: "Put all users into one [[protect]].")
