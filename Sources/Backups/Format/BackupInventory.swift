@@ -47,6 +47,7 @@ public enum BackupInventory {
         "home-link": .leftOut("the state of a connection"),
         "home-release": .leftOut("the other home reports its release again"),
         "home-downloads": .leftOut("transfers in progress"),
+        "home-older": .leftOut("found again at the next sync"),
         "home-problems": .leftOut("found again at the next sync"),
         "dns": .leftOut("the worker's report"),
         "restored": .leftOut("each restore writes it again"),

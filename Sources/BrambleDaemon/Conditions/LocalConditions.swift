@@ -93,7 +93,7 @@ struct LocalConditions {
         ]
         return own(.webPort, ports.compactMap { $0 }) + others.compactMap { $0 }
             + snapshot.siteSettingsWarnings.map { Condition(.settingUnused, "site", message: $0) }
-            + snapshot.closedReleases.map { $0.condition(among: node.members) }
+            + snapshot.closedReleases.map { $0.condition(at: node) }
     }
 
     /// Without any certificate, HTTPS is down, and the visitor checks skip it.

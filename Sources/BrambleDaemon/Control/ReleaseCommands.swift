@@ -21,7 +21,7 @@ struct ReleaseCommands {
         if case .found(let target) = ReleaseLookup.find(name, in: node.site, of: host) {
             closed = ClosedRelease.find(target.edition.release, of: host, in: node.settings.values)
         }
-        if let reason = closed?.refusal(among: node.members) { return .failure(reason) }
+        if let reason = closed?.refusal(at: node) { return .failure(reason) }
         var reply = host.map { HostCommands(driver: driver).makeLive(name, of: $0, at: now) } ?? makeLive(name, at: now)
         if let closed, reply.ok {
             reply.message = reply.message.map { "\(StatusBuilder.withPeriod($0)) \(closed.note)" }

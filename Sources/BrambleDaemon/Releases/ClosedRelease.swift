@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
+internal import Homes
 internal import Membership
 internal import NodeCore
 internal import Publishing
@@ -27,8 +28,8 @@ struct ClosedRelease: Hashable {
     var note: String { "The pages at \(list) were private, so they stay closed to everybody in \(subject). \(advice)" }
 
     /// Returns the condition while the release is live.
-    func condition(among members: [Member]) -> Condition {
-        guard let names = Self.olderNodes(among: members) else {
+    func condition(at node: NodeSnapshot) -> Condition {
+        guard let names = Self.olderPeers(of: node) else {
             return Condition(.pagesClosed, message: note + ".").with(
                 \.severity, paths.contains("/") ? .outage : .advice)
         }
@@ -38,15 +39,24 @@ struct ClosedRelease: Hashable {
         return Condition(.oldVersion, message: message).with(\.delayFactor, 1)
     }
 
-    /// Names the present members that can't keep pages closed; nil if there are none.
-    private static func olderNodes(among members: [Member]) -> String? {
-        let names = members.filter { $0.state.isPresent && !$0.info.keepsPagesClosed }.map(\.info.name)
-        return names.isEmpty ? nil : TerminalText.escape(HumanFormat.list(names.sorted(by: NameOrder.isBefore)))
+    /// Names the present members that can't keep pages closed.
+    static func olderNodes(among members: [Member]) -> [String] {
+        members.filter { $0.state.isPresent && !$0.info.keepsPagesClosed }.map(\.info.name).sorted(
+            by: NameOrder.isBefore)
     }
 
-    /// Returns why the release can't go live among these members, without the last period; nil if it can.
-    func refusal(among members: [Member]) -> String? {
-        guard let names = Self.olderNodes(among: members) else { return nil }
+    /// Lists the members and linked homes that can't keep pages closed; nil if there are none.
+    private static func olderPeers(of node: NodeSnapshot) -> String? {
+        let homes = (node.records[OlderHomes.key]?.homes ?? []).compactMap {
+            StoredHomes(node.settings.values).linked?.other($0)
+        }
+        let names = olderNodes(among: node.members) + homes.map { "a node of \($0.origin)" }
+        return names.isEmpty ? nil : TerminalText.escape(HumanFormat.list(names))
+    }
+
+    /// Returns why the release can't go live, without the last period; nil if it can.
+    func refusal(at node: NodeSnapshot) -> String? {
+        guard let names = Self.olderPeers(of: node) else { return nil }
         return
             "nothing was changed. The pages at \(list) were private in \(subject), and the earlier version of Bramble "
             + "on \(names) would show them to everybody. Update it, or decide about these pages first. \(advice)"

@@ -100,7 +100,7 @@ struct RestorePlan: Sendable {
     func current(of host: HostName?) -> Edition? { node.site.currentEdition(of: host) }
 
     private func checkSites() throws(RestoreFailure) {
-        if let reason = closedReleases.compactMap({ $0.refusal(among: node.members) }).first {
+        if let reason = closedReleases.compactMap({ $0.refusal(at: node) }).first {
             throw RestoreFailure(.refused, "The backup isn't restored, and \(reason).")
         }
         let hosts = Set(saved.sites.compactMap(\.host))

@@ -12,6 +12,8 @@ public struct SyncState: Hashable, Sendable {
     public var problem: String
     /// The `release` of each home that this one has a link to, for the homes that have none to it.
     public var linkedReleases: [HomeID: String] = [:]
+    /// Whether all running nodes of the home enforce closed pages. Older versions don't send it.
+    public var keepsPagesClosed = false
 
     /// The maximum number of entries.
     static let maxEntryCount = 8192
@@ -53,6 +55,7 @@ public struct SyncState: Hashable, Sendable {
             writer.writeInteger(home.value)
             writer.writeString(release)
         }
+        writer.writeInteger(UInt8(keepsPagesClosed ? 1 : 0))
         return writer.bytes
     }
 
@@ -68,6 +71,7 @@ public struct SyncState: Hashable, Sendable {
             let home = HomeID(try reader.readInteger())
             state.linkedReleases[home] = try reader.readString()
         }
+        state.keepsPagesClosed = (try? reader.readInteger(UInt8.self)) == 1
         return state
     }
 

@@ -67,6 +67,7 @@ extension FuzzTarget {
         return seeds.map(\.bytes)
     } check: { bytes throws(Violation) in
         try requireRoundTrip(ReceiptRecord.self, bytes)
+        try requireRoundTrip(OlderHomes.self, bytes)
         try requireRoundTrip(SyncProblems.self, bytes)
         try requireRoundTrip(RunningDownloads.self, bytes)
     }

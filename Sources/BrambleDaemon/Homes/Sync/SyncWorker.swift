@@ -3,6 +3,7 @@ internal import HomeLink
 internal import Homes
 internal import LinuxPlatform
 internal import Logging
+internal import NodeCore
 internal import Publishing
 internal import Releases
 internal import Settings
@@ -119,6 +120,7 @@ actor SyncWorker {
         return !failures.isEmpty || !damagedReleases(local).isEmpty || downloads.hasInherited
             || local.site.served == nil || local.hasLostState
             || local.site.siteVersions.contains(where: \.isChanging)
+            || peers.outgoing.value?.keepsPagesClosed == false
     }
 
     // MARK: - Reporting
@@ -138,7 +140,13 @@ actor SyncWorker {
         let summary = failures.messages.isEmpty && local.rejectedPrograms.isEmpty ? "" : problems.first ?? ""
         var outgoing = SyncState(entries: entries, release: release, problem: summary)
         outgoing.linkedReleases = connected.mapValues(\.state.release)
+        outgoing.keepsPagesClosed =
+            ClosedRelease.olderNodes(among: stores.daemonState.snapshot.node?.members ?? []).isEmpty
         peers.outgoing.publish(outgoing)
+        let older = OlderHomes(
+            among: homes.others.map(\.id), states: connected.mapValues(\.state),
+            previous: local.site.records[OlderHomes.key])
+        stores.write(older, to: OlderHomes.key, in: local)
 
         show(release, of: home, in: local)
         for other in homes.others {
