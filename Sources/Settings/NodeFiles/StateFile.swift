@@ -104,7 +104,7 @@ struct StateFile {
         }
     }
 
-    private static func frame(_ bytes: [UInt8]) -> [UInt8] {
+    static func frame(_ bytes: [UInt8]) -> [UInt8] {
         let checksum = String(Checksum64.of(bytes), radix: 16)
         return Array("bramble-copy 1 \(String(repeating: "0", count: 16 - checksum.count))\(checksum)\n".utf8) + bytes
     }

@@ -65,6 +65,25 @@ extension FuzzTarget {
         try require(again == merged, "correcting undos doesn't end")
     }
 
+    /// The input's lines are the values of one path's keys: this node's, the opened releases, and another node's.
+    static let closedPages = FuzzTarget("closed-pages", maxLength: 1000) {
+        ["\"0 1 2\"\n\"7 2\"\n\"0 ffffffffffffffff\"", "\"0 x -1 10000000000000000 3\"\n\"\""].map { Array($0.utf8) }
+    } check: { bytes throws(Violation) in
+        var values = SettingValues()
+        for (name, line) in zip(["n1", "opened", "n2"], bytes.split(separator: 10, omittingEmptySubsequences: false)) {
+            values[SettingKey(SettingKey.closedPagesPrefix + ["/a", name])] = String(decoding: line, as: UTF8.self)
+        }
+        func closed(in values: SettingValues) -> Set<UInt64> { Set(ClosedPages(values).pathsByRelease.keys) }
+        let (pages, before) = (ClosedPages(values), closed(in: values))
+        let restoring = ClosedPages([:]).edits(restoring: pages, releases: before, into: [])
+        try require(closed(in: SettingValues().applying(restoring)) == before, "a restore changes what is closed")
+        let closing = pages.edits(closing: [9], at: "/a", by: "n1", listed: before)
+        try require(closed(in: values.applying(closing)).isSuperset(of: before), "closing a release opens another one")
+        guard let release = before.min() else { return }
+        let after = closed(in: values.applying([pages.edit(opening: "/a", in: release)]))
+        try require(after == before.subtracting([release]), "opening doesn't affect exactly one release")
+    }
+
     /// The input is a file without its checksum, which a fuzzer would never get right.
     static let storedSettings = FuzzTarget("stored-settings", maxLength: 4000) {
         [SettingsStore(), sampleSettings].map { Array($0.encoded.dropLast(8)) }

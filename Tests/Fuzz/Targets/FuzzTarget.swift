@@ -49,7 +49,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         ownerRecord, failoverReport, sourceState,
         sessionToken, accessRecords,
         invitationCode, homeMessage, linkFrames,
-        settingsMessage, sharedSettings, storedSettings,
+        settingsMessage, sharedSettings, storedSettings, closedPages, stateCopy,
         dashboardTarget,
         syncState, syncRecords, objectMessage,
         backupTar, backupEntries, ageHeader, recoveryKey,
