@@ -128,6 +128,19 @@ protocol SimulatedHost {
 }
 
 extension SimulatedHost {
+    /// Handles one event and observes the result. It works in place, because a host is expensive to copy.
+    mutating func handle(
+        _ event: (inout Self, Instant) -> [HostAction], at now: Instant, wallClock: UInt64
+    ) -> (actions: [HostAction], deadline: Instant?, observation: HostObservation) {
+        setWallClock(wallClock)
+        let actions = event(&self, now)
+        finishEvent(at: now)
+        let observation = HostObservation(
+            isHealthy: isHealthy, clusterView: clusterView, lights: lights, site: site, settings: settings, work: work,
+            sharePlan: sharePlan, reportedAsServed: reportedAsServed)
+        return (actions, nextDeadline, observation)
+    }
+
     var lights: String { "" }
     var site: SiteObservation { SiteObservation() }
     var settings: SettingsObservation? { nil }

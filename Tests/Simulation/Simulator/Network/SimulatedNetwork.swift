@@ -125,27 +125,17 @@ struct SimulatedNetwork<Host: SimulatedHost> {
     /// Calls `body` with the host's logic and local time, and performs the returned actions. Does nothing unless the
     /// process is running.
     mutating func withHost(_ id: HostID, _ body: (inout Host, Instant) -> [HostAction]) {
-        // Move the host out of the array, to avoid a copy-on-write of its state.
-        guard machines[id.index].state == .running, var host = programs[id.index].take() else { return }
-        host.setWallClock(wallClock(of: id).milliseconds(at: now))
-        let actions = body(&host, time(on: id))
-        host.finishEvent(at: time(on: id))
-        updateObservation(of: host, id: id)
-        programs[id.index] = host
-        perform(actions, on: id)
+        guard machines[id.index].state == .running else { return }
+        let (localTime, wallTime) = (time(on: id), wallClock(of: id).milliseconds(at: now))
+        guard let result = programs[id.index]?.handle(body, at: localTime, wallClock: wallTime) else { return }
+        machines[id.index].deadline = result.deadline?.advanced(by: .zero - machines[id.index].clockOffset)
+        if result.observation != machines[id.index].observation {
+            machines[id.index].observation = result.observation
+            hasChanged = true
+        }
+        perform(result.actions, on: id)
         if machines[id.index].isStopping, programs[id.index]?.hasStopped == true { finishStop(id) }
         runCheckers()
-    }
-
-    private mutating func updateObservation(of host: Host, id: HostID) {
-        machines[id.index].deadline = host.nextDeadline?.advanced(by: .zero - machines[id.index].clockOffset)
-        let observation = HostObservation(
-            isHealthy: host.isHealthy, clusterView: host.clusterView, lights: host.lights, site: host.site,
-            settings: host.settings, work: host.work, sharePlan: host.sharePlan, reportedAsServed: host.reportedAsServed
-        )
-        guard observation != machines[id.index].observation else { return }
-        machines[id.index].observation = observation
-        hasChanged = true
     }
 
     /// Call it when the topology or a process state has changed.
