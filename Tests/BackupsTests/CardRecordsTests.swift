@@ -34,11 +34,17 @@ struct CardRecordsTests {
         #expect(records.cards[loss] == nil)
     }
 
-    @Test("new files in an emptied folder don't end the loss")
+    @Test("an app may empty its own folder")
     mutating func emptied() {
         scan([:], empty: ["shop": "a"])
-        scan(["shop": "a"])
-        #expect(records.cards[loss]?.apps == ["shop"])
+        #expect(records.cards.isEmpty)
+    }
+
+    @Test("an unknown ID is neither a loss nor a match")
+    mutating func unknown() {
+        scan(["shop": ""])
+        scan(["shop": ""], on: other)
+        #expect(Set(records.cards.keys) == [node, other])
     }
 
     @Test("a requested change is no loss")

@@ -24,7 +24,7 @@ public struct CardRecords: Hashable, Sendable {
 
     /// Records what a node has found on its card.
     /// - Parameters:
-    ///   - folders: The IDs of the state folders with and without files, by app.
+    ///   - folders: The IDs of the state folders with and without files, by app. An unknown ID is empty.
     ///   - apps: The apps whose state is backed up.
     ///   - present: The running members, whose records are left alone.
     ///   - lossID: A random ID for the record of what has vanished.
@@ -34,11 +34,10 @@ public struct CardRecords: Hashable, Sendable {
     ) {
         // One open loss for each folder bounds the number of records and pinned backups.
         let watched = apps.subtracting(cards.values.filter { $0.origin == node }.flatMap(\.apps))
-        var vanished: [String: String] = [:]
-        for (app, id) in cards[node]?.folders ?? [:] where watched.contains(app) {
-            guard !id.isEmpty, folders.used[app] != id else { continue }
-            // New files in an emptied folder aren't the old state, so its ID must not match again.
-            vanished[app] = folders.empty[app] == id ? "" : id
+        let vanished = (cards[node]?.folders ?? [:]).filter { app, id in
+            // An app may empty its own folder.
+            let current = folders.used[app] ?? folders.empty[app]
+            return watched.contains(app) && !id.isEmpty && current != id && current != ""
         }
         if let loss = CardState(name: name, folders: vanished, origin: node) {
             (cards[lossID], backups[lossID]) = (loss, backups[node])
@@ -47,7 +46,7 @@ public struct CardRecords: Hashable, Sendable {
 
         // A folder is back, or the node has a new ID. A cloned card has the same folder IDs, but another name.
         for (id, card) in cards.sorted(by: { $0.key < $1.key }) where id != node && !present.contains(id) {
-            let found = card.apps.filter { card.folders[$0] == folders.used[$0] }
+            let found = card.apps.filter { card.folders[$0] == folders.used[$0] && folders.used[$0] != "" }
             guard !found.isEmpty, card.origin == node || card.name == name else { continue }
             backups[node] = backups[node] ?? backups[id]
             remove(found, from: id)

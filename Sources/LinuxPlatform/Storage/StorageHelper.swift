@@ -30,11 +30,12 @@ public struct StorageHelper: Sendable {
     }
 
     /// The IDs of this node's state folders by app: those with a file, and the others. An ID lasts until its folder is
-    /// deleted or replaced.
+    /// deleted or replaced. It is empty if it is unknown.
     public func stateFolders() throws(StorageError) -> (used: [String: String], empty: [String: String]) {
         var (used, empty): ([String: String], [String: String]) = ([:], [:])
         for row in try open(["state-folders"], idleTimeoutSeconds: 30).readTable() where row.count == 3 {
-            if row[2] == "used" { used[row[0]] = row[1] } else { empty[row[0]] = row[1] }
+            let id = row[1] == "-" ? "" : row[1]
+            if row[2] == "used" { used[row[0]] = id } else { empty[row[0]] = id }
         }
         return (used, empty)
     }
