@@ -57,7 +57,8 @@ final class StateDeletionJob: Job {
     private func requestDeletion(of app: String, on members: [Member]) async -> [Member]? {
         let written = await context.mailbox.updateSite { site, now -> (Bool, [SiteReplication.Action]) in
             let actions = site.updateRecords(at: now) { replica in
-                for member in members { StateDeletion.set(app, isPending: true, on: member.id, in: &replica) }
+                let last = Self.lastRelease(of: app, in: replica.records)
+                for member in members { StateDeletion.set(app, lastRelease: last, on: member.id, in: &replica) }
             }
             return (true, actions)
         }
@@ -67,7 +68,7 @@ final class StateDeletionJob: Job {
         while open.contains(where: \.state.isPresent), .now < deadline, await sleepUnlessCancelled(Self.backoff.min) {
             // The published snapshot may be from before the write.
             guard let records = await context.mailbox.updateSite({ site, _ in (site.records, []) }) else { break }
-            open = members.filter { records[StateDeletion.key($0.id)]?.apps.contains(app) == true }
+            open = members.filter { records[StateDeletion.key($0.id)]?.apps[app] != nil }
         }
         return open
     }
@@ -93,15 +94,18 @@ final class StateDeletionJob: Job {
             }
             delay = min(delay * 3 / 2, Self.backoff.max)
             let (id, helper) = (node.session.node, StorageHelper())
-            for app in node.records[StateDeletion.key(id)]?.apps ?? [] {
+            for (app, last) in node.records[StateDeletion.key(id)]?.apps ?? [:] {
+                // Deleting the previous folder may have taken minutes.
+                guard !Task.isCancelled, let node = context.daemonState.snapshot.node else { return }
+                let isOutdated = Self.hasProgram(app, node) || Self.lastRelease(of: app, in: node.records) > last
                 do {
-                    if helper.path != nil, !Self.hasProgram(app, node), !Self.isRestoring(app, node) {
+                    if helper.path != nil, !isOutdated, !Self.isRestoring(app, node) {
                         try await context.backups.states.recorder.changeFolder(of: app) {
                             try helper.deleteState(of: app)
                         }
                         context.logger.notice("deleted the state of the app \(app), as requested")
                     }
-                    context.mailbox.post(.updateRecords { StateDeletion.set(app, isPending: false, on: id, in: &$0) })
+                    context.mailbox.post(.updateRecords { StateDeletion.set(app, lastRelease: nil, on: id, in: &$0) })
                 } catch {
                     context.logger.notice("the state of \(app) isn't deleted yet: \(TerminalText.escape("\(error)"))")
                 }
@@ -111,6 +115,11 @@ final class StateDeletionJob: Job {
 
     private static func hasProgram(_ app: String, _ node: NodeSnapshot) -> Bool {
         node.site.hosts.contains { $0.site.flatMap(AppSite.app(of:)) == app }
+    }
+
+    /// It includes removed releases.
+    private static func lastRelease(of app: String, in records: SharedRecords) -> UInt64 {
+        AppSite.host(of: app).map { ReleaseList(records, of: $0).highestNumber } ?? 0
     }
 
     private static func isRestoring(_ app: String, _ node: NodeSnapshot) -> Bool {

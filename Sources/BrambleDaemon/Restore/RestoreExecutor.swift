@@ -194,7 +194,7 @@ struct RestoreExecutor {
                 for old in replica.records.restoredStates { replica.write(nil, to: old.key) }
                 for var state in states {
                     if let target = state.target {
-                        for app in state.apps { StateDeletion.set(app, isPending: false, on: target, in: &replica) }
+                        for app in state.apps { StateDeletion.set(app, lastRelease: nil, on: target, in: &replica) }
                     }
                     state.release = manifest.id
                     replica.write(state, to: state.key)

@@ -23,7 +23,7 @@ public struct ReleaseList: Hashable, Sendable {
     /// The names of the records that a tombstone with a later number has made obsolete.
     let obsoleteRecordNames: [String]
     /// The highest number ever used, according to the records and tombstones.
-    let highestNumber: UInt64
+    public let highestNumber: UInt64
     /// The last removal of the whole site, and the entries in its range that aren't purged yet, lowest first.
     let removal: SiteRemoval?, removedReleases: [PublishedRelease]
     let order: ReleaseOrder

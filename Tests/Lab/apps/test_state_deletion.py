@@ -34,6 +34,24 @@ def test_one_command_deletes_an_apps_state_on_all_nodes_even_one_that_is_off(pro
         assert "no app's state is missing" in " ".join(run(first, "dismiss", "app_state_lost").stderr.split())
 
 
+def test_a_later_program_cancels_a_deletion_even_if_it_is_removed_again(program):
+    with Lab(2) as lab, cluster_with_apps(lab) as helpers:
+        first, second = lab.nodes
+        kept, deleted = (helpers[second].state_of(app) for app in ("guestbook", "cache"))
+        for folder in (kept, deleted):
+            fill_state(folder, "old")
+        second.stop()
+        command(first, "app", "remove", "guestbook", "--delete-state")
+        assert publish(first, program("one")).returncode == 0
+        command(first, "app", "remove", "guestbook")
+        command(first, "app", "remove", "cache", "--delete-state")
+        second.start(write=False, environment=helpers[second].environment)
+        lab.wait_until(lambda: not os.path.exists(deleted), "the node has the requests")
+        # This returns after the node's next pass over its requests.
+        command(second, "app", "remove", "other", "--delete-state")
+        assert os.path.exists(kept)
+
+
 def test_the_helper_only_deletes_the_state_of_a_stopped_app(single):
     with StorageHelper(single.nodes[0]) as helper:
         fill_state(helper.state_of("shop"), "in use")
