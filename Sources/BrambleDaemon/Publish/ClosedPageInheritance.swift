@@ -8,7 +8,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Stores the `InheritedPaths` of a new release before it is published.
+/// Stores the `InheritedPaths` of a new release before it is published or served.
 struct ClosedPageInheritance {
     let publisher: ClusterPublisher
 
@@ -45,7 +45,7 @@ struct ClosedPageInheritance {
         let live = snapshot.node?.site.currentEdition(of: host)?.release
         guard host == nil else { return [live].compactMap { $0 } }
         // Until the first publication, the main site is served from its folder and has no edition.
-        let folder = snapshot.site.flatMap { ReleaseID($0.release) }
+        let folder = snapshot.site.flatMap { ReleaseID($0.release) } ?? snapshot.node?.site.folderRelease
         return [live ?? folder, snapshot.node?.site.target?.edition.release].compactMap { $0 }
     }
 

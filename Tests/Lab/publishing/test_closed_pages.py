@@ -17,7 +17,7 @@ from harness.cluster_settings import (
 from harness.dashboard import expect, open_dashboard
 from harness.linked_sites import ANN, BLOG, linked, wait_page
 from harness.pairing import KEYLESS
-from harness.releases import all_serve
+from harness.releases import all_serve, write
 from lab import Lab, new_key
 from node import Node
 
@@ -88,6 +88,37 @@ def test_a_release_without_files_at_a_closed_path_is_open_unless_it_has_a_proxy_
     assert status_at(node) == 401
     assert "note" not in publish(node, {"index.html": "plain"})
     assert status_at(node) == 404
+
+
+def test_an_unpublished_folder_stays_closed_when_it_is_edited_before_a_start():
+    with cluster(nodes=2) as lab:
+        first, second = lab.nodes
+        config(first, "set", ANN, PLUM)
+
+        def edit(text: str) -> None:
+            assert first.stop() == 0
+            write(f"{first.site_path}/index.html", text)
+            first.start()
+            wait_closed(first, text.encode())
+
+        # The node that removes the protection doesn't know the edit, so that is closed when the nodes meet.
+        second.kill()
+        edit("unknown")
+        assert first.stop() == 0
+        second.start()
+        wait_serving(second)
+        config(second, "unset", "protect./private")
+        assert second.stop() == 0
+        # Equal folders aren't published.
+        write(f"{second.site_path}/index.html", "unknown")
+        second.start()
+        lab.wait_until(lambda: page(second) == b"unknown", "it has the same folder")
+        first.start()
+        wait_warning(first, "stay closed")
+        second.kill()
+        edit("edited")
+        command(first, "releases", "open")
+        assert status_at(first) == 200
 
 
 def test_a_hosted_site_and_a_draft_stay_closed(single, node):

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -82,10 +83,17 @@ struct FolderImporter {
     /// Imports the folder and serves it on this node. Returns the files that were skipped.
     private func serveFolder(_ directory: String, _ isUserRequest: Bool) throws(ImportError) -> SkipSummary {
         let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? previouslyListed
+        let inheritance = ClosedPageInheritance(publisher: clusterPublisher)
         var loaded: ReleaseManager.LoadedRelease?
         let result = try releaseManager.store.importAndActivate(
             directory, keepingPrevious: Self.maxUnpublishedReleases, and: listed, while: shouldContinue
-        ) { manifest throws(StoreError) in loaded = try releaseManager.load(manifest) }
+        ) { manifest throws(StoreError) in
+            loaded = try releaseManager.load(manifest)
+            // This precedes the activation, because a restart serves the store's active release at once.
+            guard PlaceholderSite.isEntireContent(of: manifest) || inheritance.apply(to: manifest, of: nil) else {
+                throw .system(operation: "store which pages stay closed in", path: directory, code: ETIMEDOUT)
+            }
+        }
         logImportProblems(of: result.skippedFiles, result.warnings, in: directory)
         var isServed = false
         do throws(StoreError) {
