@@ -30,6 +30,14 @@ struct ClosedPagesTests {
         #expect(closedOnDisks == [[], []])
     }
 
+    @Test(
+        "a protection takes over a closed path with stray blanks", arguments: ["/private ", "/ private", "/private/ "])
+    func strayBlanks(path: String) {
+        let edits = ClosedPages([:]).edits(closing: [1], at: path, by: "n", listed: [1])
+        #expect(Self.closed(SettingValues().applying(edits)) == [1])
+        #expect(Self.closed(Self.protected.applying(edits)).isEmpty)
+    }
+
     @Test("a peer closes the releases that the author didn't know")
     mutating func outdatedAuthor() {
         network.hosts[0].replica.inventory = .init(listed: [1], live: [2])

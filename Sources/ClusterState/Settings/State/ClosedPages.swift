@@ -63,7 +63,7 @@ public struct ClosedPages: Hashable, Sendable {
     /// The sorted closed paths of each release that has any. A path that is protected again belongs to its users.
     public var pathsByRelease: [Release: [String]] {
         var paths: [Release: [String]] = [:]
-        for path in entries.keys.sorted() where !protectedPaths.contains(path) {
+        for path in entries.keys.sorted() where !protectedPaths.contains(Self.normalized(path)) {
             for release in marked(at: path).subtracting(opened(at: path).releases) {
                 paths[release, default: []].append(path)
             }
@@ -137,7 +137,7 @@ public struct ClosedPages: Hashable, Sendable {
         guard !removals.isEmpty else { return [] }
         let pages = ClosedPages(shared.values)
         return removals.sorted { $0.key < $1.key }.compactMap { key, register in
-            let (path, stamp) = (key.parts[1].lowercased(), register.stamp)
+            let (path, stamp) = (normalized(key.parts[1]), register.stamp)
             guard pages.entries[path]?.values.contains(where: { $0.removal == stamp.nonce }) != true else { return nil }
             let closed = inventory.listed.subtracting(inventory.live).filter {
                 stamp.time == 0 || inventory.times[$0] ?? 0 <= stamp.time
@@ -164,7 +164,12 @@ public struct ClosedPages: Hashable, Sendable {
     }
 
     private static func protectedPaths(in values: SettingValues) -> Set<String> {
-        Set(values.keys.filter { $0.isProtection && $0.parts.count >= 2 }.map { $0.parts[1].trimmed.lowercased() })
+        Set(values.keys.filter { $0.isProtection && $0.parts.count >= 2 }.map { normalized($0.parts[1]) })
+    }
+
+    /// Lowercases a path, and removes the stray blanks that earlier versions stored.
+    private static func normalized(_ path: String) -> String {
+        "/" + path.lowercased().split(separator: "/").map(\.trimmed).filter { !$0.isEmpty }.joined(separator: "/")
     }
 
     private static func key(_ path: String, _ name: String) -> SettingKey {
