@@ -38,7 +38,7 @@ actor SyncWorker {
     /// How soon to look again while something is outstanding that no event announces. It starts short, because a
     /// release goes to the other homes only once this node has activated it, which may change no record.
     private static let pollInterval = (initial: Duration.milliseconds(10), max: Duration.milliseconds(500))
-    /// How often to look for damaged releases, which no event announces.
+    /// How often to look for damaged releases and updated members, which no event announces.
     private static let repairInterval = Duration.seconds(30)
 
     init(
@@ -120,7 +120,6 @@ actor SyncWorker {
         return !failures.isEmpty || !damagedReleases(local).isEmpty || downloads.hasInherited
             || local.site.served == nil || local.hasLostState
             || local.site.siteVersions.contains(where: \.isChanging)
-            || peers.outgoing.value?.keepsPagesClosed == false
     }
 
     // MARK: - Reporting
