@@ -17,8 +17,9 @@ extension SiteAccess {
                 + "pages public instead, run `sudo bramble config confirm`"
         case .settingsDamaged:
             "this node's stored settings are damaged, so it doesn't know which pages are private. It gets them back "
-                + "from a node that has this node's release of the site or a later one. If this home was linked, remove it "
-                + "in the other home, invite it again, and run `sudo bramble home join -` here. Otherwise restore a backup, or run "
+                + "from a node that has this node's release of the site or a later one. If this home was linked, check that "
+                + "the other home protects all your private pages, because the rest become public. Then remove this home "
+                + "there, invite it again, and run `sudo bramble home join -` here. Otherwise restore a backup, or run "
                 + "`sudo bramble config confirm` to go on with those in bramble.toml"
         case .recordsLost:
             "this node's list of sites, passwords and tokens is damaged. It gets them back from a node or a linked "
