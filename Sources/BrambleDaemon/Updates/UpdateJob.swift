@@ -87,12 +87,11 @@ final class UpdateJob: Job {
             case .cancel: try await cancel()
             case .proceed: try await command { (commands) throws(UpdateRefusal) in try commands.allowDowntime() }
             case .rollback:
-                if let closed = context.siteMonitor.currentClosedReleases().first {
-                    return .failure(
-                        "Nothing has changed, because an earlier version may show closed pages. \(closed.note).")
-                }
+                let closed = request.force == true ? nil : context.siteMonitor.currentClosedReleases().first
                 try await command { (commands) throws(UpdateRefusal) in
-                    try commands.rollback(id: .random(in: 1 ... .max), allowsDowntime: request.allowsDowntime == true)
+                    try commands.rollback(
+                        id: .random(in: 1 ... .max), allowsDowntime: request.allowsDowntime == true,
+                        closedPages: closed?.note)
                 }
                 order.publish(nil)
             }
@@ -168,7 +167,12 @@ final class UpdateJob: Job {
         do throws(UpdateRefusal) {
             changes = try make(UpdateCommands(view))
         } catch {
-            let advice = if case .blocked = error { " To try it again, add --retry." } else { "" }
+            let advice =
+                switch error {
+                case .blocked: " To try it again, add --retry."
+                case .closedPages: " To roll back anyway, run the command with --force."
+                default: ""
+                }
             throw Failure(description: TerminalText.escape(error.description) + advice)
         }
         let appliedAt = LatestValue<Instant?>(nil)

@@ -33,9 +33,11 @@ public struct UpdateRequest: Codable, Hashable, Sendable {
     public var allowsDowntime: Bool?
     /// For `start`: whether to lift a block of the bundle's version.
     public var retries: Bool?
+    /// For `rollback`: whether to start a version that may show closed pages.
+    public var force: Bool?
 
     enum CodingKeys: String, CodingKey {
-        case action, digest, url
+        case action, digest, url, force
         case allowsDowntime = "allow_downtime"
         case retries = "retry"
     }

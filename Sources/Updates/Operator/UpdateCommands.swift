@@ -11,6 +11,8 @@ public enum UpdateRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     case nothingToUpdate(SystemVersion)
     /// No card that runs the newest version has an older system in its other slot.
     case nothingToRollBack
+    /// A card would run this version, which doesn't know closed pages. `note` says which pages are closed.
+    case closedPages(SystemVersion, note: String)
     /// There is no plan with work left.
     case nothingRunning
 
@@ -22,6 +24,8 @@ public enum UpdateRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .nothingToUpdate(let version): "No card needs version \(version). Nothing has changed."
         case .nothingToRollBack:
             "No card with the newest version has an earlier system to go back to. Nothing has changed."
+        case .closedPages(let version, let note):
+            "Nothing has changed, because version \(version) may show closed pages. \(note)."
         case .nothingRunning: "No update is running."
         }
     }
@@ -29,6 +33,9 @@ public enum UpdateRefusal: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// Turns the owner's commands into record changes. They work on any node.
 public struct UpdateCommands {
+    /// The first version that keeps once-private pages closed. It precedes every tagged release.
+    private static let firstWithClosedPages = SystemVersion("0.1.0~git20270102050320")
+
     private let cluster: ClusterView
 
     /// Creates the commands for the present view.
@@ -67,13 +74,20 @@ public struct UpdateCommands {
     /// - Parameters:
     ///   - id: A random number.
     ///   - allowsDowntime: Whether the last node in service may restart.
-    public func rollback(id: UInt64, allowsDowntime: Bool) throws(UpdateRefusal) -> RecordChanges {
+    ///   - closedPages: Describes the live pages that must stay closed; nil if there are none.
+    public func rollback(id: UInt64, allowsDowntime: Bool, closedPages: String? = nil) throws(UpdateRefusal)
+        -> RecordChanges
+    {
         // A node that is restarting has not reported its new version yet.
         let starting = cluster.awaitedNodes.compactMap { cluster.records[$0] }.filter(\.phase.isInTrial)
             .compactMap(\.trial).filter { !$0.isRollback }.map(\.version)
         guard let version = (systems.map(\.version) + starting).max(),
             starting.contains(version) || systems.contains(where: { $0.version == version && $0.fallback != nil })
         else { throw .nothingToRollBack }
+        let oldest = systems.compactMap { $0.version == version ? $0.fallback : $0.version }.min()
+        if let closedPages, let oldest, let first = Self.firstWithClosedPages, oldest < first {
+            throw .closedPages(oldest, note: closedPages)
+        }
         var changes = RecordChanges()
         start(UpdatePlan(id: id, leaving: version), allowsDowntime: allowsDowntime, into: &changes)
         changes.block(BlockedVersion(version, cause: .rolledBack, reason: "It was rolled back."))

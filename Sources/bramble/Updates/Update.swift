@@ -149,11 +149,16 @@ struct Update: ParsableCommand {
                   sudo bramble update rollback --yes --json
                 """)
 
+        @Flag(name: .long, help: "Do it even if the earlier system may show closed pages to everybody.")
+        var force = false
+
         @OptionGroup var rollout: RolloutOptions
 
         func run() throws {
             try rollout.requireSlots()
-            try rollout.start(UpdateRequest(.rollback))
+            var request = UpdateRequest(.rollback)
+            request.force = force
+            try rollout.start(request)
         }
     }
 }

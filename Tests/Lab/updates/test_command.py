@@ -10,7 +10,7 @@ from backups.restoring import command, publish
 from harness.cluster_settings import config, run
 from lab import FLOATING
 from node import PROJECT, Node
-from updates.card import bundle, cards, write_bundle
+from updates.card import System, bundle, cards, write_bundle
 from updates.cluster import start, status, update
 
 sys.path.append(f"{PROJECT}/Tests/Manual")
@@ -57,17 +57,23 @@ def test_the_manuals_commands_update_and_roll_back_through_a_restart_of_their_ow
         assert "update.json" in config(node, "get", "update.from")
 
 
-def test_a_rollback_is_refused_exactly_while_live_pages_are_closed(single):
+@pytest.mark.parametrize("remedy", ["open", "force", "none"])
+def test_a_rollback_is_refused_only_if_it_may_show_closed_pages(single, remedy):
+    earlier = "0.1.0" if remedy == "none" else "0.1.0~git20270101224810.4a33b2c"
     with cards(single) as (card,):
+        card.slots["b"] = System(earlier)
         start(single, [card])
         node = card.node
         publish(node, {"index.html": "old", "private/index.html": "secret"})
         publish(node, {"index.html": "new"})
         config(node, "unset", "protect./private")
         command(node, "rollback")
-        assert "closed pages" in update(node, "rollback", "--yes", code=1)
-        command(node, "releases", "open")
-        assert "No card with the newest version" in update(node, "rollback", "--yes", code=1)
+        if remedy != "none":
+            assert "closed pages" in update(node, "rollback", "--yes", code=1)
+        if remedy == "open":
+            command(node, "releases", "open")
+        update(node, "rollback", "--yes", *(["--force"] if remedy == "force" else []))
+        assert card.confirmed_version == earlier
 
 
 def test_a_script_must_consent_to_downtime_and_gets_the_reason_of_a_failure(single):
