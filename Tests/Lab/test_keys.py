@@ -105,6 +105,7 @@ def test_a_node_that_was_away_is_given_the_key_or_told_what_to_do(formed):
     assert command(asked, "rotate").returncode == 0
     done = command(asked, "drop", "--force")
     assert done.returncode == 0, done.stderr
+    assert "started to drop" in done.stdout and "have dropped" in done.stdout
     time.sleep(11)  # One that comes back sooner still finds somebody who opens what it says, and is given the key.
     away.start()
     lab.wait_until(lambda: away.status().signal == "other_key", "its lights say why it is alone")

@@ -32,7 +32,7 @@ struct KeyCommands {
         } catch {
             return .failure(Self.errorMessage(error))
         }
-        var text = "the only cluster key is now \(ring.newest.key.fingerprint)"
+        var text = "started to drop every cluster key except \(ring.newest.key.fingerprint)"
         if !membersWithoutKey.isEmpty {
             text +=
                 ". \(HumanFormat.list(membersWithoutKey.map { TerminalText.escape($0.name) })) may not have it: before you start "
