@@ -62,10 +62,13 @@ final class PasswordChecker: Sendable {
         if let wait { throw Self.tooManyGuesses(wait) }
         // bcrypt would ignore the end of a longer password.
         let candidates = password.utf8.count <= PasswordRule.maxByteCount ? roles : []
+        // A password from admin-password.txt is stored trimmed, but may be typed as it was written.
+        let spellings = password == password.trimmed ? [password] : [password, password.trimmed]
+        let attempts = spellings.flatMap { text in candidates.map { (role: $0, text: text) } }
         let result = await queue.run { [backend] in
-            candidates.first { role in
-                state.records.password(role)?.hash.map { backend.matches(password, hash: $0) } ?? false
-            }
+            attempts.first { role, text in
+                state.records.password(role)?.hash.map { backend.matches(text, hash: $0) } ?? false
+            }?.role
         }
         let isWrong = result == .some(nil)
         let failures = limits.withLock { limits in

@@ -3,6 +3,7 @@ import ClusterState
 import ControlAPI
 import OperatorTools
 import Settings
+import Wire
 
 /// The options of `bramble password` for the dashboard's passwords.
 struct DashboardPasswordOptions: ParsableArguments {
@@ -24,8 +25,10 @@ struct DashboardPasswordOptions: ParsableArguments {
     }
 
     /// Checks a new password and returns its hash. Some editors start a file with a byte order mark, which is dropped.
-    static func hash(_ text: String) throws(FileEditError) -> String {
-        let password = String(text.unicodeScalars.drop { $0 == "\u{FEFF}" })
+    /// With `trims`, so are the blanks around the password, unless it is too short without them.
+    static func hash(_ text: String, trims: Bool) throws(FileEditError) -> String {
+        let canTrim = trims && PasswordRule.problem(with: text.trimmed) == nil
+        let password = canTrim ? text.trimmed : String(text.unicodeScalars.drop { $0 == "\u{FEFF}" })
         if let problem = PasswordRule.problem(with: password) { throw FileEditError("nothing was changed. \(problem)") }
         return try PasswordEntry(password, for: "dashboard").hash
     }

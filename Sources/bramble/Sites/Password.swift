@@ -71,7 +71,8 @@ struct Password: ParsableCommand {
     private func setDashboardPassword(_ role: DashboardRole) throws {
         let hash: String?
         do {
-            hash = dashboard.remove ? nil : try DashboardPasswordOptions.hash(try Self.readPassword())
+            // take-password hashes admin-password.txt with --raw.
+            hash = dashboard.remove ? nil : try DashboardPasswordOptions.hash(try Self.readPassword(), trims: raw)
         } catch {
             throw Output.report(error)
         }

@@ -206,3 +206,12 @@ def test_a_file_that_cannot_be_used_stays_and_the_owner_is_told(single, contents
     left, notice = boot_card(node, contents, is_locked=is_locked)
     assert left == "admin-password.txt" and advice in notice and PASSWORD not in notice
     assert os.listdir(node.data_path) == []
+
+
+@pytest.mark.parametrize(("password", "without_blank"), [(PASSWORD, 200), ("7 chars", 401)])
+def test_a_blank_at_the_end_of_the_file_is_optional_unless_the_length_needs_it(single, password, without_blank):
+    node = single.nodes[0]
+    assert boot_card(node, f"{password} \r\n".encode()) == ("", "")
+    single.start()
+    single.wait_until(lambda: "from the card" in node.log(), "it has the password")
+    assert [try_password(node, text) for text in (password + " ", password)] == [200, without_blank]
