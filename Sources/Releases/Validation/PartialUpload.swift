@@ -26,9 +26,9 @@ public struct PartialUpload: Hashable, Sendable {
         // Any folder may have an index page, so that says nothing about where the upload belongs.
         hasOtherHomePage = live.hasIndexPage && upload.hasIndexPage
         let isUnrelated = live.files.count - removedCount <= (hasOtherHomePage ? 1 : 0)
-        let isSuspect = upload.files.count < live.files.count || match != nil || isUnrelated && removedCount > 2
-        let losesMuch = isSuspect && 2 * removedCount >= live.files.count || live.hasIndexPage && !upload.hasIndexPage
-        guard removedCount > 0, name == nil || losesMuch else { return nil }
+        let isRebuild =
+            name != nil && (match == nil || !isUnrelated) && HashedAsset.explainsRemovals(from: live, by: upload)
+        guard removedCount > 0, !isRebuild else { return nil }
         if let match {
             folder = match
         } else if isUnrelated, !hasOtherHomePage {

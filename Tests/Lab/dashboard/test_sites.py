@@ -51,6 +51,7 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
         second = SITE | {"index.html": b"two" * 100, f"{MARKUP}.css": b"new", "copy.css": b"new"}
         (tmp_path / "site.zip").write_bytes(zipped({f"site/{name}": content for name, content in second.items()}))
         choose(dashboard, tmp_path / "site.zip")
+        dashboard.button("Replace the site").click()
         expect(box).to_contain_text(re.compile("Release 2: 14 files.*Only 2 files had to be sent"))
         assert lab.http("/").body == second["index.html"]
         dashboard.check("sites-published")
@@ -94,8 +95,6 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
 def test_an_upload_carries_on_through_a_takeover_and_on_other_pages(formed, tmp_path):
     lab, leader = formed
     files = {"index.html": b"after the takeover", "large.bin": os.urandom(8_000_000)}
-    # As many files as the lab's site has, so that the box doesn't offer to add them.
-    files["copy.html"] = files["index.html"]
     shape = ["ip", "netns", "exec", lab.client, "tc", "qdisc"]
     with open_dashboard(lab) as dashboard:
         dashboard.go("sites")
@@ -116,6 +115,7 @@ def test_an_upload_carries_on_through_a_takeover_and_on_other_pages(formed, tmp_
         expect(dashboard.main).to_contain_text("2 new files")
         lab.pull(leader)
         subprocess.run([*shape, "del", "dev", "eth0", "root"], check=True)
+        dashboard.button("Replace the site").click()
         expect(dashboard.main).to_contain_text("Your site is live")
         expect(dashboard.page.locator(".upload")).to_contain_text(f"{leader.name} gets it when it's back")
         assert lab.http("/large.bin").body == files["large.bin"]
