@@ -99,6 +99,8 @@ public struct SettingsChangeReport: Codable, Hashable, Sendable {
         public var unconfirmed: [String]
         /// These run a version that doesn't get the cluster's settings.
         public var older: [String]
+        /// The node in `applied` that has the change only in memory, because its card has failed.
+        public var unsaved: String?
 
         /// Creates the lists.
         public init(applied: [String] = [], off: [String] = [], unconfirmed: [String] = [], older: [String] = []) {

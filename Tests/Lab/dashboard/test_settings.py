@@ -235,3 +235,17 @@ def test_private_pages_tokens_ssh_keys_and_certificates(lab):
         dashboard.button("Remove yours").click()
         submit(dashboard, "Remove")
         wait_source(lab, "cluster")
+
+
+def test_a_card_that_has_failed_does_not_count_as_having_saved(lab):
+    failed, *others = lab.nodes
+    script = 'mount -t tmpfs notices /run; mkdir /run/bramble-notices; exec "$@"'
+    failed.start(through=("unshare", "--mount", "sh", "-ec", script, "-"))
+    lab.start(*others)
+    lab.wait_formed()
+    with open_dashboard(lab, failed.address) as dashboard:
+        dashboard.go("settings")
+        Path(f"/proc/{failed.process.pid}/root/run/bramble-notices/data-unwritten").write_text("The card has failed.")
+        fill(dashboard, {"http.idle_timeout": "90s"})
+        dashboard.button("Save").click()
+        expect(dashboard.toasts).to_contain_text(f"Saved on 2 nodes. The card of {failed.name} has failed")

@@ -156,6 +156,7 @@ struct SettingsCommandService: Service {
                     "The change is in force, but a restart undoes it, because this node's card has failed. Replace the card."
                 )
             }
+            report.nodes?.unsaved = snapshot.configuration.node.name
             report.notes.append("This node's card has failed, so it forgets the change when it restarts.")
         }
         if snapshot.node?.pairing?.isWaitingForAdmission == true {

@@ -10,7 +10,7 @@ import { mask } from "./control.js";
  * @property {Difference[]} differences
  * @property {string[]} notes
  * @property {number} [undo_after]
- * @property {Record<"applied" | "off" | "unconfirmed" | "older", string[]>} [nodes]
+ * @property {Record<"applied" | "off" | "unconfirmed" | "older", string[]> & {unsaved?: string}} [nodes]
  */
 
 /** @param {Difference[]} differences */

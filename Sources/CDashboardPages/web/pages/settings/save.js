@@ -17,11 +17,12 @@ export { loadSettings } from "./store.js";
 export async function reportSaved({ nodes }) {
   const late = nodes ? [...nodes.off, ...nodes.unconfirmed] : [];
   const text = nodes && [
-    `Saved on ${format.count(nodes.applied.length, "node")}.`,
+    `Saved on ${format.count(nodes.applied.length - (nodes.unsaved ? 1 : 0), "node")}.`,
+    nodes.unsaved && `The card of ${nodes.unsaved} has failed, so it forgets the change when it restarts.`,
     late.length > 0 && `${format.list(late)} will get it later.`,
     nodes.older.length > 0 && `An older version runs on ${format.list(nodes.older)}, and doesn't get it.`,
   ];
-  toast(text?.filter(Boolean).join(" ") ?? "Nothing was changed.", nodes?.older.length ? "warn" : "good");
+  toast(text?.filter(Boolean).join(" ") ?? "Nothing was changed.", nodes?.older.length || nodes?.unsaved ? "warn" : "good");
   await refreshSettings();
 }
 
