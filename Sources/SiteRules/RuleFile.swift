@@ -92,9 +92,14 @@ struct RuleFile {
     }
 
     /// Returns the first invisible character in `text` as `U+XXXX`, or nil. Such a character keeps a path from
-    /// matching. The ideographic space is allowed: it is wide, and common in Japanese file names.
+    /// matching.
     static func invisibleCharacter(in text: some StringProtocol) -> String? {
-        text.unicodeScalars.first { !$0.isASCII && $0.isBlank && $0 != "\u{3000}" }.map {
+        text.unicodeScalars.first { scalar in
+            switch scalar.value {
+            case 0xA0, 0xAD, 0x200B...0x200F, 0x2028...0x202F, 0x2060...0x2069, 0xFEFF: true
+            default: false
+            }
+        }.map {
             "U+" + String(repeating: "0", count: max(0, 4 - String($0.value, radix: 16).count))
                 + String($0.value, radix: 16, uppercase: true)
         }

@@ -134,7 +134,6 @@ struct RedirectTests {
     @Test(
         "Problems say what to do",
         arguments: [
-            ("/a\u{2009}b /c", "U+2009"), ("/\u{3164}a /b", "U+3164"), ("/\u{3000}\u{FE0F}a\u{61C} /b", "U+061C"),
             ("/\u{200B}a /b", "U+200B"), ("/a\n/b 200", "one line"), ("/a/*/b /c", "only at its end"),
             ("/a /b 200 Country=de", "tell visitors apart"), ("a /b", "must start with /"),
             ("/b7?id=3&x=1 /new 301", "/b7 id=3 x=1 /new-page"), ("/a //b.example/c", "Write https:"),

@@ -19,10 +19,8 @@ extension StringProtocol {
 }
 
 extension Unicode.Scalar {
-    /// Whether the scalar is whitespace or has no width.
-    ///
     /// Variation selectors and tags don't count, because emoji end with them. U+2800 is the blank Braille pattern.
-    public var isBlank: Bool {
+    fileprivate var isBlank: Bool {
         properties.isWhitespace || value == 0x2800 || isInvisible && !properties.isVariationSelector && value < 0xE0000
     }
 
