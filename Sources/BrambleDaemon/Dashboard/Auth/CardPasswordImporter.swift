@@ -38,10 +38,12 @@ struct CardPasswordImporter: Sendable {
             if card.replacesPassword {
                 // The card may have been in a PC for a moment, or for years.
                 await writer.waitForPeers()
-                guard await store(card.hash, source: .owner) else { continue }
-                guard await waitUntilStored() else { return }
+                guard !Task.isCancelled else { return }
+                // At most once: applying the file again after a restart would undo a later change.
                 card.replacesPassword = false
                 save(card)
+                if await store(card.hash, source: .owner) { continue }
+                card.replacesPassword = true
             } else if !node.records.hasEverHadPassword(.admin) {
                 if !node.hasUnsyncedPeers { await store(card.hash, source: .newCard) }
             } else if node.pairing?.state != .open {
