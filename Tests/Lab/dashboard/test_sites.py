@@ -36,6 +36,7 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
         assert page.evaluate("crypto.subtle") is None
         odd = {"back\\slash\nline.txt": b"odd"}
         drop(dashboard, make_folder(tmp_path / MARKUP, SITE | odd | {".git/config": b"secret"}))
+        dashboard.button("Replace the site").click()
         expect(box).to_contain_text("Your site is live")
         expect(box.get_by_role("listitem")).to_have_text([f"{node.name} has it" for node in lab.nodes])
         assert all(
