@@ -80,6 +80,21 @@ struct OrderTests {
         #expect(copy.settings.values[Self.key] == "busy 3")
     }
 
+    @Test("an undo on an outdated card goes back to its later work, and offers the other", arguments: [false, true])
+    func undoingOnOutdatedCard(meetsFirst: Bool) {
+        var (busy, card) = Self.outdatedCard()
+        let harmful = card.set("harmful", at: Self.today + 70000)
+        if meetsFirst { card.meet(busy) }
+        card.settings.undo(harmful, because: "it fails")
+        card.meet(busy)
+        card.settings.correctUndos()
+        #expect(card.settings.values[Self.key] == "latest")
+        #expect(LostSettings.undecided(in: card.settings).flatMap(\.differences).map(\.before) == ["busy 3"])
+        busy.meet(card)
+        busy.settings.correctUndos()
+        #expect(busy.settings == card.settings)
+    }
+
     @Test("a clock in the far future blocks no later change", arguments: [false, true])
     func wrongClock(isLegacy: Bool) {
         var (wrong, right) = (Card(1), Card(2))

@@ -39,13 +39,39 @@ public enum LostSettings {
             }
         }
         for (winner, differences) in conflicts.sorted(by: { $0.key.nonce < $1.key.nonce }) {
-            // Entries at the same position must be equal, so the nonce is a hash of the contents.
-            var contents = ByteWriter()
-            contents.writeChange(SettingsChange(stamp: winner, differences: differences.sorted { $0.key < $1.key }))
-            let stamp = ChangeStamp(
-                number: max(merged.highestNumber, merged.number + 1), nonce: Checksum64.of(contents.bytes),
-                source: .command, author: winner.author, time: winner.time, seniority: winner.nonce)
-            merged.record(differences, stamp: stamp)
+            record(differences, wonBy: winner, in: &merged)
         }
+    }
+
+    /// Decides between concurrent writes that were never compared, because an undone change had replaced one of them.
+    ///
+    /// All versions restore the first write that stands in the history, so the winner needs an entry on top. The
+    /// history only has wall times, in seconds.
+    static func record(belowUndoOf key: SettingKey, in settings: inout SharedSettings) {
+        var replaced = Set<String?>()
+        let heads = settings.writes(of: key).filter { write in
+            let isReplaced = replaced.contains(write.difference.after)
+            if write.stands || isReplaced { replaced.formUnion([write.difference.before, write.difference.after]) }
+            return write.stands && !isReplaced
+        }
+        guard let first = heads.first, first.stamp.time > 0,
+            let latest = heads.max(by: { $0.stamp.time < $1.stamp.time }), latest.stamp.time > first.stamp.time
+        else { return }
+        let difference = SettingsChange.Difference(
+            key: key, before: first.difference.after, after: latest.difference.after)
+        record([difference], wonBy: latest.stamp, in: &settings)
+    }
+
+    private static func record(
+        _ differences: [SettingsChange.Difference], wonBy winner: ChangeStamp, in settings: inout SharedSettings
+    ) {
+        // Entries at the same position must be equal, so the nonce is a hash of the contents.
+        var contents = ByteWriter()
+        contents.writeChange(SettingsChange(stamp: winner, differences: differences.sorted { $0.key < $1.key }))
+        let stamp = ChangeStamp(
+            number: max(settings.highestNumber, settings.number + 1), nonce: Checksum64.of(contents.bytes),
+            source: .command, author: winner.author, time: winner.time,
+            seniority: winner.conflictWinner ?? winner.nonce)
+        settings.record(differences, stamp: stamp)
     }
 }

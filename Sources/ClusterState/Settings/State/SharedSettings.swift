@@ -154,11 +154,8 @@ public struct SharedSettings: Hashable, Sendable {
             history[index].undoReason = history.first { $0.stamp.nonce == winner }?.undoReason
         }
         for (key, register) in registers where register.stamp.source == .automaticUndo && !key.isProtectedArea {
-            let writes = history.filter(\.stamp.isByPerson).compactMap { change in
-                change.differences.first { $0.key == key }.map {
-                    (difference: $0, stands: change.undoReason == nil || key.isProtection && $0.after != nil)
-                }
-            }
+            LostSettings.record(belowUndoOf: key, in: &self)
+            let writes = writes(of: key)
             var value = register.lastWritten
             if let latest = writes.first(where: \.stands) {
                 value = latest.difference.after
@@ -168,6 +165,15 @@ public struct SharedSettings: Hashable, Sendable {
             guard value != register.lastWritten else { continue }
             registers[key]?.lastWritten = value
             registers[key]?.stamp.seniority &+= 1
+        }
+    }
+
+    /// Returns people's writes of a setting in the history, newest first. A write stands unless it was undone.
+    func writes(of key: SettingKey) -> [(stamp: ChangeStamp, difference: SettingsChange.Difference, stands: Bool)] {
+        history.filter(\.stamp.isByPerson).compactMap { change in
+            change.differences.first { $0.key == key }.map {
+                (change.stamp, $0, change.undoReason == nil || key.isProtection && $0.after != nil)
+            }
         }
     }
 

@@ -53,7 +53,9 @@ struct LatestWorkWins: Checker {
 
     private func isLater(_ entry: WorkLedger.Entry, than other: WorkLedger.Entry) -> Bool {
         if case .site = entry.work.subject, entry.work.value == nil { return false }
-        guard entry.clock == .right, let end = other.ended, end.advanced(by: Self.resolution) < entry.began else {
+        // After an undo, the history's times decide, and those are in seconds.
+        let resolution = undone.contains { $0.subject == entry.work.subject } ? .seconds(1) : Self.resolution
+        guard entry.clock == .right, let end = other.ended, end.advanced(by: resolution) < entry.began else {
             return false
         }
         // A time in the future passes on to the changes that follow it.

@@ -78,6 +78,8 @@ struct HostBoot: Sendable {
     let disk: [String: [UInt8]]
     let random: SeededGenerator
     let now: Instant
+    /// Milliseconds since 1970.
+    let wallClock: UInt64
 }
 
 /// The state machine of a host's process, driven by `SimulatedNetwork`. `NodeHost` adapts a real `Node` to it.

@@ -87,7 +87,9 @@ extension SimulatedNetwork {
         let bootCount = machines[id.index].bootCount
         let hostRandom = SeededGenerator(seed: random.next())
         programs[id.index] = makeHost(
-            HostBoot(id: id, bootCount: bootCount, disk: machines[id.index].disk, random: hostRandom, now: time(on: id))
+            HostBoot(
+                id: id, bootCount: bootCount, disk: machines[id.index].disk, random: hostRandom, now: time(on: id),
+                wallClock: wallClock(of: id).milliseconds(at: now))
         )
         setState(.running, of: id, keepingDisk ? "starts" : "starts with an empty disk")
         withHost(id) { host, now in host.start(at: now) }

@@ -1,5 +1,6 @@
 import ClusterState
 import NodeCore
+import Publishing
 import Wire
 
 /// Changing, storing and observing the cluster's settings.
@@ -13,8 +14,8 @@ extension NodeHost {
     /// Simulates `bramble config set`, `unset` and `bramble password`.
     mutating func changeSettings(_ edits: [SettingEdit], at now: Instant) -> [HostAction] {
         let id = settingsDaemon.startProposal(edits)
-        return execute(
-            node.updateSettings(at: now) { $0.propose(SettingsProposal(edits, source: .command), id: id) }, at: now)
+        let proposal = SettingsProposal(edits, source: .command, time: node.site.clock.milliseconds / 1000)
+        return execute(node.updateSettings(at: now) { $0.propose(proposal, id: id) }, at: now)
     }
 
     mutating func completeSettingsOperations(at now: Instant) -> [HostAction] {

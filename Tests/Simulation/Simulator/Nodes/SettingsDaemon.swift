@@ -43,7 +43,8 @@ struct SettingsDaemon: Sendable {
         let baseline = flaw == .reappliesSettingsFile ? [:] : store.baseline.values
         let edits = file.filter { baseline[$0.key] != $0.value }.edits
         if !edits.isEmpty {
-            store.startupProposal = SettingsProposal(edits, source: .file, baseline: FileBaseline(file))
+            store.startupProposal = SettingsProposal(
+                edits, source: .file, time: boot.wallClock / 1000, baseline: FileBaseline(file))
             proposals[SettingsTask.startupProposalID] = edits
         }
         (startupStore, verifiedValues) = (store, store.values)
