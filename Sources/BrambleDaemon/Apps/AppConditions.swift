@@ -37,7 +37,7 @@ struct AppConditions {
         return Condition(
             .appRejected, app.name,
             message: "Release \(release) of the app \(app.name) doesn't answer on \(nodes), so it doesn't run there. "
-                + "`journalctl -u bramble-app@\(app.name)` on that node shows what it said.")
+                + "`journalctl -u bramble -u bramble-app@\(app.name)` on that node shows why.")
     }
 
     private var rejectedSettings: Condition? {

@@ -123,7 +123,7 @@ final class ProgramDeployer: ThreadService {
             for app in updates.keys where state.releases[app] == nil && !outOfSync.contains(app) {
                 if let update = updates[app], update.current == nil, !update.isBusy { updates[app] = nil }
             }
-            let isBusy = !outOfSync.isEmpty || updates.values.contains(where: \.isBusy)
+            let isBusy = !outOfSync.isEmpty || updates.values.contains { $0.isBusy || $0.retry != nil }
             let deadline = isBusy ? MonotonicClock.now().advanced(by: Self.pollInterval) : Instant(nanoseconds: .max)
             _ = wakeUp.wait(until: deadline)
         }
@@ -207,13 +207,14 @@ final class ProgramDeployer: ThreadService {
                     healthMonitor.setUpdating(app, false)
                     continue
                 }
+                // A local fault such as a full disk is no reason to roll back the other nodes and homes.
+                if case .unpack(let release) = step, release != update.current, !error.isReleaseAtFault {
+                    update.postpone(release, at: MonotonicClock.now())
+                    continue
+                }
                 guard let desired, update.lastRejected != desired, desired != update.current else { return rolledBack }
                 update.reject(desired)
                 healthMonitor.setUpdating(app, false)
-                // A local fault such as a full disk is no reason to roll back the other nodes.
-                if case .unpack = step, !error.isReleaseAtFault, !healthMonitor.remoteUpstreams(of: app).isEmpty {
-                    continue
-                }
                 let rejected = rollBackCluster(desired, of: app, to: update.current)
                 // After a local fault the release stays listed, for another try.
                 if error.isReleaseAtFault { rolledBack = rejected }

@@ -34,7 +34,7 @@ struct RollingUpdate {
     }
 
     enum Step: Equatable {
-        /// Unpack the release, then call ``didUnpack(_:at:)`` or ``reject(_:)``.
+        /// Unpack the release, then call ``didUnpack(_:at:)``, ``postpone(_:at:)`` or ``reject(_:)``.
         case unpack(ReleaseID)
         /// Drain the local instance, so that other nodes serve the app during the update.
         case drain
@@ -61,8 +61,10 @@ struct RollingUpdate {
     private var phase = Phase.idle
     /// The last known good release.
     private(set) var current: ReleaseID?
-    /// The release that failed. It is not retried until the desired release has changed.
+    /// The release that failed. It is not retried until the desired release has changed, or ``retry`` is due.
     private var rejected: ReleaseID? { didSet { lastRejected = rejected ?? lastRejected } }
+    /// When to retry a release that this node couldn't unpack, and the delay that led to that time.
+    private(set) var retry: (at: Instant, delay: Duration)?
     /// The last release that failed, kept for the status report until another new release is unpacked.
     private(set) var lastRejected: ReleaseID?
     /// The environment of the last start.
@@ -112,7 +114,8 @@ struct RollingUpdate {
     /// Advances the state machine and returns the step to execute; nil if none is due.
     mutating func nextStep(_ inputs: Inputs, at now: Instant) -> Step? {
         awaitsLock = false
-        if inputs.desired != rejected { rejected = nil }
+        if inputs.desired != rejected { (rejected, retry) = (nil, nil) }
+        if let retry, now >= retry.at, !isBusy { rejected = nil }
         if inputs.environment != rejectedEnvironment { rejectedEnvironment = nil }
         var inputs = inputs
         // The release that runs instead of a rejected one still gets new settings.
@@ -204,5 +207,11 @@ struct RollingUpdate {
     mutating func rejectEnvironment() { (rejectedEnvironment, phase) = (startedEnvironment, .idle) }
 
     /// Records that the release could not be unpacked or started.
-    mutating func reject(_ release: ReleaseID) { (rejected, phase) = (release, .idle) }
+    mutating func reject(_ release: ReleaseID) { (rejected, retry, phase) = (release, nil, .idle) }
+
+    /// Records that a local fault, such as a full disk, kept the release from being unpacked. It is retried with backoff.
+    mutating func postpone(_ release: ReleaseID, at now: Instant) {
+        let delay = retry.map { min($0.delay * 2, .seconds(600)) } ?? .seconds(5)
+        (rejected, retry, phase) = (release, (now.advanced(by: delay), delay), .idle)
+    }
 }

@@ -74,7 +74,8 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
             if !portConflictNodes.isEmpty {
                 return "\(conflict), so release \(release) can't start. Stop it, and publish again"
             }
-            return "release \(release) doesn't answer\(onNodes), so \(consequence). \(logHint)"
+            return "release \(release) doesn't answer\(onNodes), so \(consequence). \(logHint). "
+                + "If a full card is the reason, the release starts once there is room"
         case .superseded: return "\(name) has a newer release than \(release) by now, so the nodes run that one"
         case .live:
             var text = "\(name) is release \(release) on \(HumanFormat.count(updatedNodes.count, "node"))"

@@ -30,6 +30,21 @@ struct RollingUpdateTests {
         }
     }
 
+    @Test("a release that didn't fit is retried with backoff, unless it was replaced", arguments: [false, true])
+    func retries(isReplaced: Bool) {
+        let (old, new) = (Self.releases[0], Self.releases[1])
+        var fixture = Fixture(update: RollingUpdate(current: old))
+        (fixture.view.desired, fixture.view.nodesAhead) = (new, 1)
+        for seconds in [5, 10, 20] {
+            #expect(fixture.update.nextStep(fixture.view, at: fixture.now) == .unpack(new))
+            fixture.update.postpone(new, at: fixture.now)
+            #expect(fixture.steps(in: seconds).isEmpty && fixture.update.lastRejected == new)
+        }
+        if isReplaced { fixture.view.desired = old }
+        #expect(fixture.steps(in: 1) == (isReplaced ? [] : [.unpack(new)]))
+        #expect(fixture.update.retry == nil)
+    }
+
     @Test("a node waits for its turn and its last requests, and answers again when the new program has proved itself")
     func changes() {
         let (old, new) = (Self.releases[0], Self.releases[1])

@@ -49,9 +49,6 @@ def roll_back_program(world: World, pi: Pi) -> bool:
     world.say(f"{pi}: roll back to {release}")
     reply = command(world, pi, "app", "rollback", APP.name, world.handles[release][:16], "--no-wait", may_fail=True)
     record(world, pi, APP, release, reply)
-    if has(pi, APP) and any(other.is_full for other in world.neighbors(pi)):
-        # A program that no card can unpack is taken back. Only a command that waits would say so.
-        world.attempt(pi, APP, pi.view[APP])
     return True
 
 
