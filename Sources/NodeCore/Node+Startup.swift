@@ -67,6 +67,8 @@ extension Node {
             session, keyFingerprints: keys.ring.fingerprintValues, persisted: configuration.storedSiteState,
             active: configuration.activeRelease)
         site.loss = configuration.recordLoss
+        // A version vector assumes that an author knows its own changes, so a node that has lost them is a new author.
+        if site.loss != nil { settings.clock = HybridClock(session.node, name: "\(session.salt)") }
         membership = SWIM(
             session: session, info: info, configuration: configuration.membership, known: known,
             seeds: configuration.seeds, random: random, at: now)

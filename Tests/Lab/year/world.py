@@ -108,7 +108,8 @@ class World:
         self.spread()
         is_postdated = pi.days_behind < 0 or any(c.key == key for c in self._postdated & pi.knowledge.possible)
         order = None if pi.days_behind or is_postdated else len(self.changes)
-        change = Change(key, value, order, frozenset(pi.knowledge.known), frozenset(pi.knowledge.possible))
+        seen = pi.knowledge.known - pi.lost if pi.is_damaged else pi.knowledge.known
+        change = Change(key, value, order, frozenset(seen), frozenset(pi.knowledge.possible))
         self.changes.append(change)
         if is_postdated:
             self._postdated.add(change)
