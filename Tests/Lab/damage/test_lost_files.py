@@ -7,7 +7,7 @@ import pytest
 from backups.restoring import back_up, command, flash, wait_serving
 from harness.cluster_settings import admit, run, status_at, wait_private
 from harness.damage import Contents, codes, lose, object_path, serves, wait_code
-from harness.dashboard import PASSWORD
+from harness.dashboard import PASSWORD, set_password
 from harness.dashboard_access import boot_card, ready_call, role, sign_in
 from harness.data_folder import HOST, publish
 from harness.first_password import claim
@@ -58,6 +58,20 @@ def test_a_node_waits_for_its_peer(name, damage):
             each.kill()
         node.start()
         contents.wait_at(node)
+
+
+def test_a_password_that_is_set_meanwhile_is_a_conflict():
+    with Lab(2) as lab:
+        node, peer = lab.nodes
+        start(lab)
+        peer.kill()
+        lose(node, "shared")
+        node.start()
+        wait_code(node, "state_lost")
+        set_password(node, "set meanwhile")
+        peer.start()
+        wait_code(peer, "change_conflict")
+        assert role(peer, sign_in(peer, "set meanwhile")) == "admin"
 
 
 @pytest.mark.parametrize("card", ["blank", "outdated"])
