@@ -2,6 +2,7 @@ internal import Balancing
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
+internal import Publishing
 internal import Releases
 internal import ReverseProxy
 internal import Synchronization
@@ -58,11 +59,14 @@ extension AppHealthMonitor {
         let hasQueuedRequests =
             registry.statuses.contains { $0.route.name == app && $0.queueLength > 0 }
             && !remoteUpstreams(of: app).contains { $0.problem == nil }
+        // A node that couldn't store the release won't take its turn.
+        let skipped =
+            daemonState.snapshot.node?.site.nodes.filter { desired.map($0.hasOnDisk) == false }.map(\.node) ?? []
         return state.withLock { state in
             let remotePrograms = state.programs(of: app, except: node).values
             let nodesAhead = state.programs.count { node, programs in
                 guard node != self.node, let program = programs.first(where: { $0.app == app }) else { return false }
-                guard node < self.node else { return program.restart == .inProgress }
+                guard node < self.node, !skipped.contains(node) else { return program.restart == .inProgress }
                 let isDone = [program.release, program.failedRelease].contains(desired?.prefix)
                 return program.release != 0 && !isDone || [.waiting, .inProgress].contains(program.restart)
             }

@@ -108,7 +108,7 @@ def _check_safety(world: World, pi: Pi) -> None:
 def _divergence(world: World, pi: Pi) -> Iterator[str]:
     due, must_work = _due(world, pi), _must_work(world, pi)
     for key, value in pi.view.items():
-        if key == APP and any(other.is_full for other in world.neighbors(pi)):
+        if key == APP and pi.is_full:
             # It keeps its program until it has room to unpack the next one.
             continue
         if value not in (allowed := pi.knowledge.allowed(key, due)) and (must_work or not _is_closed(pi, key)):
