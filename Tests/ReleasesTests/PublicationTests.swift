@@ -74,6 +74,17 @@ struct PublicationTests {
         #expect(directory.list("store/objects").flatMap { directory.list("store/objects/" + $0) }.count == 3)
     }
 
+    @Test("a release that is listed during an import is kept")
+    func listedMeanwhile() throws {
+        let store = try ObjectStore(directory: directory["store"])
+        directory.write("blog/index.html", "blog")
+        directory.write("site/index.html", "site")
+        let blog = try store.importAndSave(directory["blog"]).manifest.id
+        var listed: [ReleaseID] = []
+        _ = try store.importAndActivate(directory["site"], and: listed, prepare: { _ in listed = [blog] })
+        #expect(try store.releases.contains(blog))
+    }
+
     @Test("a damaged earlier release does not stop the removal of old ones")
     func damagedPrevious() throws {
         let store = try ObjectStore(directory: directory["store"])

@@ -8,9 +8,10 @@ extension ObjectStore {
     /// returns false, the import throws ``ImportError/cancelled`` and the previous release stays active.
     ///
     /// `prepare` is called once the whole release is stored; if it throws, the release is not activated. Without
-    /// `compressing`, the release has no compressed variants and is ready much sooner.
+    /// `compressing`, the release has no compressed variants and is ready much sooner. `others` is evaluated after the
+    /// import, because releases may arrive during it.
     public func importAndActivate(
-        _ site: String, keepingPrevious previousCount: Int = 3, and others: [ReleaseID] = [],
+        _ site: String, keepingPrevious previousCount: Int = 3, and others: @autoclosure () -> [ReleaseID] = [],
         compressing: Bool = true, while shouldContinue: @escaping @Sendable () -> Bool = { true },
         prepare: (Manifest) throws(StoreError) -> Void = { _ in }
     ) throws(ImportError) -> PublicationResult {
@@ -31,7 +32,7 @@ extension ObjectStore {
             } catch {
                 // Free the space used by a site that didn't fit, so that it doesn't block the next import.
                 if case .store(.noSpace) = error {
-                    _ = try? removeOldReleases(keepingPrevious: previousCount, and: others)
+                    _ = try? removeOldReleases(keepingPrevious: previousCount, and: others())
                 }
                 throw error
             }
@@ -55,7 +56,7 @@ extension ObjectStore {
 
     private func activate(
         _ imported: ImportedSite, after previous: ReleaseID?, keepingPrevious previousCount: Int,
-        and others: [ReleaseID]
+        and others: () -> [ReleaseID]
     ) throws(StoreError) -> PublicationResult {
         let release = imported.manifest.id
         // An unchanged site need not be compared with itself.
@@ -66,7 +67,7 @@ extension ObjectStore {
             changes: changes, skippedFiles: imported.skippedFiles,
             warnings: imported.warnings, filesRead: imported.filesRead, removed: GarbageCollectionStats())
         do throws(StoreError) {
-            result.removed = try removeOldReleases(keepingPrevious: previousCount, and: others)
+            result.removed = try removeOldReleases(keepingPrevious: previousCount, and: others())
         } catch {
             result.warnings.append(.oldReleasesNotRemoved(error))
         }

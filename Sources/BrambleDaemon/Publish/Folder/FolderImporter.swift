@@ -82,7 +82,9 @@ struct FolderImporter {
 
     /// Imports the folder and serves it on this node. Returns the files that were skipped.
     private func serveFolder(_ directory: String, _ isUserRequest: Bool) throws(ImportError) -> SkipSummary {
-        let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? previouslyListed
+        var listed: [ReleaseID] {
+            daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? previouslyListed
+        }
         let inheritance = ClosedPageInheritance(publisher: clusterPublisher)
         var loaded: ReleaseManager.LoadedRelease?
         let result = try releaseManager.store.importAndActivate(
