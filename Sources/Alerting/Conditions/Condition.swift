@@ -59,14 +59,15 @@ public struct Condition: Codable, Hashable, Sendable {
     /// Creates a condition with the defaults of its code.
     /// - Parameters:
     ///   - name: Nil if it is the same as `subject`.
+    ///   - page: Nil for that of the code. Gossip doesn't carry it.
     ///   - message: The details, and the warning. The details leave out a first sentence that repeats the title.
-    public init(_ code: Code, _ subject: String = "", name: String? = nil, message: String) {
+    public init(_ code: Code, _ subject: String = "", name: String? = nil, page: Fix.Page? = nil, message: String) {
         let definition = code.definition
         (self.code, self.subject, self.name) = (code, subject, name ?? subject)
-        (severity, page, delayFactor) = (definition.severity, definition.page, definition.delayFactor)
+        (severity, self.page, delayFactor) = (definition.severity, page ?? definition.page, definition.delayFactor)
         title = definition.title(for: self.name)
         details = String(message.trimmingPrefix(title + ". "))
-        fix = Fix(definition.action, page: page, subject: subject, name: self.name)
+        fix = Fix(definition.action, page: self.page, subject: subject, name: self.name)
         warnings = message.isEmpty ? [] : [message]
     }
 

@@ -24,7 +24,7 @@ public struct Fix: Codable, Hashable, Sendable {
         /// The pages about the cluster and what it serves.
         case nodes, sites, apps, sources, mirrors, backups, restore, updates
         /// The pages of the settings.
-        case settings, `private`, history, certificates, homes, dns, tunnels, outside, alerts
+        case settings, `private`, history, certificates, homes, dns, tunnels, outside, alerts, passwords
 
         /// The value for a page of a newer version.
         public static let fallback = nodes
@@ -35,9 +35,9 @@ public struct Fix: Codable, Hashable, Sendable {
     /// What it acts on.
     public let targets: [String]
     /// The text of the button.
-    public let label: String
+    public var label: String
     /// The command that does the same.
-    public let command: String
+    public var command: String
 
     init(_ action: Action, page: Page, subject: String, name: String) {
         let targets = subject.split(separator: " ").map(String.init)
@@ -73,12 +73,12 @@ public struct Fix: Codable, Hashable, Sendable {
         switch page {
         case .nodes: ("Show the nodes", "vitals")
         case .sites: ("Show the sites", "releases")
-        case .private: ("Show the private pages", "releases open --help")
+        case .private: ("Show the private pages", "config show")
         case .apps: ("Show the apps", "logs")
         case .sources: ("Show the source", "source list")
         case .mirrors: ("Show the mirror", "mirror list")
         case .backups: ("Show the backups", "backup list")
-        case .restore: ("Show the restore", "restore --help")
+        case .restore: ("Show the restore", "restore status")
         case .updates: ("Show the update", "update status")
         case .settings: ("Open the settings", "config show")
         case .history: ("Show the history", "config history")
@@ -87,6 +87,7 @@ public struct Fix: Codable, Hashable, Sendable {
         case .dns: ("Show DNS", "dns")
         case .tunnels: ("Show the tunnels", "tunnel list")
         case .outside: ("Check from outside", "check --outside")
+        case .passwords: ("Set the password", "password --admin")
         case .alerts: ("Show the alerts", "alert list")
         }
     }

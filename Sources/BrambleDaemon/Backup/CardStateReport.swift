@@ -63,7 +63,8 @@ struct CardStateReport {
         return Condition(
             .appStateLost, "\(id)", name: name,
             message: "\(cause) \(source)\(hasLeft ? ", or put the old card back" : ""). "
-                + "If you don't need the old state, run `sudo bramble dismiss app_state_lost`.")
+                + "If you don't need the old state, run `sudo bramble dismiss app_state_lost`."
+        ).with(\.fix.label, "See how to restore it").with(\.fix.command, "sudo bramble restore --help")
     }
 
     private func isMember(_ id: NodeID) -> Bool { node.knownMembers.contains { $0.id == id && !$0.info.isForgotten } }

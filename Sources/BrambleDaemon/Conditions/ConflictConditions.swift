@@ -22,7 +22,8 @@ struct ConflictConditions {
             return Condition(
                 .releaseConflict, "\(id)-\(time)", name: lost.site.map(AppSite.displayName) ?? "The site",
                 message: "Two releases were published \(Self.cause). The later one is live. The other one, \(id), is "
-                    + "still in the list. If you want that one, run `\(lost.site.rollbackCommand) \(id)`.")
+                    + "still in the list. If you want that one, run `\(lost.site.rollbackCommand) \(id)`."
+            ).with(\.fix.command, "sudo " + lost.site.listReleasesCommand)
         }
     }
 
@@ -38,7 +39,8 @@ struct ConflictConditions {
             return Condition(
                 .releaseConflict, "\(id)-removed", name: AppSite.displayName(host),
                 message: "It was removed in one place and published in another, \(Self.cause). The published release "
-                    + "is live. If you don't want it, run `bramble \(command)`.")
+                    + "is live. If you don't want it, run `bramble \(command)`."
+            ).with(\.fix.command, "sudo " + list.site.listReleasesCommand)
         }
     }
 
@@ -56,12 +58,14 @@ struct ConflictConditions {
 
     private var passwords: [Condition] {
         DashboardRole.allCases.compactMap { role in
-            node.records.lostPassword(role).map {
+            let name = role == .admin ? "admin" : "read-only"
+            return node.records.lostPassword(role).map {
                 Condition(
                     .changeConflict, "\(role.rawValue)-\($0.time.milliseconds)",
-                    name: "The dashboard's \(role.rawValue) password",
+                    name: "The dashboard's \(name) password", page: .passwords,
                     message: "It was set twice while the nodes were apart. Only the later password works. If you "
-                        + "want the other one, set it again with `bramble password`.")
+                        + "want the other one, set it again with `sudo bramble password --\(name)`."
+                ).with(\.fix.command, "sudo bramble password --\(name)")
             }
         }
     }
