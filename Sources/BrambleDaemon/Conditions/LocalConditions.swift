@@ -61,7 +61,7 @@ struct LocalConditions {
     private var storage: [Condition] {
         guard node.health.cannotWrite || node.hasFailedWrite else { return [] }
         let isFull = snapshot.hardware.card?.freeBytes ?? .max < StoreProbe.minFreeBytes
-        let state = isFull ? "is full" : node.health.cannotWrite ? "is read-only" : "can't be written"
+        let state = isFull ? "has too little space" : node.health.cannotWrite ? "is read-only" : "can't be written"
         let message =
             "Its data folder \(state), so it gets no new releases"
             + (isFull && !node.hasFailedWrite

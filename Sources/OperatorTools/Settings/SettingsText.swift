@@ -94,7 +94,7 @@ public enum SettingsText {
     static func line(_ difference: SettingDifference) -> String {
         let isHidden = difference.before == difference.after && difference.after.contains(SettingsEditor.mask)
         return "\(difference.path): \(difference.before) -> \(difference.after)" + (isHidden ? " (another secret)" : "")
-            + (difference.lost == true ? " (lost against a change made at the same time)" : "")
+            + (difference.lost == true ? " (lost against a change made elsewhere)" : "")
     }
 
     private static func joined(_ lines: [String]) -> String { lines.map { TerminalText.escape($0) + "\n" }.joined() }

@@ -77,7 +77,8 @@ extension Configuration.ProtectedArea {
         for (name, node) in users.sorted(by: { $0.key < $1.key }) {
             guard !name.isEmpty, !name.contains(":"), name.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
                 throw SettingProblem(
-                    "has a name that no browser can send, \(TOMLNode.quoted(name)): it can't have a colon")
+                    "has a name that no browser can send, \(TOMLNode.quoted(name)): it can't "
+                        + (name.isEmpty ? "be empty" : name.contains(":") ? "have a colon" : "have control characters"))
             }
             guard case .string(let hash) = node else {
                 throw SettingProblem(

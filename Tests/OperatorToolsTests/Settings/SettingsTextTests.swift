@@ -28,7 +28,7 @@ struct SettingsTextTests {
         let expected = """
             2-abcd  time unknown  bramble.toml on n\\u{1b}
                 http.port: 80 -> 81
-                s: "<secret>" -> "<secret>" (another secret) (lost against a change made at the same time)
+                s: "<secret>" -> "<secret>" (another secret) (lost against a change made elsewhere)
                 Undone automatically. On n2: port 81 can't be used
 
             """

@@ -27,7 +27,7 @@ export const differenceList = (differences) =>
         h("span", { class: "quiet" }, "to"),
         h("ins", { class: "good mono" }, after),
         before === after && after.includes(mask) && badge("Another secret"),
-        lost && badge("Lost against a simultaneous change", "warn"),
+        lost && badge("Lost against a change made elsewhere", "warn"),
       ),
     ),
   );
