@@ -44,13 +44,23 @@ final class StateDeletionJob: Job {
                 "The program is removed, but not its state, because this node is stopping. Use another one.")
         }
         let names = HumanFormat.list(open.map { TerminalText.escape($0.info.name) })
+        let isConfigured = snapshot.configuration.apps.contains { $0.name == app }
+        let hadState = node.records.cardStates.contains { $0.state.apps.contains(app) }
+        // An unknown name is still requested, because a node may have state that no record lists.
+        guard isConfigured || hadState || Self.lastRelease(of: app, in: node.records) > 0 else {
+            return .failure(
+                "This cluster knows no app called \(app). Check the name."
+                    + (open.isEmpty ? "" : " If there is state with this name on \(names), it is deleted later."))
+        }
         let outcome =
             open.isEmpty
             ? "No Pi of this cluster has a program or state of \(app) now."
             : "The program of \(app) is removed, but its state is still on \(names). A Pi that is off, busy or not yet "
                 + "updated deletes it as soon as it can, unless you publish the program again before."
-        let isKnown = snapshot.configuration.apps.contains { $0.name == app }
-        return .success(isKnown ? outcome : "\(outcome) The settings have no app with this name.")
+        guard isConfigured else { return .success(outcome) }
+        return .success(
+            "\(outcome) The app is still in the settings, so it is reported as down. If you no longer need it, run "
+                + "`sudo bramble config unset app.\(app)`.")
     }
 
     /// Writes the records, and waits for the running members. Returns those that aren't done; nil if the node stops.

@@ -239,6 +239,9 @@ struct App: ParsableCommand {
         @Flag(name: .long, help: "Also delete what it has stored, on all nodes. That can't be undone.")
         var deleteState = false
 
+        @Flag(name: .long, help: "Don't ask before deleting the state.")
+        var yes = false
+
         @Flag(name: .long, help: "Print the result as JSON, on one line.")
         var json = false
 
@@ -246,6 +249,12 @@ struct App: ParsableCommand {
 
         func run() throws {
             let host = try App.pseudoHost(for: name)
+            let warning =
+                "All Pis delete the program of \(name) and what it has stored. Only a backup can bring that back."
+            if deleteState, !yes, ConfirmationPrompt.isInteractive, !ConfirmationPrompt.confirm(warning, "Delete it?") {
+                Output.writeDiagnostic("Nothing was changed.")
+                throw ExitCode(1)
+            }
             try options.execute(
                 deleteState ? .purgeApp(name) : .removeSite(site: host), json: json, defaultMessage: "removed",
                 timeout: deleteState ? ControlRequest.purgeTimeout * 3 : nil)

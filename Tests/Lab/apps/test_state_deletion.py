@@ -9,6 +9,7 @@ from harness.cluster_settings import run
 from harness.published_programs import publish
 from harness.storage_helper import StorageHelper
 from lab import Lab
+from terminal import Terminal
 
 
 def test_one_command_deletes_an_apps_state_on_all_nodes_even_one_that_is_off(program):
@@ -23,9 +24,13 @@ def test_one_command_deletes_an_apps_state_on_all_nodes_even_one_that_is_off(pro
             fill_state(helper.state_of("cache"), "wanted")
         back_up(first)
         assert publish(first, program("one")).returncode == 0
+        words = ("app", "remove", "cache", "--delete-state", "--config", first.config_path)
+        with Terminal(first.command(*words)) as terminal:
+            terminal.type("n\n")
+            assert terminal.wait() == 1 and "Delete it? [y/N]" in terminal.end()
         third.stop()
         reply = command(first, "app", "remove", "guestbook", "--delete-state")
-        assert third.name in reply["message"]
+        assert third.name in reply["message"] and "config unset app.guestbook" in reply["message"]
         lab.wait_until(lambda: holders("guestbook") == [third.name], "the running nodes have deleted it")
         third.start(write=False, environment=helpers[third].environment)
         lab.wait_until(lambda: not holders("guestbook"), "the last node has deleted it")
@@ -48,7 +53,8 @@ def test_a_later_program_cancels_a_deletion_even_if_it_is_removed_again(program)
         second.start(write=False, environment=helpers[second].environment)
         lab.wait_until(lambda: not os.path.exists(deleted), "the node has the requests")
         # This returns after the node's next pass over its requests.
-        command(second, "app", "remove", "other", "--delete-state")
+        unknown = run(second, "app", "remove", "other", "--delete-state")
+        assert unknown.returncode == 1 and "knows no app" in unknown.stderr
         assert os.path.exists(kept)
 
 
