@@ -17,6 +17,8 @@ final class RecoveryJob: Job {
     private let context: JobContext
     /// What has happened to the files, and when.
     private let notices = Mutex<[String: Instant]>([:])
+    /// Part of the condition's subject. It changes with each repair, so that a dismissal doesn't hide the next one.
+    private let incident = Atomic(UInt32.random(in: 0...UInt32.max))
 
     private static let pollInterval = Duration.milliseconds(100)
     /// How often `finish` looks whether the records are on the disk.
@@ -91,6 +93,7 @@ final class RecoveryJob: Job {
 
     /// Tells the owner what a repair has found.
     func report(_ repair: StateRepair) {
+        if !repair.repaired.isEmpty { incident.wrappingAdd(1, ordering: .relaxed) }
         for kind in repair.repaired {
             note("The file \(kind.rawValue) was damaged, and is repaired.")
         }
@@ -121,6 +124,7 @@ final class RecoveryJob: Job {
 
     private func note(_ text: String) {
         guard notices.withLock({ $0.updateValue(MonotonicClock.now(), forKey: text) }) == nil else { return }
+        incident.wrappingAdd(1, ordering: .relaxed)
         context.logger.warning("\(text)")
     }
 
@@ -128,7 +132,9 @@ final class RecoveryJob: Job {
         let recent = notices.withLock { $0 }.filter { $0.value.duration(to: now) < Self.noticeLifetime }.keys.sorted()
         guard let node = snapshot.node, !recent.isEmpty, !node.hasLostState else { return [] }
         let sentences = recent + ["If this happens again, replace the card."]
-        return [node.condition(.stateRepaired, sentences.joined(separator: " ")).withoutWarning]
+        let own = node.condition(.stateRepaired, sentences.joined(separator: " "))
+        let subject = "\(own.subject)-\(incident.load(ordering: .relaxed))"
+        return [Condition(own.code, subject, name: own.name, message: own.details).withoutWarning]
     }
 }
 

@@ -191,6 +191,24 @@ def test_a_lone_node_keeps_its_sites_and_passwords_without_any_other_file():
             assert name == "inventory" or "state_repaired" in codes(node)
 
 
+def test_a_dismissed_repair_does_not_hide_the_next(single):
+    single.start()
+    node = single.wait_formed()
+
+    def is_shown() -> bool:
+        conditions = node.status().report["conditions"]
+        return any(each["code"] == "state_repaired" and not each["dismissed"] for each in conditions)
+
+    for _ in range(2):
+        node.stop()
+        Path(node.data_path, "identity").unlink()
+        node.start()
+        single.wait_formed()
+        single.wait_until(is_shown, "the repair is shown")
+        command(node, "dismiss", "state_repaired")
+        single.wait_until(lambda: not is_shown(), "it is dismissed")
+
+
 @pytest.mark.short
 def test_a_running_node_writes_lost_files_again(single):
     node = single.nodes[0]
