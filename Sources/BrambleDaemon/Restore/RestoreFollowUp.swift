@@ -16,8 +16,8 @@ struct RestoreFollowUp {
         var report = RestoreReport()
         report.status = RestoreReporting.status(node) ?? RestoreStatus(waiting: [], appState: [])
         let (held, values) = (HeldSettings(node.settings) ?? HeldSettings(), node.settings.values)
-        report.settings = RestorePreviewBuilder.differences(held.edits, from: values)
-        report.losses = LaterAdditions(removedBy: held.edits, from: values).losses
+        let waiting = RestorePreviewBuilder.confirmation(of: held, from: values)
+        (report.settings, report.losses) = (waiting.settings, waiting.losses)
         report.options = RestoreOptions(keepAdded: !held.removesAdded)
         return report
     }

@@ -31,7 +31,9 @@ struct RestorePreviewBuilder {
             }
         }
         preview.settings = Self.differences(plan.settings.edits, from: plan.values)
-        preview.waitingSettings = Self.differences(plan.held.edits, from: plan.values.applying(plan.settings.edits))
+        let waiting = Self.confirmation(of: plan.held, from: plan.values.applying(plan.settings.edits))
+        preview.waitingSettings = waiting.settings
+        preview.keptLosses = plan.held.removesAdded ? nil : waiting.losses
         preview.waiting = SettingsRestore.topics(of: plan.held)
         preview.credentials = credentials
         preview.appState = plan.states.map(chooser.report)
@@ -40,6 +42,15 @@ struct RestorePreviewBuilder {
         preview.losses = plan.settings.losses
         preview.notes = notes
         return preview
+    }
+
+    /// Returns what the confirmation changes by default, and what stops working if it doesn't keep the additions.
+    static func confirmation(of held: HeldSettings, from values: SettingValues) -> (
+        settings: [SettingDifference], losses: [String]
+    ) {
+        let additions = LaterAdditions(removedBy: held.edits, from: values)
+        let edits = held.removesAdded || additions.losses.isEmpty ? held.edits : additions.keepingEdits
+        return (differences(edits, from: values), additions.losses)
     }
 
     /// Returns what edits change, without the hidden settings.

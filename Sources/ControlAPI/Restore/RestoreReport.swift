@@ -78,6 +78,8 @@ public struct RestorePreview: Codable, Hashable, Sendable {
     public var waitingSettings: [SettingDifference] = []
     /// What was added after the backup and stops working unless it is kept, in full sentences.
     public var losses: [String]?
+    /// Those of `losses` that wait for the confirmation, which keeps them by default.
+    public var keptLosses: [String]?
     /// What else the user should know, in full sentences.
     public var notes: [String] = []
 
@@ -86,6 +88,7 @@ public struct RestorePreview: Codable, Hashable, Sendable {
         case isDataFolder = "data_folder"
         case isBlank = "blank"
         case waitingSettings = "waiting_settings"
+        case keptLosses = "kept_losses"
         case appState = "app_state"
         case skippedState = "skipped_state"
     }

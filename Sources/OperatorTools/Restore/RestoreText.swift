@@ -26,15 +26,17 @@ public enum RestoreText {
                 ? "Apps' state (--assign OLD=NODE chooses another node):"
                 : "Apps' state that stays out, unless you add --app-state:", preview.appState.map(line))
         lines += waiting(preview.waiting, preview.waitingSettings)
+        let kept = (preview.options.keepAdded == true ? preview.losses : preview.keptLosses) ?? []
+        let removed = (preview.losses ?? []).filter { !kept.contains($0) }
         return joined(lines + section("Note:", preview.notes))
-            + losses(preview.losses ?? [], areKept: preview.options.keepAdded == true)
+            + losses(removed) + losses(kept, areKept: true)
     }
 
     /// What stops working unless the additions since the backup are kept; empty if nothing does.
     public static func losses(_ sentences: [String], areKept: Bool = false) -> String {
         let title =
             areKept
-            ? "What was added after the backup stays. With --no-keep-added, this would stop working:"
+            ? "This was added after the backup, and stays. It only stops working with --no-keep-added:"
             : "This was added after the backup, and stops working unless you keep it (--keep-added):"
         return joined(section(title, sentences))
     }

@@ -48,8 +48,10 @@ def test_the_commands_say_what_would_stop_and_offer_to_keep_it(grown):
     assert all(loss in text for loss in LOSSES)
     assert page(node) == b"old" and all(kept(node)) and not waiting(node)
 
-    command(node, "restore", *arguments, "--yes")
-    assert LOSSES[0] in run(node, "restore", "status").stdout
+    removed, staying = run(node, "restore", *arguments, "--yes").stdout.split("the backup, and stays.")
+    assert LOSSES[2] in removed and LOSSES[0] not in removed and LOSSES[0] in staying
+    status = run(node, "restore", "status").stdout
+    assert LOSSES[0] in status and "tunnel.web" not in status
     config(node, "set", "https.names", '["b.example.org", "c.example.org"]')
     assert LOSSES[0] in run(node, "restore", "confirm").stdout
     assert kept(node) == [True, True, False] and not waiting(node)

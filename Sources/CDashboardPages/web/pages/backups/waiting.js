@@ -65,7 +65,7 @@ async function confirm() {
     { title: "Does this cluster replace the old one?", submit: "Confirm", danger: true, wide: settings.length > 0, onsubmit },
     notice("warn", "If the backup is from another cluster, switch that off first. Otherwise both use the same address, names and tunnels. ", mayMove && hint),
     keepSwitch(losses, options?.keep_added),
-    settings.length > 0 && [losses.length > 0 && h("p", { class: "quiet" }, "The backup differs in these settings:"), differenceList(settings)],
+    settings.length > 0 && [losses.length > 0 && h("p", { class: "quiet" }, options?.keep_added ? "If you keep it, this changes:" : "If you don't, this changes:"), differenceList(settings)],
   );
 }
 
