@@ -27,7 +27,9 @@ struct RestoreExecutor {
     init(_ plan: RestorePlan, context: JobContext, reportStep: @escaping @Sendable (String) -> Void) {
         (self.plan, self.context, self.reportStep) = (plan, context, reportStep)
         journal = RestoreJournal(
-            isBlank: plan.isBlank, addsPrivatePages: plan.edits.contains { $0.key.isProtectedArea && $0.value != nil })
+            isBlank: plan.isBlank,
+            addsPrivatePages: !plan.node.settings.isDamaged
+                && plan.edits.contains { $0.key.isProtectedArea && $0.value != nil })
     }
 
     private var states: [RestoredState] { plan.restoresState ? plan.states : [] }
@@ -108,20 +110,24 @@ struct RestoreExecutor {
         let history = SettingsHistory(await context.settings.store.shared)
         guard let change = history.changes.first(where: { $0.stamp.number == number }) else { return }
         journal.done.append("The \(name) are restored, as change \(history.id(of: change.stamp)).")
+        // The values before this change lack the protections that were lost.
+        guard !isDamaged else { return }
         journal.settingsUndo.append("bramble config undo \(history.id(of: change.stamp))")
     }
 
     private mutating func restoreCredentials() async throws(RestoreFailure) {
-        guard plan.restoresCredentials else { return }
+        guard plan.restoresPasswords else { return }
+        let withTokens = plan.restoresCredentials
         let (credentials, password) = (SavedCredentials(plan.saved.records), plan.adminPassword)
         let fits = try await updateSite { site, now in
             var (random, fits) = (SystemRandomNumberGenerator(), false)
             let actions = site.updateRecords(at: now) {
-                fits = credentials.restore(into: &$0, adminPassword: password, using: &random)
+                fits = credentials.restore(into: &$0, adminPassword: password, withTokens: withTokens, using: &random)
             }
             return (fits, actions)
         }
-        journal.done.append("The credentials are restored.")
+        journal.done.append(
+            withTokens ? "The credentials are restored." : "The dashboard's passwords are restored, but no tokens.")
         if !fits { journal.notes.append("Some tokens aren't restored, because a cluster can't have that many.") }
     }
 

@@ -17,7 +17,12 @@ struct RestorePlan: Sendable {
     let values: SettingValues
     /// Whether the cluster has nothing to lose.
     let isBlank: Bool
+    /// Whether all credentials are restored. Tokens only come back then, because revocations may have been lost.
     let restoresCredentials: Bool
+    /// Whether the dashboard's passwords and the certificates among the records are restored.
+    let restoresPasswords: Bool
+    /// Whether the credentials among the settings are restored.
+    let restoresSecrets: Bool
     let restoresState: Bool
     let keepsAdded: Bool?
     let adminPassword: SavedCredentials.AdminPassword
@@ -45,9 +50,9 @@ struct RestorePlan: Sendable {
             && node.records.tokens.isEmpty && !isLinked
             && (!node.site.hasOwnLocalSite || store.shared.changedKeys.isEmpty)
             && !store.shared.changedKeys.contains { ["app", "service"].contains($0.parts.first) && values[$0] != nil }
-        let credentials = options.credentials ?? (isBlank || node.hasLostRecords)
+        restoresPasswords = options.credentials ?? (isBlank || node.hasLostRecords)
         (self.saved, self.node, self.values, self.isBlank) = (saved, node, values, isBlank)
-        (restoresCredentials, keepsAdded) = (credentials, options.keepAdded)
+        (restoresCredentials, keepsAdded) = (options.credentials ?? isBlank, options.keepAdded)
         restoresState = options.appState ?? (isBlank || options.nodes?.isEmpty == false)
         adminPassword = options.credentials != true ? .kept : isFromDashboard ? .replacedKeepingSessions : .replaced
         let restoresSecrets = options.credentials ?? (isBlank || store.isDamaged)
@@ -57,7 +62,7 @@ struct RestorePlan: Sendable {
                 isBlank: isBlank, restoresCredentials: restoresSecrets, keepsDashboardAccess: isFromDashboard,
                 keepsAdded: options.keepAdded == true))
         let links = restoresSecrets && !isLinked ? saved.links : nil
-        (self.settings, self.links) = (settings, links)
+        (self.settings, self.links, self.restoresSecrets) = (settings, links, restoresSecrets)
 
         let releases = saved.sites.filter { !$0.isProgram }.flatMap { [$0.current].compactMap { $0 } + $0.others }
         let restoredEdits = ClosedPages(values).edits(

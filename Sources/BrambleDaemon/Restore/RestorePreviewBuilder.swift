@@ -35,7 +35,7 @@ struct RestorePreviewBuilder {
         preview.waitingSettings = waiting.settings
         preview.keptLosses = plan.held.removesAdded ? nil : waiting.losses
         preview.waiting = SettingsRestore.topics(of: plan.held)
-        preview.credentials = credentials
+        preview.credentials = credentials(restored: plan.restoresCredentials)
         preview.appState = plan.states.map(chooser.report)
         preview.skippedState = plan.skippedStates.isEmpty ? nil : plan.skippedStates.map(chooser.report)
         preview.nodes = chooser.nodes.filter(\.isPresent).map(\.name)
@@ -63,31 +63,33 @@ struct RestorePreviewBuilder {
     /// What the file lacks, and what stays different from it.
     var notes: [String] {
         saved.notes + saved.damagedSites.map { "The backup lacks files of \($0), so that isn't restored." }
-            + plan.settings.notes + siteNotes + credentialNotes + stateNotes + nodeNotes
+            + plan.settings.notes + siteNotes + lossNotes + credentialNotes + stateNotes + nodeNotes
     }
 
     /// The backup's credentials. Those that the cluster has already are neither restored nor left out.
-    private var credentials: [String] {
+    private func credentials(restored: Bool) -> [String] {
         let (records, current) = (saved.records, plan.node.records)
-        let values = saved.values.filter { plan.values[$0.key] != $0.value }
+        let (hasPasswords, hasSecrets) = (plan.restoresPasswords == restored, plan.restoresSecrets == restored)
+        let tokens = plan.restoresCredentials == restored ? records.tokens : []
+        let values = saved.values.filter { hasSecrets && plan.values[$0.key] != $0.value }
         let passwords = DashboardRole.allCases.count { role in
             records.password(role).map { $0.hash != current.password(role)?.hash } == true
         }
         let hasOtherCertificate = records.issuance.issued != nil && records.issuance.issued != current.issuance.issued
         let isLinked = StoredHomes(plan.values).linked?.others.isEmpty == false
         let counts = [
-            (records.tokens.count { token in !current.tokens.contains { $0.digest == token.digest } }, "token"),
-            (passwords, "dashboard password"),
+            (tokens.count { token in !current.tokens.contains { $0.digest == token.digest } }, "token"),
+            (hasPasswords ? passwords : 0, "dashboard password"),
             (values.keys.count { $0.isProtection && !$0.isProtectedArea }, "private page user"),
             (values.keys.count(where: \.isSSHKey), "SSH key"),
             (values.keys.count(where: \.isDeployKey), "deploy key"),
-            ([hasOtherCertificate, values[.certificate] != nil].count { $0 }, "certificate"),
-            (isLinked ? 0 : saved.links?.names.count ?? 0, "linked home"),
+            ([hasPasswords && hasOtherCertificate, values[.certificate] != nil].count { $0 }, "certificate"),
+            (isLinked || !hasSecrets ? 0 : saved.links?.names.count ?? 0, "linked home"),
         ]
         let hasOtherAuthority = records.authority != nil && records.authority != current.authority
         var names = counts.filter { $0.0 > 0 }.map { HumanFormat.count($0.0, $0.1) }
-        if plan.settings.hasOtherSecrets { names.append("secrets for other services") }
-        if hasOtherAuthority { names.append("the cluster's certificate authority") }
+        if hasSecrets, plan.settings.hasOtherSecrets { names.append("secrets for other services") }
+        if hasPasswords, hasOtherAuthority { names.append("the cluster's certificate authority") }
         if StoredRecoveryKey(values).key != nil { names.append("the recovery key") }
         return names
     }
@@ -114,8 +116,28 @@ struct RestorePreviewBuilder {
         return notes
     }
 
+    /// Which credentials come back to a cluster that has lost them.
+    private var lossNotes: [String] {
+        var notes: [String] = []
+        if !plan.restoresCredentials, case let names = credentials(restored: true), !names.isEmpty {
+            notes.append(
+                "These credentials are restored, because this node has lost its own: \(HumanFormat.list(names)).")
+        }
+        let tokens = SavedCredentials(saved.records).missingTokens(in: plan.node.records)
+        guard !plan.isBlank, !tokens.isEmpty else { return notes }
+        if plan.restoresCredentials {
+            notes.append(
+                "These tokens work again, even if you revoked them after the backup: \(HumanFormat.list(tokens)). "
+                    + "Revoke those that nobody should use.")
+        } else if plan.node.hasLostRecords {
+            notes.append(
+                "The tokens stay out, because this node no longer knows which you have revoked. Make new ones.")
+        }
+        return notes
+    }
+
     private var credentialNotes: [String] {
-        guard plan.restoresCredentials else { return [] }
+        guard plan.restoresPasswords else { return [] }
         var notes = SavedCredentials(saved.records).supersededTokens(in: plan.node.records).map {
             "There is a newer token with the name \($0), so the old one stays revoked."
         }

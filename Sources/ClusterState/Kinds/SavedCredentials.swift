@@ -31,6 +31,12 @@ public struct SavedCredentials: Sendable {
         return saved.tokens.filter { isRevoked($0, in: records) && !superseded.contains($0.name) }.map(\.name)
     }
 
+    /// Returns the names of the saved tokens that a restore would make valid.
+    public func missingTokens(in records: SharedRecords) -> [String] {
+        let names = records.tokens.map(\.name)
+        return saved.tokens.filter { !isRevoked($0, in: records) && !names.contains($0.name) }.map(\.name)
+    }
+
     /// Older versions list no revocations, but have written the token's slot again.
     private func isRevoked(_ token: UploadToken, in records: SharedRecords) -> Bool {
         let own = saved.tokenSlots.first { $0.token == token }
@@ -42,11 +48,12 @@ public struct SavedCredentials: Sendable {
     /// Writes them to all nodes. Newer tokens, revocations, passwords of other roles and a newer certificate stay.
     /// - Returns: False if some didn't fit, because there are too many tokens or records.
     public func restore(
-        into replica: inout RecordReplica, adminPassword: AdminPassword,
+        into replica: inout RecordReplica, adminPassword: AdminPassword, withTokens: Bool = true,
         using random: inout some RandomNumberGenerator
     ) -> Bool {
         replica.establishOrigin()
-        var fits = restoreTokens(into: &replica)
+        replica.mergeRevocations(of: saved)
+        var fits = !withTokens || restoreTokens(into: &replica)
         for role in DashboardRole.allCases {
             let current = replica.records.password(role)
             guard let hash = saved.password(role)?.hash, hash != current?.hash else { continue }
@@ -64,7 +71,6 @@ public struct SavedCredentials: Sendable {
 
     /// A token keeps its slot and its version if the slot is unused, so that later writes of the slot win over it.
     private func restoreTokens(into replica: inout RecordReplica) -> Bool {
-        replica.mergeRevocations(of: saved)
         var current = replica.records.tokens
         var fits = true
         for case (let slot, let token?, let version) in saved.tokenSlots {
