@@ -30,8 +30,10 @@ enum ReleaseLookup: Hashable, Sendable {
             let unnumbered = list.filter {
                 $0.edition.number == 0 && !$0.isDraft && $0.edition.release != current?.release
             }
-            return unnumbered.count == 1
-                ? .found(unnumbered[0]) : .failed(noEarlierReleaseMessage(among: unnumbered, host))
+            // Next to a listed local site, the only other release may be a recovered one of another site.
+            let others = unnumbered.filter { host != nil || $0.edition.release != site.localRelease }
+            return unnumbered.count == 1 && !others.isEmpty
+                ? .found(unnumbered[0]) : .failed(noEarlierReleaseMessage(among: others, host))
         }
         let byNumber = list.filter { $0.edition.number > 0 && "\($0.edition.number)" == name }
         let digits = name.lowercased()

@@ -28,10 +28,11 @@ enum ReleaseStatusBuilder {
             func list(_ nodes: [SiteReport.Node]) -> [String] {
                 nodes.map { names[$0.node] ?? $0.node.short }.sorted(by: NameOrder.isBefore)
             }
+            let isLocal = host == nil && !release.isDraft && release.edition.release == node.site.localRelease
             var status = ReleaseStatus(
                 number: release.edition.number == 0 ? nil : release.edition.number,
                 release: release.edition.release.description, isDraft: release.isDraft ? true : nil,
-                isCurrent: release.edition == current,
+                isCurrent: release.edition == current || isLocal,
                 time: release.isTimeKnown ? release.time : nil, origin: release.origin, files: release.files,
                 bytes: release.bytes,
                 nodes: list(replicas), nodesWithoutSpace: nodesWithoutSpace.isEmpty ? nil : list(nodesWithoutSpace))

@@ -60,6 +60,8 @@ public struct SiteReport: Hashable, Sendable {
     public let target: PublishedRelease?
     /// The release that the site folder held when it was last read; nil if it never was.
     public let folderRelease: ReleaseID?
+    /// The release that this node serves until the first publish; nil after it.
+    public let localRelease: ReleaseID?
     /// Whether this node has a site other than the default page, from its folder or from a former cluster.
     public let hasOwnLocalSite: Bool
     /// Whether this node serves nothing, because others have a later release.
@@ -141,6 +143,7 @@ extension SiteReplication {
         let own = SiteReport.Node(node, localStatus, target: target)
         return SiteReport(
             served: served, target: target, folderRelease: folderRelease,
+            localRelease: served == nil ? localSite?.release.edition.release : nil,
             hasOwnLocalSite: localSite?.isPackaged == false, isBehind: isBehind,
             nodes: (others + [own]).sorted { $0.node < $1.node },
             releases: releaseList.releases, hosts: lists.hosted.lists,
