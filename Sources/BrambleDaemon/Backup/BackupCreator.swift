@@ -39,6 +39,7 @@ final class BackupCreator: Sendable {
     /// Returns the node's state and the key. Throws if no backup can be made now.
     @discardableResult
     func checkReadiness() throws(BackupError) -> (node: NodeSnapshot, key: RecoveryKey) {
+        if let reason = daemonState.snapshot.node?.lossRefusal { throw .failed(reason) }
         // A node that is behind without a release is blank, and its backups would displace the good ones.
         guard let node = daemonState.snapshot.node, node.hasCurrentSettings,
             node.siteAccess != .behind || node.site.served != nil

@@ -26,6 +26,7 @@ actor RecoveryKeyCommands {
     }
 
     private func execute(_ request: BackupRequest) async -> ControlReply {
+        if let reason = daemonState.snapshot.node?.lossRefusal { return .failure(reason) }
         guard daemonState.snapshot.node?.hasCurrentSettings == true else {
             return .failure(
                 "This node doesn't have the cluster's settings yet. Try again in a moment, or use another one.")

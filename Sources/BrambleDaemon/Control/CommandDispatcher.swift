@@ -84,7 +84,10 @@ final class CommandDispatcher {
             return updateRecords(at: now) { TokenCommands.add(name, digest: digest, scope: scope, home: home, to: &$0) }
         case .access(let access):
             return updateRecords(at: now) { AccessCommands.execute(access, in: &$0, events: daemonState.events) }
-        case .tokens: return TokenCommands.list(driver.node.records)
+        case .tokens:
+            let node = driver.node.snapshot
+            if node.hasLostRecords, let reason = node.lossRefusal { return .failure(reason) }
+            return TokenCommands.list(driver.node.records)
         case .revokeToken(let name): return updateRecords(at: now) { TokenCommands.revoke(name, in: &$0) }
         case .route53Failover: return .failure("the node thread doesn't handle DNS")
         case .telemetry: return .failure("the node thread doesn't handle telemetry")

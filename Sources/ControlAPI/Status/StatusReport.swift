@@ -125,6 +125,11 @@ public struct StatusReport: Codable, Hashable, Sendable {
     /// Whether there is at most advice, and this node is in service.
     public var isHealthy: Bool { exitStatus == 0 }
 
+    /// Returns the condition with this code about the node that made the report.
+    public func ownCondition(_ code: Condition.Code) -> Condition? {
+        conditions?.first { $0.code == code && $0.subject == node.id }
+    }
+
     /// The exit code of `bramble status`: 0 if healthy, 3 if nodes are only behind the others, otherwise 1.
     public var exitStatus: Int32 {
         // A drain is intended, so it is only advice. But scripts ask a node whether it is in service.

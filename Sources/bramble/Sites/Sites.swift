@@ -1,3 +1,4 @@
+import Alerting
 import ArgumentParser
 import ControlAPI
 import Glibc
@@ -30,6 +31,7 @@ struct Sites: ParsableCommand {
 
         func run() throws {
             let report = try options.client.requireStatus()
+            if let loss = report.ownCondition(.stateLost) { throw Output.report(ValidationError(loss.details)) }
             let hosts = report.site.hosts ?? []
             if json { return Output.writeLine(try JSONCoding.string(hosts)) }
             Output.write(HostSiteTable(hosts, terminal: .detect(descriptor: STDOUT_FILENO)).text)
