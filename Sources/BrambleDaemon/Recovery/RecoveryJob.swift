@@ -30,6 +30,7 @@ final class RecoveryJob: Job {
     /// Waits until the node has its state, and then allows garbage collection.
     func run() async {
         let daemonState = context.daemonState
+        await describeLocalSite()
         while daemonState.snapshot.node?.hasLostState != false {
             guard await sleepUnlessCancelled(Self.pollInterval) else { return }
             guard let node = daemonState.snapshot.node, node.siteAccess == .recordsLost else { continue }
@@ -47,6 +48,29 @@ final class RecoveryJob: Job {
                     : "This node got its sites, passwords and tokens back from another node.")
         }
         context.releaseManager.store.setCollectsGarbage(true)
+    }
+
+    /// Reads the size and time of the active release, of which the loss has left only the ID.
+    private func describeLocalSite() async {
+        guard let loss = await context.mailbox.updateSite({ site, _ in (site, []) })?.loss else { return }
+        let store = context.releaseManager.store
+        let found = try? await DiskThreads.run { LegacyReleases.list(Array(loss.history.prefix(1)), in: store) }
+        guard let release = found?.first else { return }
+        _ = await context.mailbox.updateSite { ((), $0.describeLocalSite(as: release, at: $1)) }
+    }
+
+    /// Returns the edits that close all releases but the live ones; nil if they can't be listed.
+    func editsClosingEarlierReleases(in values: SettingValues) async -> [SettingEdit]? {
+        let store = context.releaseManager.store
+        guard let site = await context.mailbox.updateSite({ site, _ in (site, []) }) else { return nil }
+        let unlisted = try? await DiskThreads.run { () throws(StoreError) -> [ReleaseID] in
+            guard let loss = site.loss else { return [] }
+            let active = try? store.active
+            return try store.releases.filter { $0 != active ?? loss.history.first }
+        }
+        guard let unlisted else { return nil }
+        let earlier = site.inventory.listed.union(unlisted.map(\.prefix)).subtracting(site.inventory.live)
+        return ClosedPages(values).edits(closingUnknown: earlier)
     }
 
     /// Goes on without the lost records, because the owner says so. Returns false if that can't be saved.

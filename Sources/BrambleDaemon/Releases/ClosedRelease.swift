@@ -17,6 +17,8 @@ struct ClosedRelease: Hashable {
     let paths: [String]
 
     private var list: String { HumanFormat.list(paths.map { TOMLNode.quoted($0) }) }
+    /// A whole release is also closed if its private paths are unknown.
+    private var verb: String { paths.contains("/") ? "may have been" : "were" }
     private var subject: String { "release \(id.short)\(host.map { " of \($0)" } ?? "")" }
 
     private var advice: String {
@@ -25,7 +27,9 @@ struct ClosedRelease: Hashable {
     }
 
     /// What is closed and what to do, without the last period.
-    var note: String { "The pages at \(list) were private, so they stay closed to everybody in \(subject). \(advice)" }
+    var note: String {
+        "The pages at \(list) \(verb) private, so they stay closed to everybody in \(subject). \(advice)"
+    }
 
     /// Returns the condition while the release is live.
     func condition(at node: NodeSnapshot) -> Condition {
@@ -34,7 +38,7 @@ struct ClosedRelease: Hashable {
                 \.severity, paths.contains("/") ? .outage : .advice)
         }
         let message =
-            "The pages at \(list) were private in \(subject), but the earlier version of Bramble on \(names) shows them "
+            "The pages at \(list) \(verb) private in \(subject), but the earlier version of Bramble on \(names) shows them "
             + "to everybody. Update it. \(advice)."
         return Condition(.oldVersion, message: message).with(\.delayFactor, 1)
     }
@@ -58,7 +62,7 @@ struct ClosedRelease: Hashable {
     func refusal(at node: NodeSnapshot) -> String? {
         guard let names = Self.olderPeers(of: node) else { return nil }
         return
-            "nothing was changed. The pages at \(list) were private in \(subject), and the earlier version of Bramble "
+            "nothing was changed. The pages at \(list) \(verb) private in \(subject), and the earlier version of Bramble "
             + "on \(names) would show them to everybody. Update it, or decide about these pages first. \(advice)"
     }
 

@@ -54,6 +54,13 @@ extension SiteReplication {
         return reconcile(at: now)
     }
 
+    /// Gives the local site its metadata, if a corrupt state file has left only its ID.
+    public mutating func describeLocalSite(as release: PublishedRelease, at now: Instant) -> [Action] {
+        guard localSite?.release == PublishedRelease(release.edition) else { return [] }
+        localSite = LocalSite(release, isPackaged: false)
+        return reconcile(at: now)
+    }
+
     /// Adds the object store's releases from before replication began to the release list, without numbers.
     public mutating func importReleases(_ releases: [PublishedRelease], at now: Instant) -> [Action] {
         for release in releases { addToList(release.unnumbered) }

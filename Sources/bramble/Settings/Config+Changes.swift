@@ -1,3 +1,4 @@
+import Alerting
 import ArgumentParser
 import ControlAPI
 import Glibc
@@ -155,8 +156,24 @@ extension Config {
                   bramble config confirm
                 """)
 
+        @Flag(name: .long, help: "Don't ask first on a node that doesn't know which pages are private.")
+        var yes = false
+
         @OptionGroup var options: SettingsOptions
 
-        func run() throws { try options.change(.confirm) }
+        private static let warning =
+            "This node doesn't know which pages were private. All pages of the live sites become public at once, "
+            + "unless its bramble.toml protects them. `bramble status` says how to get the settings back instead."
+
+        func run() throws {
+            if !yes, !options.json, ConfirmationPrompt.isInteractive,
+                try options.daemon.client.requireStatus().ownCondition(.settingsDamaged) != nil,
+                !ConfirmationPrompt.confirm(Self.warning, "Make them public?")
+            {
+                Output.writeDiagnostic("Nothing was changed.")
+                throw ExitCode(1)
+            }
+            try options.change(.confirm)
+        }
     }
 }

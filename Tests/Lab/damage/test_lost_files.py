@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from backups.restoring import back_up, command, flash, wait_serving
-from harness.cluster_settings import admit, run, status_at, wait_private
+from harness.cluster_settings import admit, config, run, status_at, wait_private
 from harness.damage import Contents, codes, lose, object_path, serves, wait_code
 from harness.dashboard import PASSWORD, set_password
 from harness.dashboard_access import boot_card, ready_call, role, sign_in
@@ -15,6 +15,7 @@ from harness.linked_sites import folder, linked, tokens, wait_page
 from harness.pairing import KEYLESS, close, pairing
 from lab import Lab, new_key
 from node import Node
+from terminal import Terminal
 
 CONDITIONS = {"shared": "state_lost", "settings": "settings_damaged"}
 
@@ -48,8 +49,7 @@ def test_a_node_waits_for_its_peer(name, damage):
         node.start()
         stays_closed(node, name)
         assert role(node, contents.revoked) == 401 and claim(node)[0] >= 400
-        assert "doesn't have the cluster's" in run(node, "backup", "create", "lost.tar.age").stderr
-        for words in (["publish", node.site_path, "--force"], ["rollback"]):
+        for words in (["publish", node.site_path, "--force"], ["rollback"], ["backup", "create", "lost.tar.age"]):
             assert "damaged" in run(node, *words).stderr
         peer.start()
         for each in lab.nodes:
@@ -115,17 +115,60 @@ def test_the_owner_of_a_lone_node_goes_on_without_a_shell(single):
     single.stays_true(object_path(node, b"blog").exists, "the other site can still be downloaded", seconds=5)
 
 
+def test_commands_say_what_a_node_without_its_records_has(single):
+    node = single.nodes[0]
+    start(single)
+    live = node.status().report["site"]["release"][:8]
+    lose(node, "shared")
+    node.start()
+    wait_code(node, "state_lost")
+    for words in (["token", "list"], ["sites"]):
+        done = run(node, *words)
+        assert done.returncode == 1 and "damaged" in done.stderr
+    assert "Nothing" not in config(node, "confirm")
+    single.wait_until(lambda: "●" in run(node, "releases").stdout, "a release is marked as live")
+    advice = run(node, "rollback").stderr
+    assert "Choose" in advice and live not in advice
+
+
+@pytest.mark.parametrize("names", ["settings", "shared settings"])
+def test_confirming_lost_settings_asks_and_opens_only_the_live_release(single, names):
+    node = single.nodes[0]
+    start(single)
+    earlier = node.status().report["site"]["release"][:8]
+    publish(node, "later")
+    for name in names.split():
+        lose(node, name)
+    node.start()
+    for answer, status in (("n", 1), ("y", 0)):
+        wait_code(node, "settings_damaged")
+        with Terminal(node.command("config", "confirm", "--config", node.config_path)) as terminal:
+            terminal.type(f"{answer}\n")
+            assert terminal.wait() == status, terminal.end()
+    single.wait_until(lambda: status_at(node, "/") == 200, "the live release is public")
+    done = run(node, "rollback", earlier)
+    assert "may have been private" in " ".join((done.stdout + done.stderr).split())
+    single.wait_until(lambda: status_at(node, "/") in (401, 403, 404), "the earlier one is closed")
+
+
 @pytest.mark.parametrize("names", ["shared", "settings", "shared settings"])
 def test_a_backup_repairs_a_lone_node(single, names):
     node = single.nodes[0]
     contents = start(single)
     arguments = back_up(node)
+    publish(node, "after the backup")
     publish(node, "later", "--site", "later.example.org")
     for name in names.split():
         lose(node, name, "zeroed")
     node.start()
     wait_code(node, CONDITIONS[name])
-    command(node, "restore", *arguments, "--yes")
+    done = run(node, "restore", *arguments, "--yes")
+    assert done.returncode == 0 and "config undo" not in done.stdout, done
+    assert ("Credentials that stay out" in done.stdout) == ("shared" in names)
+    assert all(release["files"] for release in node.status().report["site"]["releases"])
+    if "shared" in names:
+        assert role(node, contents.token) == 401 and role(node, sign_in(node)) == "admin"
+        assert "after the backup: read." in run(node, "restore", *arguments, "--yes", "--credentials").stdout
     contents.session = sign_in(node)
     contents.wait_at(node)
     assert single.http("/", node.address, headers={"Host": "later.example.org"}).body != b"later"

@@ -69,12 +69,19 @@ struct SettingsCommandService: Service {
             commands.site = daemonState.snapshot.node?.site
             switch try commands.evaluate(job.request) {
             case .reply(let reply): return reply
-            case .submit(let plan):
+            case .submit(var plan):
+                if state.store.isDamaged, plan.proposal.acceptsMissingProtection {
+                    try await closeEarlierReleases(in: &plan, values: state.store.values)
+                }
                 var reply = ControlReply.success()
                 reply.change = try await commit(plan, by: job.userID)
                 if case .confirm = job.request, daemonState.snapshot.node?.hasLostRecords == true {
                     let note = try await giveUpRecords()
-                    if plan.isEmpty { reply.change?.notes = [] }
+                    if plan.isEmpty {
+                        reply.change?.notes = []
+                        let name = daemonState.snapshot.configuration.node.name
+                        reply.change?.nodes = .init(applied: [name], off: [], unconfirmed: [], older: [])
+                    }
                     reply.change?.notes.append(note)
                 }
                 return reply
@@ -85,6 +92,17 @@ struct SettingsCommandService: Service {
             if error is SettingsUpdatePlanner.Conflict { reply.rejection = .conflict }
             return reply
         }
+    }
+
+    /// The lost settings may have kept pages closed in the releases that aren't live.
+    private func closeEarlierReleases(in plan: inout SettingsCommands.Plan, values: SettingValues)
+        async throws(SettingsRefusal)
+    {
+        guard let edits = await daemonState.recovery?.editsClosingEarlierReleases(in: values) else {
+            throw SettingsRefusal("Nothing was changed, because this node can't list its releases. Try again.")
+        }
+        plan.proposal.edits += edits
+        if !edits.isEmpty { plan.report.notes.append("Releases that aren't live stay closed until you open them.") }
     }
 
     /// Returns what the owner has to do next.
