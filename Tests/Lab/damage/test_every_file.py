@@ -41,8 +41,15 @@ class Victim:
         self.contents.wait_at(self.node)
         assert (self.node.status().node_id, fingerprints(self.lab, self.node)) == self.identity, what
         self.lab.wait_until(lambda: one_cluster(self.lab, *self.lab.nodes), "it is in its cluster")
-        self.lab.wait_until(lambda: self.manifests("releases") == self.manifests("release-copies"), "both are whole")
+        self.lab.wait_until(self.has_equal_manifests, "both are whole")
         self.node.kill()
+
+    def has_equal_manifests(self) -> bool:
+        try:
+            return self.manifests("releases") == self.manifests("release-copies")
+        except FileNotFoundError:
+            # Garbage collection is running.
+            return False
 
     def manifests(self, folder: str) -> list[bytes]:
         return [path.read_bytes() for path in files(self.node, f"store/{folder}")]
