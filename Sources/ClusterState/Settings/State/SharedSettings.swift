@@ -153,7 +153,9 @@ public struct SharedSettings: Hashable, Sendable {
             guard let winner = change.stamp.conflictWinner else { continue }
             history[index].undoReason = history.first { $0.stamp.nonce == winner }?.undoReason
         }
-        for (key, register) in registers where register.stamp.source == .automaticUndo && !key.isProtectedArea {
+        let undone = registers.filter { $0.value.stamp.source == .automaticUndo && !$0.key.isProtectedArea }
+        // Sorted, so that all nodes give the new entries the same numbers.
+        for (key, register) in undone.sorted(by: { $0.key < $1.key }) {
             LostSettings.record(belowUndoOf: key, in: &self)
             let writes = writes(of: key)
             var value = register.lastWritten
