@@ -212,7 +212,9 @@ final class ProgramDeployer: ThreadService {
                     update.postpone(release, at: MonotonicClock.now())
                     continue
                 }
-                guard let desired, update.lastRejected != desired, desired != update.current else { return rolledBack }
+                guard let desired, desired != update.current else { return rolledBack }
+                // A postponed release is `lastRejected` too, and its retry may show that it is invalid.
+                guard update.lastRejected != desired || step == .unpack(desired) else { return rolledBack }
                 update.reject(desired)
                 healthMonitor.setUpdating(app, false)
                 let rejected = rollBackCluster(desired, of: app, to: update.current)
