@@ -32,6 +32,9 @@ enum AppStatusBuilder {
         guard !apps.statuses.isEmpty else { return nil }
         return apps.statuses.map { app in
             let route = app.route
+            let host = AppSite.host(of: route.name)
+            let release = node.site.hosts.first { $0.site == host }?.current?.edition.release
+            let fullNodes = node.site.nodes.filter { release.map($0.lacksSpace) == true }.map(\.node)
             let upstreams = app.visibleUpstreams(in: node).map { upstream in
                 let upstreamState = upstream.state
                 var status = AppStatus.Upstream(
@@ -43,7 +46,8 @@ enum AppStatusBuilder {
                 if upstreamState.problem == .nodeUnreachable { status.isNodeUnreachable = true }
                 let program = apps.programs[upstreamState.node]?.first { $0.app == route.name }
                 status.release = shortID(program?.release)
-                status.failedRelease = shortID(program?.failedRelease)
+                let lacksSpace = fullNodes.contains(upstreamState.node) && program?.release != release?.prefix
+                status.failedRelease = shortID(lacksSpace ? release?.prefix : program?.failedRelease)
                 if program?.restart == .failed { status.hasRejectedSettings = true }
                 status.setTraffic(apps.totals[UpstreamKey(app: route.name, node: upstreamState.node)])
                 return status
@@ -68,10 +72,7 @@ enum AppStatusBuilder {
             (status.recent, status.lastHour) = AppTrafficStats.periods(of: apps.totals[.appTotal(route.name)])
             status.lastHour?.peakQueueLength = queue?.peakInFlight
             status.limit = route.maxInFlight < .max ? route.maxInFlight : nil
-            let host = AppSite.host(of: route.name)
-            status.release = node.site.hosts.first { $0.site == host }?.current.flatMap {
-                shortID($0.edition.release.prefix)
-            }
+            status.release = shortID(release?.prefix)
             if let host, status.release != nil { status.releases = ReleaseStatusBuilder.releases(node, of: host) }
             let reportingNodes = Set(app.visibleUpstreams(in: node).map(\.state.node))
             // Right after startup, the other nodes have not sent their reports yet.

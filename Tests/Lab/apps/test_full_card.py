@@ -49,10 +49,9 @@ def test_a_full_node_does_not_delay_the_rollout_and_follows_when_it_has_room(pro
         Path(folder, "data").write_bytes(os.urandom(16 << 20))
         with pytest.raises(OSError, match="No space"):
             filler.write_bytes(bytes(CARD_BYTES))
-        done = run(other, "app", "publish", "guestbook", folder, "--no-wait")
-        assert done.returncode == 0, done
-        lab.wait_until(lambda: has_committed(other, "two"), "the node with room runs it")
-        assert has_committed(full, "one")
+        done = run(other, "app", "publish", "guestbook", folder)
+        assert f"It doesn't answer on {full.name}" in " ".join((done.stdout + done.stderr).split()), done
+        assert has_committed(other, "two") and has_committed(full, "one")
 
         filler.unlink()
         lab.wait_until(lambda: has_committed(full, "two"), "the other one follows", timeout=180)
