@@ -1,5 +1,6 @@
 """Faults of the nodes, their hardware, the LAN and the floating address."""
 
+import shutil
 from pathlib import Path
 
 from conditions.rows import Fault, Steps
@@ -226,6 +227,6 @@ def a_card_fills_up(scene: Scene) -> Steps:
     scene.start_options[scene.victim] = {"through": on_a_disk_of(scene.victim, "64m")}
     scene.start()
     yield
-    scene.filler().write_bytes(bytes(62 << 20))
+    scene.filler().write_bytes(bytes(shutil.disk_usage(scene.filler().parent).free - (1 << 20)))
     yield
     scene.filler().unlink()
