@@ -12,7 +12,7 @@ enum StrayBlanks {
             case "secret" where table["provider"]?.text?.trimmed == "dyndns2": node
             // `ProtectedArea.parsePath` trims it, and the check for duplicates needs the original.
             case "path" where table["users"] != nil: node
-            case "env": node.fields.map { .table(mapFields($0) { $1 }) } ?? node
+            case "env", "files": node.fields.map { .table(mapFields($0) { $1 }) } ?? node
             case "on_leader", "on_backup", "on_fault":
                 node.elements.map { .array($0.prefix(1).map(removing) + $0.dropFirst()) } ?? node
             default: removing(from: node)

@@ -51,17 +51,19 @@ struct StrayBlanksTests {
         #expect(file.problems.map(\.path) == ["protect[0].path"])
     }
 
-    @Test("variables, arguments and passwords keep their blanks")
+    @Test("variables, files, arguments and passwords keep their blanks")
     func verbatim() throws {
         let typed = """
             app = [{ name = "a ", env = { "B " = " c " } }]
             hooks.on_leader = ["/bin/echo ", " d "]
             dns = { provider = "dyndns2 ", secret = " e " }
+            tunnel = [{ files = { key = "OpenSSH needs the last newline\\n" } }]
             """
         let expected = """
             app = [{ name = "a", env = { B = " c " } }]
             hooks.on_leader = ["/bin/echo", " d "]
             dns = { provider = "dyndns2", secret = " e " }
+            tunnel = [{ files = { key = "OpenSSH needs the last newline\\n" } }]
             """
         #expect(try TOMLDocument(typed).trimmed.root == TOMLDocument(expected).root)
     }
