@@ -70,9 +70,9 @@ struct SiteStore: Sendable {
     /// Queues a write of the replicated site state. `number` increases with each version.
     mutating func scheduleStateWrite(_ bytes: [UInt8], number: UInt32, after latency: Duration, at now: Instant) {
         // A newer version replaces a pending one. Versions can arrive out of order, because fetching a stored release
-        // completes synchronously, in the middle of the node's other actions.
+        // completes synchronously, in the middle of the node's other actions. A new identity starts at a random number.
         let isSuperseded = pending.contains {
-            if case .writeState(_, let other) = $0.operation { other > number } else { false }
+            if case .writeState(_, let other) = $0.operation { (1...100).contains(other &- number) } else { false }
         }
         guard !isSuperseded else { return }
         pending.removeAll { if case .writeState = $0.operation { true } else { false } }
