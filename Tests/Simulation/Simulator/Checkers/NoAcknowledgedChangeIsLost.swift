@@ -15,7 +15,8 @@ struct NoAcknowledgedChangeIsLost: Checker {
     private var watcher = SettingsWatcher()
     private var cards: [NodeID: Set<Card>] = [:]
     private var seen: [Card: Set<SettingEdit>] = [:]
-    private var seenAtProposal: [Card: [[SettingEdit]: Set<SettingEdit>]] = [:]
+    /// One entry for each unfinished proposal. Equal ones can overlap, and then the oldest entry counts for all.
+    private var seenAtProposal: [Card: [[SettingEdit]: [Set<SettingEdit>]]] = [:]
     private var acknowledged: [Card: [Change]] = [:]
     /// The settings that a person has unset at some time.
     private var unset: Set<SettingKey> = []
@@ -53,16 +54,20 @@ struct NoAcknowledgedChangeIsLost: Checker {
             switch event {
             case .readFile(let edits): fileEdits.formUnion(edits)
             case .proposed(let edits):
-                seenAtProposal[card, default: [:]][edits] = seen[card] ?? []
+                seenAtProposal[card, default: [:]][edits, default: []].append(seen[card] ?? [])
                 unset.formUnion(edits.filter { $0.value == nil }.map(\.key))
-            case .finished(let edits, .applied(.some, let confirmed)):
+            case .finished(let edits, let outcome):
+                let older = seenAtProposal[card]?[edits]?.first ?? []
+                _ = seenAtProposal[card]?[edits]?.popLast()
                 // Of several edits, some may have changed nothing. Cloned cards share a node ID.
-                guard edits.count == 1, let edit = edits.first else { continue }
-                let change = Change(edit: edit, older: seenAtProposal[card]?[edits] ?? [])
+                guard case .applied(.some, let confirmed) = outcome, edits.count == 1, let edit = edits.first else {
+                    continue
+                }
+                let change = Change(edit: edit, older: older)
                 for holder in [card] + confirmed.compactMap({ cards[$0]?.count == 1 ? cards[$0]?.first : nil }) {
                     acknowledged[holder, default: []].append(change)
                 }
-            case .readFirstFile, .finished, .published: break
+            case .readFirstFile, .published: break
             }
         }
         seen[card, default: []].formUnion(update.settings.values.edits)
