@@ -4,6 +4,9 @@ public import Wire
 ///
 /// The 64 bits are the milliseconds since 1970 (44), a hash of the author's node ID (16), and steps (4). Steps place a
 /// removal or an undo directly after the change that it refers to.
+///
+/// One pair of nodes in 65,536 has the same hash. The later of their concurrent changes then counts as having seen the
+/// earlier one.
 public struct HybridTime: Hashable, Comparable, Sendable {
     /// The encoding, which has the same order.
     public let rawValue: UInt64
