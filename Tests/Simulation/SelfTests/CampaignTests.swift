@@ -79,9 +79,8 @@ struct CampaignTests {
             (.reappliesSettingsFile, "NoOldValueComesBack"),
         ] as [(Flaw, String)])
     func flaws(_ flaw: Flaw, checker: String) {
-        // These flaws need one kind of fault, which is rare among all kinds.
-        let triggers: [Flaw: [FaultKind]] = [.stopsReceivingAfterJunk: [.forgery], .fakesFetches: [.publish]]
-        var campaign = Campaign(kinds: triggers[flaw] ?? FaultKind.allCases)
+        // Among all kinds of faults, junk that no restart follows is rare.
+        var campaign = Campaign(kinds: flaw == .stopsReceivingAfterJunk ? [.forgery] : FaultKind.allCases)
         campaign.flaw = flaw
         #expect((1...30).contains { campaign.run(seed: $0).failure?.contains("\(checker): ") == true })
     }

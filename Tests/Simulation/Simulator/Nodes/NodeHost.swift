@@ -15,7 +15,7 @@ struct NodeHost: SimulatedHost {
     var random: SeededGenerator
     private(set) var flawInjector: FlawInjector
     private var checkedHealth = Health.healthy
-    /// `store.isDamaged`, as the node was last told.
+    /// Whether the damage found at the start persists. Activating a missing release must reach `NoHalfRelease` instead.
     private var isSiteDamaged: Bool
     var health: Health { isSiteDamaged ? Health([.storeUnreadable("the site is damaged")]) : checkedHealth }
     /// The drain state that was on the disk at the start. It is stored apart from the replicated records.
@@ -112,7 +112,7 @@ struct NodeHost: SimulatedHost {
                 && (flawInjector.flaw != .losesLastRevocation || !node.records.tokens.isEmpty)
             actions += (keepsWrites ? writes : []) + execute(node.updateSite(at: now, notify), at: now)
         }
-        if isSiteDamaged != store.isDamaged { actions += setHealth(checkedHealth, at: now) }
+        if isSiteDamaged, !store.isDamaged { actions += setHealth(checkedHealth, at: now) }
         actions += completeSettingsOperations(at: now) + recoverRecords(at: now) + applyReleaseFlaws(at: now)
         return actions + execute(node.deadlineReached(at: now), at: now) + reportCounts(at: now)
     }
@@ -148,7 +148,7 @@ struct NodeHost: SimulatedHost {
 
     /// Reports the result of the daemon's health check to the node.
     mutating func setHealth(_ health: Health, at now: Instant) -> [HostAction] {
-        (checkedHealth, isSiteDamaged) = (health, store.isDamaged)
+        (checkedHealth, isSiteDamaged) = (health, isSiteDamaged && store.isDamaged)
         return execute(node.update(health: self.health, release: 1, at: now), at: now)
     }
 
