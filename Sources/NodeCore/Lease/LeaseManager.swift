@@ -118,6 +118,12 @@ struct LeaseManager: Sendable {
         return link.fits(own) && !link.fits(theirs)
     }
 
+    /// Whether a holder that resumes the lease must contact a server at once. A move to or from Wi-Fi changes the
+    /// MAC address, and some routers send only to the one in the lease.
+    var needsRebind: Bool {
+        needsConfirmation || (client == nil && (record.isFromWiFi || link?.ownHardwareAddress != nil))
+    }
+
     /// The leased address, while the lease is valid.
     var address: FloatingAddress? {
         record.liveLease.map { FloatingAddress(ip: .v4($0.address), virtualRouterID: virtualRouterID) }

@@ -20,15 +20,19 @@ struct LeaseMessage: Hashable, Sendable {
         static let live: UInt8 = 1
         static let lease: UInt8 = 2
         static let search: UInt8 = 4
+        static let prefersLeaseMAC: UInt8 = 8
+        static let fromWiFi: UInt8 = 16
     }
 
     /// Encodes the message as kind, flags and body, with the lease's age measured at `now`.
     func encoded(at now: Instant) -> [UInt8] {
         var writer = ByteWriter(capacity: 96)
         writer.writeInteger(MessageKind.lease)
-        writer.writeInteger(
-            (record.isLive ? Flag.live : 0) | (record.lease == nil ? 0 : Flag.lease) | (search == nil ? 0 : Flag.search)
-        )
+        let flags = [
+            (record.isLive, Flag.live), (record.lease != nil, Flag.lease), (search != nil, Flag.search),
+            (record.prefersLeaseMAC, Flag.prefersLeaseMAC), (record.isFromWiFi, Flag.fromWiFi),
+        ]
+        writer.writeInteger(flags.filter(\.0).map(\.1).reduce(UInt8(0), |))
         writer.writeInteger(record.version)
         writer.writeBytes(record.identity.seed)
         if let lease = record.lease { Self.write(lease, at: now, with: &writer) }
@@ -53,6 +57,8 @@ struct LeaseMessage: Hashable, Sendable {
         // A record of the highest version could never be superseded.
         guard version < .max / 2 else { throw .badValue }
         record = LeaseRecord(version: version, identity: identity, lease: lease, isLive: flags & Flag.live != 0)
+        record.prefersLeaseMAC = flags & Flag.prefersLeaseMAC != 0
+        record.isFromWiFi = flags & Flag.fromWiFi != 0
         guard flags & Flag.search != 0 else { return }
         let unanswered = try reader.readInteger(UInt16.self)
         search = Search(

@@ -14,6 +14,10 @@ public struct LeaseRecord: Hashable, Sendable {
     /// Whether the record reflects a server response that is still valid. False after loading from disk or after
     /// expiry: the address may then be requested again, but not used.
     public var isLive: Bool
+    /// Whether the address is at the identity's MAC address by default. False for leases begun by earlier versions.
+    public var prefersLeaseMAC = false
+    /// Whether a node on Wi-Fi got the last response, so that the server may have that node's MAC address. Not stored.
+    var isFromWiFi = false
 
     /// Creates a record.
     public init(version: UInt64, identity: LANIdentity, lease: DHCPLease?, isLive: Bool) {
@@ -23,8 +27,19 @@ public struct LeaseRecord: Hashable, Sendable {
         self.isLive = isLive
     }
 
-    /// Creates a record without a lease.
-    init(identity: LANIdentity) { self.init(version: 0, identity: identity, lease: nil, isLive: false) }
+    /// Creates the record of a new cluster.
+    init(identity: LANIdentity) {
+        self.init(version: 0, identity: identity, lease: nil, isLive: false)
+        prefersLeaseMAC = true
+    }
+
+    /// Restores `prefersLeaseMAC` in a received record, because earlier versions drop it. A blank node's default
+    /// doesn't apply to the lease of the cluster that it joins.
+    mutating func inheritPreference(from local: LeaseRecord) {
+        if local.prefersLeaseMAC, identity == local.identity, isBlank || !local.isBlank { prefersLeaseMAC = true }
+    }
+
+    private var isBlank: Bool { lease == nil && !isLive }
 
     /// The lease, if it may be used.
     var liveLease: DHCPLease? { isLive ? lease : nil }
@@ -38,7 +53,7 @@ public struct LeaseRecord: Hashable, Sendable {
         return other.sortKey.lexicographicallyPrecedes(sortKey)
     }
 
-    /// Whether both records have the same client identity, leased address and server (IP and MAC address).
+    /// Whether both records have the same client identity, leased address, server and `prefersLeaseMAC`.
     ///
     /// A change to any other field, as in a renewal, does not cause a write to disk.
     func hasSameContent(as other: LeaseRecord) -> Bool { sortKey == other.sortKey }
@@ -49,6 +64,7 @@ public struct LeaseRecord: Hashable, Sendable {
         writer.writeInteger(lease?.address ?? 0)
         writer.writeInteger(lease?.server ?? 0)
         writer.writeBytes(lease?.serverHardwareAddress ?? [])
+        writer.writeInteger(UInt8(prefersLeaseMAC ? 1 : 0))
         return writer.bytes
     }
 }
@@ -67,6 +83,7 @@ extension LeaseRecord {
             let seed = values["identity"].flatMap(Self.decodeHex), let identity = LANIdentity(seed: seed)
         else { return nil }
         self.init(version: version, identity: identity, lease: nil, isLive: false)
+        prefersLeaseMAC = values["mac"] == "lease"
         func address(_ key: Substring) -> UInt32? {
             guard let text = values[key], case .v4(let number) = IPAddress(String(text)) else { return nil }
             return number
@@ -89,6 +106,7 @@ extension LeaseRecord {
                 lines.append("hardware \(Self.hexadecimal(lease.serverHardwareAddress))")
             }
         }
+        if prefersLeaseMAC { lines.append("mac lease") }
         return lines.map { $0 + "\n" }.joined()
     }
 

@@ -29,6 +29,9 @@ extension Node {
     /// The leased address, until the lease ends or is replaced.
     public var leasedAddress: IPAddress? { leaseManager?.address?.ip }
 
+    /// The replicated lease record; nil if the cluster does not use DHCP.
+    public var leaseRecord: LeaseRecord? { leaseManager?.record }
+
     /// The live lease, unless it doesn't fit this node's link and no peer holds its address, as behind a new router.
     var usableLease: DHCPLease? {
         guard let lease = leaseManager?.record.liveLease else { return nil }

@@ -63,6 +63,7 @@ extension Node {
         }
         if let lease = message.record.lease, lease.expiresAt <= now { message.record.isLive = false }
         if leaseManager.isFromOtherNetwork(message.record) { return ignored.increment("a lease of another network") }
+        message.record.inheritPreference(from: leaseManager.record)
         if let search = message.search {
             self.leaseManager?.peerSearch = LeaseManager.PeerSearch(
                 node: sender.node, search: search, expiresAt: now.advanced(by: LeaseManager.peerSearchTimeout))
@@ -150,7 +151,7 @@ extension Node {
             var client = leaseManager?.makeClient(on: link, members: membershipView.presentAddresses)
         else { return }
         client.resume(lease, at: now)
-        let clientActions = leaseManager?.needsConfirmation == true ? client.rebind(at: now) : []
+        let clientActions = leaseManager?.needsRebind == true ? client.rebind(at: now) : []
         leaseManager?.client = client
         leaseManager?.resendAt = now.advanced(by: LeaseManager.resendInterval)
         perform(clientActions, at: now, into: &actions)
@@ -277,7 +278,8 @@ extension Node {
 
     /// Records a server's response in a new version of the record, and sends it to peers.
     private mutating func recordLease(_ lease: DHCPLease?, at now: Instant, into actions: inout [Action]) {
-        guard let record = leaseManager?.replica.nextRecord(with: lease) else { return }
+        guard var record = leaseManager?.replica.nextRecord(with: lease) else { return }
+        record.isFromWiFi = leaseManager?.link?.ownHardwareAddress != nil
         leaseManager?.apply(record, into: &actions)
         sendLeaseToAll(at: now, into: &actions)
     }

@@ -80,6 +80,26 @@ struct LeaseRecordTests {
         ])
     func damaged(text: String) { #expect(LeaseRecord(text: text) == nil) }
 
+    @Test("the preference for the lease's MAC address is stored and replicated", arguments: [true, false])
+    func preference(isSet: Bool) throws {
+        var record = try Self.record(3)
+        (record.prefersLeaseMAC, record.isFromWiFi) = (isSet, !isSet)
+        let bytes = LeaseMessage(record: record, search: nil).encoded(at: Self.now)
+        #expect(try LeaseMessage(decoding: bytes, at: Self.now).record == record)
+        #expect(LeaseRecord(text: record.text)?.prefersLeaseMAC == isSet)
+    }
+
+    @Test("an earlier version's renewal keeps a new cluster's preference, and a blank node brings none")
+    func inheritedPreference() throws {
+        var (local, received) = (LeaseRecord(identity: try Self.identity(7)), try Self.record(3))
+        received.inheritPreference(from: local)
+        #expect(!received.prefersLeaseMAC)
+        local.lease = Self.lease()
+        received.inheritPreference(from: local)
+        #expect(received.prefersLeaseMAC)
+        #expect(received.supersedes(try Self.record(3)))
+    }
+
     @Test("a file with half a lease is one without")
     func halfLease() throws {
         let text = "version 1\nidentity \(String(repeating: "0", count: 32))\naddress 10.0.0.100\nserver fe80::1\n"
