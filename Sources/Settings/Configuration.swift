@@ -50,6 +50,16 @@ public struct Configuration: Hashable, Sendable {
             case connection
         }
 
+        /// When the leased address is at the MAC address of its DHCP client.
+        public enum LeaseMAC: String, CaseIterable, Sendable {
+            /// Unless an earlier version began the lease.
+            case auto
+            /// Also if an earlier version began the lease.
+            case always
+            /// The address is treated like a static one.
+            case never
+        }
+
         /// What the checksum of a standard IPv4 advertisement covers.
         public enum Checksum: String, CaseIterable, Sendable {
             /// The message and a pseudo-header, as in keepalived and FRR.
@@ -89,6 +99,8 @@ public struct Configuration: Hashable, Sendable {
         public var weight: UInt8 = 1
         /// Whether the Active node answers for the address with the virtual router's MAC address (RFC 9568 §7.3).
         public var usesVirtualMAC = false
+        /// When the leased address is at its DHCP client's MAC address, in sealed mode. Overrides `usesVirtualMAC`.
+        public var leaseMAC = LeaseMAC.auto
         /// Additional interfaces whose link state affects the election (see `trackWeight`).
         public var trackInterfaces: [String] = []
         /// The priority lost per tracked interface without a link; 0 makes the node ineligible instead.

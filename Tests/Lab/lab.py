@@ -154,7 +154,7 @@ class Lab:
 
     def addresses_on(self, node: Node) -> list[str]:
         """The addresses that a node's kernel has now, but for link-local ones."""
-        return [address for address in addresses_of(node.namespace, "eth0") if not address.startswith("fe80:")]
+        return [each for each in addresses_of(node.namespace, "eth0", "bramble-v*") if not each.startswith("fe80:")]
 
     def holders(self, address: str = FLOATING) -> list[Node]:
         """The nodes whose kernels have the floating address now."""

@@ -85,7 +85,7 @@ enum GeneratedFiles {
     static var table: String {
         let commonKeys = [
             "addresses", "mdns", "interface", "interval", "priority", "preempt", "preempt_delay", "spread",
-            "track_interfaces", "track_weight", "share", "share_by", "weight", "virtual_mac",
+            "track_interfaces", "track_weight", "share", "share_by", "weight", "lease_mac", "virtual_mac",
         ]
         let rows = documented.moving(commonKeys.map { "floating.\($0)" }, before: "floating.mode").map { setting in
             let name =

@@ -241,7 +241,7 @@ class Guest:
 
     def addresses(self) -> list[str]:
         """The IPv4 addresses that its kernel has on the wire."""
-        return re.findall(r"inet (10\.77\.0\.\d+)/", self.run("ip -4 -o address show dev eth0"))
+        return re.findall(r"inet (10\.77\.0\.\d+)/", self.run("ip -4 -o address show | grep -v wlan"))
 
     # From outside
 

@@ -37,7 +37,7 @@ def test_nothing_failed(three):
 
 def test_the_kernel_has_debians_settings_and_the_cards_own(three):
     names = "fs.protected_regular vm.min_free_kbytes net.ipv4.conf.eth0.rp_filter"
-    assert three.guests[0].run(f"sysctl -n {names}").split() == ["2", "16384", "0"]
+    assert three.guests[0].run(f"sysctl -n {names}").split() == ["2", "16384", "2"]
 
 
 @pytest.mark.short

@@ -36,6 +36,8 @@ extension Condition.Code {
         case .hookFailed: .init(.risk, .settings, "A hook has failed on %", of: .node, fix: .logs, traits: .local)
         case .noLease: .init(.outage, .settings, "The cluster has no address", traits: .noLight, causes: [.isolated])
         case .addressConflict: .init(.outage, .settings, "Another device uses %", traits: [.local, .noLight])
+        case .macConflict:
+            .init(.risk, .settings, "Another device uses the MAC address of %", traits: [.local, .noLight])
         case .addressUnusable:
             .init(.risk, .settings, "A Pi can't take over %", traits: [.local, .noLight], causes: [.isolated])
         case .addressDown:

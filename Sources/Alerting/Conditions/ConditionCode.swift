@@ -23,6 +23,7 @@ extension Condition {
         // The floating addresses.
         case noLease = "no_lease"
         case addressConflict = "address_conflict"
+        case macConflict = "mac_conflict"
         case addressUnusable = "address_unusable"
         case addressDown = "address_down"
 

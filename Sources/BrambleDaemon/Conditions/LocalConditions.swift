@@ -37,7 +37,10 @@ struct LocalConditions {
     }
 
     private var system: [Condition] {
-        var found = own(.nodeLimited, snapshot.limitations + snapshot.dashboard.warnings)
+        var found = own(.nodeLimited, snapshot.limitations + snapshot.leaseMACWarnings + snapshot.dashboard.warnings)
+        found += snapshot.macConflicts.sorted { $0.key < $1.key }.map {
+            Condition(.macConflict, $0.key, message: $0.value)
+        }
         found += own(.interfaceDown, snapshot.networkWarnings)
         found += own(.systemNotice, snapshot.systemNotices).map {
             $0.with(\.severity, snapshot.hasSeriousNotice ? .risk : .advice)

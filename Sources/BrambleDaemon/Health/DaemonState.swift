@@ -126,6 +126,10 @@ final class DaemonState: Sendable {
         var interfaceAddresses: [IPAddress] = []
         /// Current warnings about the network interfaces.
         var networkWarnings: [String] = []
+        /// Why this node uses its own MAC address instead of the lease's.
+        var leaseMACWarnings: [String] = []
+        /// A message for each floating address whose virtual MAC address another host uses.
+        var macConflicts: [String: String] = [:]
         /// Why this node takes no part in load sharing and serves a floating address only as its holder; nil if it
         /// takes part.
         var sharingProblem: String?

@@ -22,12 +22,13 @@ public final class DHCPSocket: Sendable {
 
     /// Opens a socket on an interface. Needs CAP_NET_RAW.
     ///
-    /// If `hardwareAddress` is not the interface's own, a wired interface also accepts frames for it.
-    public init(on interface: Interface, hardwareAddress: MACAddress) throws(SystemError) {
+    /// If `hardwareAddress` is not the interface's own, a wired interface also accepts frames for it. With `isProbe`,
+    /// frames come from the interface's address, so that switches keep sending the cluster's traffic to its holder.
+    public init(on interface: Interface, hardwareAddress: MACAddress, isProbe: Bool = false) throws(SystemError) {
         socket = try .packetSocket(Int32(SOCK_RAW.rawValue), "a packet socket for DHCP")
         self.interface = interface.index
         self.hardwareAddress = hardwareAddress
-        sourceMAC = interface.medium == .wireless ? interface.mac ?? hardwareAddress : hardwareAddress
+        sourceMAC = isProbe || interface.medium == .wireless ? interface.mac ?? hardwareAddress : hardwareAddress
         try check(bramble_attach_dhcp_filter(socket.rawValue, hardwareAddress.bytes), "filter DHCP packets")
         _ = bramble_enable_auxdata(socket.rawValue)
         if sourceMAC != interface.mac {

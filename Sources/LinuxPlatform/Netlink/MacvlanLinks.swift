@@ -1,7 +1,7 @@
 internal import CLinux
 internal import Glibc
 
-/// Manages macvlan interfaces that carry a virtual router's MAC address (RFC 9568 §7.3) on top of a wired interface.
+/// Manages macvlan interfaces that carry a floating address's own MAC address on top of a wired interface.
 ///
 /// The macvlan holds the floating address and answers for it. It sends nothing else, because switches learn the MAC
 /// address's location from its frames. The parent interface must not answer for the address with its own MAC address.
@@ -24,13 +24,15 @@ public final class MacvlanLinks {
         request.appendAttribute(Int(IFLA_ADDRESS), mac.bytes)
         request.appendAttribute(Int(IFLA_LINK), hostBytes(parent.index))
         var mode = NetlinkRequest(type: 0, flags: 0)
-        mode.appendAttribute(Int(IFLA_MACVLAN_MODE), hostBytes(UInt32(MACVLAN_MODE_PRIVATE.rawValue)))
+        // In private mode, the parent wouldn't get the broadcasts that another node sends from this MAC address.
+        mode.appendAttribute(Int(IFLA_MACVLAN_MODE), hostBytes(UInt32(MACVLAN_MODE_VEPA.rawValue)))
         var linkInfo = NetlinkRequest(type: 0, flags: 0)
         linkInfo.appendAttribute(Int(IFLA_INFO_KIND), Array("macvlan".utf8))
         linkInfo.appendAttribute(Int(IFLA_INFO_DATA), mode.attributes)
         request.appendAttribute(Int(IFLA_LINKINFO), linkInfo.attributes)
         try execute(request, "create the interface \(name) with the MAC address \(mac) on \(parent.name)")
         try configureSysctls(name, isIPv4: isIPv4, parent: parent.name)
+        if !isIPv4 { dropMLD(on: name) }
         // Clear IFF_MULTICAST so that Avahi skips the interface instead of publishing its address under the host name.
         // The kernel still joins the groups that the address needs.
         let (up, multicast) = (UInt32(IFF_UP), UInt32(IFF_MULTICAST))
@@ -41,6 +43,9 @@ public final class MacvlanLinks {
 
     /// Removes an interface created by `add`. Returns nil on success or if it is missing, otherwise the error.
     public func remove(_ interface: Interface) -> SystemError? {
+        if interface.name.hasPrefix("\(Self.namePrefix)6-") {
+            _ = try? Nftables().run("delete table netdev \(interface.name)\n")
+        }
         do throws(SystemError) {
             try execute(linkRequest(RTM_DELLINK, flags: 0, index: interface.index), "remove \(interface.name)")
             return nil
@@ -49,13 +54,34 @@ public final class MacvlanLinks {
         }
     }
 
+    /// Sets loose reverse path filtering, because replies leave through the parent. Unlike 0, it overrides a strict
+    /// `conf.all`, and drops flooded unicast while the macvlan has no address.
+    public func loosenReversePathFilter(_ name: String) throws(SystemError) {
+        try setSysctl("ipv4", name, "rp_filter", 2)
+    }
+
+    /// Drops outgoing MLD, if nftables is available. A former holder's leave report would attract the address's
+    /// traffic, also after a crash. The parent joins the solicited-node group instead (`NeighbourWatcher`).
+    private func dropMLD(on name: String) {
+        _ = try? Nftables().run(
+            """
+            add table netdev \(name)
+            delete table netdev \(name)
+            add table netdev \(name)
+            add chain netdev \(name) mld { type filter hook egress device "\(name)" priority 0; }
+            add rule netdev \(name) mld ip6 nexthdr 0 drop
+
+            """)
+    }
+
     /// Sets the sysctls: the macvlan answers ARP only for its own address, and return traffic leaves through the
     /// parent.
     private func configureSysctls(_ name: String, isIPv4: Bool, parent: String) throws(SystemError) {
         if isIPv4 {
-            for (key, value) in [("arp_ignore", 1), ("arp_filter", 0), ("rp_filter", 0), ("accept_local", 1)] {
+            for (key, value) in [("arp_ignore", 1), ("arp_filter", 0), ("accept_local", 1)] {
                 try setSysctl("ipv4", name, key, value)
             }
+            try loosenReversePathFilter(name)
             try raiseSysctl(parent, "arp_ignore", to: 1)
             try raiseSysctl(parent, "arp_announce", to: 2)
         }

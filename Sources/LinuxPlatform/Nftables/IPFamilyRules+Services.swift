@@ -109,7 +109,7 @@ extension IPFamilyRules {
             } else if let only = remoteAddresses.first {
                 output = ["\(match) dnat to \(only):\(port)"]
             }
-            prerouting = output.map { "iifname != \"\(rules.interfaceName)\" \($0)" }
+            prerouting = output.map { "\(generator.otherLinkMatch) \($0)" }
             inputRejects = ["\(match) \(IPFamilyRules.rejectRules[0])"]
         }
     }

@@ -54,6 +54,9 @@ struct IPFamilyRules {
             + "table \(family) \(rules.table) {\n\(slotSets)\(chains.map(\.text).joined())}\n"
     }
 
+    /// Matches packets that arrive neither at the shared link nor at a virtual MAC address.
+    var otherLinkMatch: String { "iifname != \"\(rules.interfaceName)\" iifname != \"\(MacvlanLinks.namePrefix)*\"" }
+
     private func addressText(_ index: Int) -> String { address(index)?.description ?? "" }
 
     /// Builds the prerouting base chain that dispatches packets for the given port groups.
@@ -71,8 +74,7 @@ struct IPFamilyRules {
             name,
             [
                 "type filter hook prerouting priority \(priority); policy accept;",
-                // After `virtual_mac` is switched on, packets of existing connections arrive at a virtual interface.
-                "iifname != \"\(rules.interfaceName)\" iifname != \"\(MacvlanLinks.namePrefix)*\" accept",
+                "\(otherLinkMatch) accept",
             ] + ports + extraRules, isBaseChain: true)
     }
 

@@ -29,13 +29,15 @@ public final class ARPWatcher: Sendable {
         try check(bramble_bind_packet(socket.rawValue, EtherType.arp, interface), "listen for ARP")
     }
 
-    /// Attaches a filter that accepts only packets whose sender address is one of `addresses`.
+    /// Attaches a filter that accepts only packets from `addresses` or from virtual routers, and replies to probes.
     ///
     /// This avoids hundreds of wake-ups per second on a busy network. If there are too many addresses for the filter,
     /// all packets are accepted.
     public func listen(for addresses: [UInt32]) throws(SystemError) {
-        // The sender's address is at offset 14 (RFC 826).
-        let program = BPFFilter.requireAddressedToHost(then: BPFFilter.accept(ifWordAt: [14], isOneOf: addresses))
+        // The sender's MAC and IP address are at offsets 8 and 14, and the target's IP address at 24 (RFC 826).
+        var program = BPFFilter.accept(ifWordAt: [14], isOneOf: addresses)
+        program = BPFFilter.accept(ifWordAt: [8], isOneOf: [MACAddress.virtualRouterPrefix], else: program)
+        program = BPFFilter.requireAddressedToHost(then: BPFFilter.accept(ifWordAt: [24], isOneOf: [0], else: program))
         try BPFFilter.attach(program, to: socket.rawValue)
     }
 

@@ -18,6 +18,8 @@ public struct MACAddress: Hashable, Sendable, CustomStringConvertible {
         MACAddress(unchecked: [0, 0, 0x5E, 0, isIPv4 ? 1 : 2, id])
     }
 
+    /// The first four bytes of all virtual router addresses.
+    static let virtualRouterPrefix: UInt32 = 0x0000_5E00
     /// The broadcast address.
     public static let broadcast = MACAddress(unchecked: [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF])
     /// The all-zero address, which ARP requests use as the unknown target.

@@ -27,19 +27,21 @@ public final class NeighbourWatcher: Sendable {
         try check(bramble_bind_packet(socket.rawValue, EtherType.ipv6, 0), "listen for neighbour discovery")
     }
 
-    /// Attaches a filter that accepts only messages about these addresses, to avoid needless wake-ups.
+    /// Attaches a filter that accepts only messages about these addresses or virtual routers, to avoid needless wake-ups.
     public func listen(for addresses: [IPAddress]) throws(SystemError) {
         // The filter compares only the last 32 bits. The full address is compared after a packet is received.
         let suffixes = addresses.compactMap { address -> UInt32? in
             if case .v6(_, let low) = address { UInt32(truncatingIfNeeded: low) } else { nil }
         }
+        // The link-layer address option comes last, because a load beyond the end drops the packet.
+        let routers = BPFFilter.accept(ifWordAt: [66], isOneOf: [MACAddress.virtualRouterPrefix])
         // Check the next header and ICMPv6 type, then the target and source suffixes (RFC 8200 §3, RFC 4861 §4.3).
         let messages = BPFFilter.require(
             byteAt: 6, isOneOf: [UInt32(NeighbourDiscovery.icmpv6)],
             then: BPFFilter.require(
                 byteAt: 40,
                 isOneOf: [NeighbourDiscovery.solicitation, NeighbourDiscovery.advertisement].map(UInt32.init),
-                then: BPFFilter.accept(ifWordAt: [60, 20], isOneOf: suffixes)))
+                then: BPFFilter.accept(ifWordAt: [60, 20], isOneOf: suffixes, else: routers)))
         let program = BPFFilter.requireAddressedToHost(then: messages)
         try BPFFilter.attach(program, to: socket.rawValue)
     }

@@ -7,8 +7,7 @@ enum LoadSharingCheck {
         guard let sharing = report?.sharing else { return nil }
         let subject = "visitors"
         // No warning if the configuration rules out load sharing.
-        guard let problem = sharing.problem, configuration.floating.sharesLoad, configuration.floating.mode == .sealed,
-            !configuration.floating.usesVirtualMAC
+        guard let problem = sharing.problem, configuration.floating.sharesLoad, configuration.floating.mode == .sealed
         else { return .good(subject, "answered by \(sharing.text)") }
         return .warning(
             subject, "this node answers them only while it leads: \(problem)", unaffected: "the site",

@@ -117,6 +117,13 @@ extension SettingDefinition {
             "floating.weight", \.floating.weight, .integer(1...100), [.node, .reloadable],
             help: "how many visitors this node gets compared to the others, from 1 to 100. Give a faster Pi more"),
         Self(
+            "floating.lease_mac", \.floating.leaseMAC, .choice, [.reloadable, .locksOut],
+            help: "whether the address from your router stays at "
+                + "[the cluster's MAC address](#a-mac-address-for-the-floating-address): "
+                + "`\"always\"`, `\"never\"`, or `\"auto\"` for new clusters only",
+            comment: "Whether the address from your router stays at the cluster's MAC address: "
+                + "\"always\", \"never\", or \"auto\" (new clusters)."),
+        Self(
             "floating.virtual_mac", \.floating.usesVirtualMAC, .boolean, [.reloadable, .locksOut],
             help: "gives the floating address [a MAC address of its own](#a-mac-address-for-the-floating-address)",
             comment: "Whether the address keeps the same MAC address when it moves to another node. Only for wired "

@@ -27,9 +27,9 @@ extension Configuration {
             validateService(service, section, among: services, &reader)
             services.append(service)
         }
-        if !services.isEmpty, floating.mode == .standard || floating.usesVirtualMAC {
-            let setting = floating.mode == .standard ? "mode = \"standard\"" : "virtual_mac = true"
-            let problem = SettingProblem("does nothing with [floating] \(setting)", advice: "Remove one of them.")
+        if !services.isEmpty, floating.mode == .standard {
+            let problem = SettingProblem(
+                "does nothing with [floating] mode = \"standard\"", advice: "Remove one of them.")
             reader.report("service[0]", nil, problem, severity: .warning)
         }
         if !services.isEmpty, !http.addresses.isEmpty {

@@ -13,7 +13,7 @@ from harness.leases import wait_leased
 from harness.pairing import one_cluster
 from harness.releases import write
 from harness.small_disks import on_a_disk_of
-from lab import FLOATING
+from lab import FLOATING, Lab
 from namespace import firewall, ip, ip_batch
 from strangers import Stranger
 
@@ -39,6 +39,19 @@ def nobody_holds_the_address_because_a_device_has_it(scene: Scene) -> Steps:
     scene.home.wait_until(is_given_up, "no node holds the address")
     yield
     stranger.give_up(FLOATING)
+
+
+@Fault("mac_conflict", "risk", "settings", delay=8)
+def another_cluster_has_the_same_virtual_mac(scene: Scene) -> Steps:
+    scene.start(floating={"virtual_mac": True})
+    other = scene.enter_context(Lab(1, {"floating": {"virtual_mac": True, "addresses": ["10.77.0.249"]}})).nodes[0]
+    other.configuration["cluster"]["port"] = 7473
+    other.namespace = Stranger(scene.home).namespace
+    ip("address", "replace", "10.77.0.99/24", "dev", "eth0", inside=other.namespace)
+    yield
+    other.start()
+    yield
+    other.stop()
 
 
 @Fault("no_lease", "outage", "settings", visitors=NO_ANSWER)

@@ -2,6 +2,7 @@
 
 import socket
 import struct
+from fnmatch import fnmatch
 
 from namespace import within
 
@@ -11,12 +12,16 @@ DUMP = 0x301
 IFA_ADDRESS, IFA_LOCAL = 1, 2
 
 
-def addresses_of(namespace: str, interface: str) -> list[str]:
-    """The IPv4 and IPv6 addresses, in the order in which `ip address` shows them."""
-    return within(namespace, lambda: _dump(socket.if_nametoindex(interface)))
+def addresses_of(namespace: str, *patterns: str) -> list[str]:
+    """The IPv4 and IPv6 addresses of the interfaces whose names match, in the order of `ip address`."""
+
+    def indices() -> set[int]:
+        return {index for index, name in socket.if_nameindex() if any(fnmatch(name, each) for each in patterns)}
+
+    return within(namespace, lambda: _dump(indices()))
 
 
-def _dump(wanted: int) -> list[str]:
+def _dump(wanted: set[int]) -> list[str]:
     found: list[str] = []
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as wire:
         wire.send(struct.pack("=IHHII8x", 24, RTM_GETADDR, DUMP, 1, 0))
@@ -27,7 +32,7 @@ def _dump(wanted: int) -> list[str]:
                 if kind != RTM_NEWADDR:
                     return found
                 family, index = struct.unpack_from("=B3xI", messages, 16)
-                if index == wanted:
+                if index in wanted:
                     values = _attributes(messages[24:length])
                     found.append(socket.inet_ntop(family, values.get(IFA_LOCAL) or values[IFA_ADDRESS]))
                 messages = messages[length + 3 & ~3 :]

@@ -128,6 +128,8 @@ CLUSTER_CASES = {
     "floating.spread": Case(False, None, {"floating.addresses": [FLOATING, SECOND]}),
     "floating.share": Case(False, one_answers, once=True),
     "floating.share_by": Case("visitor", one_answers, once=True),
+    # Its effect needs a lease: see cluster/test_one_mac.py.
+    "floating.lease_mac": Case("never", None),
     "floating.virtual_mac": Case(True, has_virtual_mac),
     "floating.track_weight": Case(
         20, floating("priority", 80), {"floating.track_weight": 10, "floating.track_interfaces": ["eth1"]}

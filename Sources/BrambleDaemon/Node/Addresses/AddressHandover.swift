@@ -56,7 +56,7 @@ final class AddressHandover {
     /// Starts the handover thread, if the settings allow a handover for the first time.
     func startManagerIfNeeded() {
         let floating = driver.configuration.floating
-        guard manager == nil, floating.hasAddresses, floating.mode == .sealed, !floating.usesVirtualMAC else { return }
+        guard manager == nil, floating.hasAddresses, floating.mode == .sealed else { return }
         manager = try? HandoverManager(
             port: driver.configuration.cluster.port, mailbox: mailbox, daemonState: daemonState, logger: logger)
     }
@@ -73,10 +73,10 @@ final class AddressHandover {
         lingering.values.map { min($0.deadline, $0.renewAt, $0.suppressionDeadline ?? $0.deadline) }.min()
     }
 
-    /// The link for an interface. Nil for one with a virtual MAC address, where there is no handover: two nodes would send
-    /// from the same MAC address and confuse the switch.
+    /// The link for an interface. For a macvlan it is the parent, whose ingress hook sees the frames first, and whose MAC
+    /// address belongs to this node alone.
     private func handoverLink(on index: UInt32?) -> HandoverRules.Link? {
-        network.interfaces.first { $0.index == index }.flatMap {
+        network.interfaces.first { $0.index == index.map(network.virtualMACs.baseIndex) }.flatMap {
             HandoverRules.Link($0, floating: Set(driver.floatingAddresses.map(\.ip)))
         }
     }
@@ -117,7 +117,7 @@ final class AddressHandover {
     func reclaim(_ binding: AddressBinding) {
         guard let entry = lingering.removeValue(forKey: binding.ip) else { return }
         if entry.interface != binding.interface {
-            interfaceManager.release(AddressBinding(ip: binding.ip, interface: entry.interface))
+            addresses.release(AddressBinding(ip: binding.ip, interface: entry.interface))
         }
         manager?.post(.resumeARP(binding.ip))
         updateDrainMode()
@@ -182,7 +182,7 @@ final class AddressHandover {
 
     private func stopLingering(_ ip: IPAddress) {
         guard let entry = lingering.removeValue(forKey: ip) else { return }
-        interfaceManager.release(AddressBinding(ip: ip, interface: entry.interface))
+        addresses.release(AddressBinding(ip: ip, interface: entry.interface))
         manager?.post(.resumeARP(ip))
         switch entry.connectionCount {
         case .none: break

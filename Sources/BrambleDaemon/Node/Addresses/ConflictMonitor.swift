@@ -9,6 +9,7 @@ final class ConflictMonitor {
     private let driver: NodeDriver
     private let network: NetworkState
     private let addresses: LocalAddresses
+    private let virtualMACs: VirtualMACMonitor
     private let logger: Logger
     private let announcer: AddressAnnouncer?
     /// Nil if packet sockets aren't permitted; address conflicts then go undetected.
@@ -16,11 +17,11 @@ final class ConflictMonitor {
 
     init(
         _ setup: NodeSetup, driver: NodeDriver, interfaceManager: InterfaceManager, network: NetworkState,
-        addresses: LocalAddresses, announcer: AddressAnnouncer?, probe: ConflictProbe?
+        addresses: LocalAddresses, virtualMACs: VirtualMACMonitor, announcer: AddressAnnouncer?, probe: ConflictProbe?
     ) {
         (self.driver, self.network) = (driver, network)
         (self.addresses, self.announcer, self.probe) = (addresses, announcer, probe)
-        logger = setup.logger
+        (self.virtualMACs, logger) = (virtualMACs, setup.logger)
         self.probe?.runBlocking = { interfaceManager.run($0) }
     }
 
@@ -51,7 +52,16 @@ final class ConflictMonitor {
     /// Reads other hosts' address claims, and passes those for addresses held here to the node.
     func receiveClaims(at now: Instant) {
         probe?.receive()
-        for claim in probe?.takeClaims() ?? [] where addresses.held[claim.address]?.interface == claim.interface {
+        for claim in probe?.takeClaims() ?? [] {
+            virtualMACs.receive(claim, at: now)
+            guard let held = addresses.held[claim.address],
+                network.virtualMACs.baseIndex(of: held.interface) == claim.interface
+            else { continue }
+            // The lease's MAC address may be a node with another key, or the echo of an own announcement.
+            if claim.owner == network.wantedMACs[claim.address], now < held.announcedAt.advanced(by: .milliseconds(50))
+            {
+                continue
+            }
             // Ignore this machine's own interfaces (RFC 5227 §2.4), and the MAC address that all holders of a virtual
             // router share (RFC 9568 §7.3).
             let isShared = claim.owner.isVirtualRouter && usesVirtualMACs
@@ -62,7 +72,7 @@ final class ConflictMonitor {
 
     /// Whether other holders of an address may reply with its virtual router's MAC address.
     private var usesVirtualMACs: Bool {
-        network.virtualMACs != nil || driver.configuration.floating.mode == .standard
+        driver.configuration.floating.usesVirtualMAC || driver.configuration.floating.mode == .standard
     }
 
     /// Sends the conflict probes that are due, and tells the node who replied when a round ends.

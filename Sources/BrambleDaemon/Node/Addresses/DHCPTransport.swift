@@ -41,7 +41,9 @@ final class DHCPTransport {
             driver.perform(driver.node.setLeaseLink(nil, problem: problem, at: now))
             return
         }
-        if let boundIndex = socket?.interface, boundIndex != interface.index { closeSocket() }
+        if let boundIndex = socket?.interface, network.virtualMACs.baseIndex(of: boundIndex) != interface.index {
+            closeSocket()
+        }
         let networks = DHCPInterfaceSelector.networks(of: interface).map {
             DHCPClient.Network(address: $0.number, prefix: $0.prefix)
         }
@@ -62,7 +64,10 @@ final class DHCPTransport {
 
     /// Sends a DHCP message, first opening the socket if it is closed or bound to another MAC address or interface.
     func send(_ request: OutgoingDHCPMessage) {
-        guard let interface = leaseInterface, let mac = MACAddress(bytes: request.hardwareAddress) else { return }
+        guard let base = leaseInterface, let mac = MACAddress(bytes: request.hardwareAddress) else { return }
+        // A macvlan with this MAC address takes unicast replies away from a VLAN or a bond.
+        let virtual = driver.node.leasedAddress.flatMap { network.virtualMACs.interface(of: $0, on: base) }
+        let interface = virtual.flatMap { $0.mac == mac ? $0 : nil } ?? base
         if let socket, socket.hardwareAddress == mac, socket.interface == interface.index {
             return send(request, on: socket)
         }

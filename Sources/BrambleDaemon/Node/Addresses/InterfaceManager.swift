@@ -25,8 +25,8 @@ final class InterfaceManager: Sendable {
     /// A request to list the interfaces, with the settings in force.
     struct RefreshRequest: Sendable {
         var selector: InterfaceSelector
-        /// The addresses that need an interface with a virtual MAC address; nil if `virtual_mac` is off.
-        var virtualMACAddresses: [FloatingAddress]?
+        /// The addresses that need an interface with a virtual MAC address.
+        var virtualMACAddresses: [IPAddress: MACAddress]
     }
 
     /// A request to open or close the DHCP socket.
@@ -103,7 +103,7 @@ final class InterfaceManager: Sendable {
 /// The network interfaces at one moment, including those with virtual MAC addresses if they are configured.
 struct InterfaceSnapshot: Sendable {
     let interfaces: [Interface]
-    let virtualMACs: VirtualMACInterfaces.State?
+    let virtualMACs: VirtualMACInterfaces.State
 }
 
 /// Executes the requests of `InterfaceManager`. Confined to its thread.
@@ -164,6 +164,10 @@ private final class InterfaceWorker {
         switch step {
         case .claim(let binding, let claim): execute(claim, at: binding)
         case .announce(let binding, let interface):
+            // udev applies the system's sysctls at some time after a link is created.
+            if VirtualMACInterfaces.isVirtual(interface) {
+                try? virtualMACs.links.loosenReversePathFilter(interface.name)
+            }
             guard assigned.contains(binding), let error = announcer?.announce(binding.ip, on: interface) else { return }
             logger.warning("\(error)")
         case .release(let binding): release(binding)
@@ -201,13 +205,13 @@ private final class InterfaceWorker {
             let allInterfaces = try InterfaceList.current()
             interfaces = allInterfaces.filter { !VirtualMACInterfaces.isVirtual($0) }
             virtualMACs.reconcile(
-                request.virtualMACAddresses ?? [], allInterfaces: allInterfaces, at: MonotonicClock.now()
+                request.virtualMACAddresses, allInterfaces: allInterfaces, at: MonotonicClock.now()
             ) { request.selector.interface(for: $0, in: interfaces) }
         } catch {
             return mailbox.post(.interfacesListed(.failure(error)))
         }
-        let state = request.virtualMACAddresses == nil ? nil : virtualMACs.state
-        mailbox.post(.interfacesListed(.success(InterfaceSnapshot(interfaces: interfaces, virtualMACs: state))))
+        mailbox.post(
+            .interfacesListed(.success(InterfaceSnapshot(interfaces: interfaces, virtualMACs: virtualMACs.state))))
         let errors =
             virtualMACs.removeUnused(keeping: Set(assigned.map(\.interface)))
             + (groups?.join(on: request.selector.gossipInterfaces(interfaces)) ?? [])

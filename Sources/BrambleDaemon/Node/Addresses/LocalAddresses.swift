@@ -8,6 +8,8 @@ struct HeldAddress: Sendable {
     let interface: UInt32
     /// When the kernel was asked to add the address; nil once it has confirmed.
     var pendingSince: Instant?
+    /// When an announcement was last requested.
+    var announcedAt = Instant.zero
 
     /// How long the kernel may take. Meanwhile the members believe that this node has the address, although another
     /// node could serve it.
@@ -66,8 +68,7 @@ final class LocalAddresses {
     /// Returns the interface to add a floating address to: its base interface, or the virtual MAC interface on top of
     /// that.
     func targetInterface(of address: FloatingAddress) -> Interface? {
-        guard let virtualMACs = network.virtualMACs else { return baseInterface(of: address.ip) }
-        return baseInterface(of: address.ip) == nil ? nil : virtualMACs.interface(of: address)
+        baseInterface(of: address.ip).map { network.virtualMACs.interface(of: address.ip, on: $0) ?? $0 }
     }
 
     /// Adds or renews an address. `willClaim` runs once its interface is known, before the kernel is asked.
@@ -126,7 +127,8 @@ final class LocalAddresses {
         release(AddressBinding(ip: ip, interface: entry.interface))
     }
 
-    private func release(_ binding: AddressBinding) {
+    /// Removes an address that is no longer tracked from its interface.
+    func release(_ binding: AddressBinding) {
         interfaceManager.release(binding)
         // Virtual interfaces aren't listed. The next listing removes this one if it is no longer needed.
         if !network.interfaces.contains(where: { $0.index == binding.interface }) { network.refresh() }
@@ -141,6 +143,7 @@ final class LocalAddresses {
             entry.interface == interface.index,
             entry.pendingSince == nil
         else { return }
+        held[address.ip]?.announcedAt = MonotonicClock.now()
         interfaceManager.announce(AddressBinding(ip: address.ip, interface: interface.index), on: interface)
     }
 

@@ -11,9 +11,13 @@ final class NetworkState {
     private let daemonState: DaemonState
     private let logger: Logger
     private(set) var interfaces: [Interface] = []
-    /// The state of the macvlan interfaces that carry the virtual routers' MAC addresses; nil if virtual MACs are off.
+    /// The state of the macvlan interfaces that carry virtual MAC addresses.
     /// After a change of the settings, the old interfaces stay in use until the next listing.
-    private(set) var virtualMACs: VirtualMACInterfaces.State?
+    private(set) var virtualMACs = VirtualMACInterfaces.State()
+    /// The virtual MAC address that each floating address should have, as `VirtualMACMonitor` decides.
+    var wantedMACs: [IPAddress: MACAddress] = [:] {
+        didSet { if wantedMACs != oldValue { refresh() } }
+    }
     /// Whether the first listing has finished or failed. Until then, an empty list means nothing.
     private(set) var isInitialized = false
     /// Whether the last listing succeeded.
@@ -28,7 +32,6 @@ final class NetworkState {
     init(_ setup: NodeSetup, driver: NodeDriver, interfaceManager: InterfaceManager) {
         (self.driver, self.interfaceManager) = (driver, interfaceManager)
         (daemonState, logger) = (setup.daemonState, setup.logger)
-        virtualMACs = setup.configuration.floating.usesVirtualMAC ? VirtualMACInterfaces.State() : nil
     }
 
     var selector: InterfaceSelector { InterfaceSelector(driver.configuration) }
@@ -37,10 +40,7 @@ final class NetworkState {
     /// Requests a new listing of the interfaces. The kernel may be slow, so the result arrives through the mailbox.
     func refresh() {
         retryAt = nil
-        interfaceManager.refresh(
-            .init(
-                selector: selector,
-                virtualMACAddresses: driver.configuration.floating.usesVirtualMAC ? driver.floatingAddresses : nil))
+        interfaceManager.refresh(.init(selector: selector, virtualMACAddresses: wantedMACs))
     }
 
     /// Stores the result of listing the interfaces. Returns whether the listing succeeded.
@@ -50,7 +50,7 @@ final class NetworkState {
         case .success(let listing):
             interfaces = listing.interfaces
             virtualMACs = listing.virtualMACs
-            retryAt = listing.virtualMACs?.nextRetry
+            retryAt = listing.virtualMACs.nextRetry
             lastListingSucceeded = true
         case .failure(let error):
             if lastListingSucceeded { logger.error("can't list the network interfaces: \(error)") }

@@ -50,7 +50,7 @@ final class HealthReporter {
         var problems: [IPAddress: Health.Reason] = [:]
         for address in driver.floatingAddresses {
             problems[address.ip] =
-                addressProblem(of: address.ip) ?? network.virtualMACs?.unavailableReason(of: address)
+                addressProblem(of: address.ip) ?? network.virtualMACs.unavailableReason(of: address.ip)
         }
         return problems
     }

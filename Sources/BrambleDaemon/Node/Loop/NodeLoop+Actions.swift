@@ -36,7 +36,9 @@ extension NodeLoop: ActionExecutor {
         case .announce(let address): addresses.announce(address)
         case .storePeers(let peers): setup.fileWriter.save(peers)
         case .sendDHCP(let request): dhcp.send(request)
-        case .storeLease(let record): setup.fileWriter.save(record)
+        case .storeLease(let record):
+            setup.fileWriter.save(record)
+            virtualMACs.update()
         case .storeKeys(let ring):
             keys.store(ring)
             SessionTicketKeys.shared.removeAll()

@@ -38,7 +38,9 @@ extension NodeLoop {
             let counts = clients.map { driver.node.countLiveConnections($0) }
             sharing.handleConnectionCounts(counts, at: now)
             drain.handleConnectionCount(counts?.values.reduce(0, +), at: now)
-        case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)
+        case .claimConfirmed(let binding):
+            addresses.handleClaimConfirmed(binding)
+            virtualMACs.handleClaimConfirmed(binding, at: now)
         case .claimFailed(let ip, let interface, let problem):
             if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { health.update(at: now) }
         case .interfacesListed(let result): handleInterfaceListing(result, at: now)
@@ -136,8 +138,6 @@ extension NodeLoop {
     /// Handles a change of the floating addresses or their settings.
     func handleFloatingAddressChange(at now: Instant) {
         if network.isInitialized { reconcileNetwork(at: now) }
-        // Virtual interfaces may have to be created or removed.
-        if network.virtualMACs != nil || driver.configuration.floating.usesVirtualMAC { network.refresh() }
     }
 
     /// Updates everything that depends on the current interfaces.
@@ -152,6 +152,7 @@ extension NodeLoop {
             unicastOnly: setup.configuration.cluster.unicastOnly)
         network.updateGossipAddresses(at: now)
         addresses.pruneClaimFailures()
+        virtualMACs.update()
         standardMode.update(at: now)
         conflicts.startProbes(at: now)
         network.updatePenaltyAndWarnings(at: now)

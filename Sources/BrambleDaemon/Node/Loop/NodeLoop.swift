@@ -47,6 +47,7 @@ final class NodeLoop {
     let network: NetworkState
     let addresses: LocalAddresses
     let standardMode: StandardModeVRRP
+    let virtualMACs: VirtualMACMonitor
     let conflicts: ConflictMonitor
     let health: HealthReporter
     let dhcp: DHCPTransport
@@ -107,9 +108,11 @@ final class NodeLoop {
         addresses = LocalAddresses(setup, driver: driver, interfaceManager: interfaceManager, network: network)
         standardMode = StandardModeVRRP(
             setup, driver: driver, poller: poller, interfaceManager: interfaceManager, addresses: addresses)
+        virtualMACs = VirtualMACMonitor(
+            setup, driver: driver, network: network, addresses: addresses, announcer: announcer)
         conflicts = ConflictMonitor(
             setup, driver: driver, interfaceManager: interfaceManager, network: network, addresses: addresses,
-            announcer: announcer, probe: conflictProbe)
+            virtualMACs: virtualMACs, announcer: announcer, probe: conflictProbe)
         health = HealthReporter(
             driver: driver, network: network, addresses: addresses, standardMode: standardMode, conflicts: conflicts,
             daemonState: setup.daemonState)
@@ -189,6 +192,7 @@ final class NodeLoop {
         consider(watchdog.nextDeadline)
         consider(addresses.nextDeadline)
         consider(handover.nextDeadline)
+        consider(virtualMACs.nextDeadline)
         consider(conflicts.nextDeadline)
         consider(network.retryAt)
         consider(lifelines.nextDeadline)
@@ -235,6 +239,7 @@ final class NodeLoop {
         if addresses.retryFailedClaims(at: now) { health.update(at: now) }
         addresses.reportOverdueRemovals(at: now)
         addresses.expirePendingClaims(at: now) { health.update(at: now) }
+        virtualMACs.advance(at: now)
         if conflicts.advance(at: now) { health.update(at: now) }
         lifelineHandler.advance(at: now)
         portProbes.handleEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)

@@ -193,7 +193,6 @@ extension Configuration {
     /// Why the settings rule out load sharing and services; nil if they allow them.
     fileprivate var sharingRestriction: String? {
         if floating.mode == .standard { return "in standard mode only the leader answers" }
-        if floating.usesVirtualMAC { return "with [floating] virtual_mac only the leader answers" }
         return http.addresses.isEmpty ? nil : "[http] addresses lets this node listen at single addresses only"
     }
 
