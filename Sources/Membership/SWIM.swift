@@ -51,6 +51,7 @@ public struct SWIM: Sendable {
     var lastSequence: UInt32 = 0
     var nextProbeAt: Instant
     var pathMonitor = PathMonitor()
+    var links: [NodeID: LinkEstimator] = [:]
     var mtuProbe: MTUProbe?
     var nextMTUProbeAt: Instant
 
@@ -109,6 +110,9 @@ public struct SWIM: Sendable {
 
     /// Lifeguard's local health score: from 0 (healthy) to `Configuration.maxLocalHealthScore`.
     public var localHealthScore: Int { healthMultiplier.score }
+
+    /// The measured quality of the link to a member.
+    public func linkQuality(to node: NodeID) -> LinkQuality { links[node]?.quality ?? LinkQuality() }
 
     /// Replaces the local node's metadata and gossips the change.
     public mutating func update(_ info: MemberInfo, at now: Instant) -> [Action] {

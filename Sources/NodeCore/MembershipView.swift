@@ -26,6 +26,8 @@ struct MembershipView: Sendable {
     let presentPeers: [Peer]
     /// Whether any peer is alive or suspect.
     var hasPresentPeers: Bool { !presentPeers.isEmpty }
+    /// The peers that say that they are on Wi-Fi.
+    let wifiPeers: Set<NodeID>
     /// The number of peers, including dead ones.
     let peerCount: Int
     /// Whether any peer is dead.
@@ -43,6 +45,7 @@ struct MembershipView: Sendable {
     init(of node: NodeID, among members: [Member]) {
         let others = members.filter { $0.id != node }
         peerCount = others.count
+        wifiPeers = Set(others.filter(\.info.isOnWiFi).map(\.id))
         candidates = others.filter { $0.state == .alive && $0.info.isServing && !$0.info.isDraining }
             .map { Peer($0) }
         presentMembers = others.filter(\.state.isPresent)

@@ -57,6 +57,7 @@ public struct Node: Sendable {
     var sharing = LoadSharingState()
     /// Detects failed peers while this node holds an address.
     var peerMonitor = PeerMonitor()
+    var badLinks = BadLinkDetector()
     /// The long-lived client connections of all nodes.
     var connections = ConnectionDirectory()
     var standardMode = StandardModeState()

@@ -25,6 +25,8 @@ extension VirtualRouter {
         private var steadyReduction = Duration.zero
         /// The Active node's interval in centiseconds.
         let interval: UInt16
+        /// See `VirtualRouter.linkMargin`.
+        private let margin: Duration
         private var departure: Departure
         /// How often the Active_Down timer fired late and was extended since the last advertisement.
         private var lateTimerCount = 0
@@ -37,7 +39,7 @@ extension VirtualRouter {
 
         init(
             waitingFrom now: Instant, interval: UInt16, priority: UInt8, rank: Int, resigned: Bool = false,
-            activeNode node: TieBreaker? = nil, canProbe: Bool = false, isSteady: Bool = false
+            activeNode node: TieBreaker? = nil, canProbe: Bool = false, isSteady: Bool = false, margin: Duration
         ) {
             let timers = Timers(interval: interval, priority: priority, rank: rank)
             if canProbe, !resigned, node != nil {
@@ -46,26 +48,31 @@ extension VirtualRouter {
             }
             activeDownDeadline = now.advanced(
                 by: resigned ? timers.skewTime : timers.activeDownInterval - timeoutReduction)
-            self.interval = interval
+            if margin > .zero, !resigned {
+                // Each rank also needs longer to hear the one before it.
+                activeDownDeadline = activeDownDeadline.advanced(by: margin + margin * min(rank, Timers.maxRank) / 8)
+            }
+            (self.interval, self.margin) = (interval, margin)
             departure = resigned ? .resigned : .none
             lastAdvertisement = node.map { ($0, now) }
         }
 
         /// When the next liveness probe is due; nil if probing is finished or pointless.
         ///
-        /// Probing starts one interval before the deadline and repeats four times per interval, because probes get lost
-        /// too.
+        /// Probing starts one interval and half the margin before the deadline. There are four probes in that time,
+        /// because probes get lost too.
         var nextProbeAt: Instant? {
             guard departure == .none, let lastAdvertisement else { return nil }
             let interval = Timers.duration(of: interval)
+            let window = margin > .zero ? interval + margin / 2 : interval
             switch probeState {
             // A high priority gives a short skew, so also allow for an advertisement that is just late.
             case .none:
                 return max(
-                    activeDownDeadline.advanced(by: .zero - interval),
+                    activeDownDeadline.advanced(by: .zero - window),
                     lastAdvertisement.at.advanced(by: interval + interval / (steadyReduction > .zero ? 4 : 2)))
             case .sent(let last):
-                let next = last.advanced(by: interval / 4)
+                let next = last.advanced(by: window / 4)
                 return next < activeDownDeadline ? next : nil
             case .answered, .unavailable: return nil
             }

@@ -56,7 +56,7 @@ extension VirtualRouter {
         phase = .backup(
             Backup(
                 waitingFrom: now, interval: interval, priority: priority, rank: rank, resigned: resigned,
-                activeNode: sender, canProbe: isProbingEnabled, isSteady: jitter.isSteady))
+                activeNode: sender, canProbe: isProbingEnabled, isSteady: jitter.isSteady, margin: margin))
         return []
     }
 
@@ -86,7 +86,7 @@ extension VirtualRouter {
         phase = .backup(
             Backup(
                 waitingFrom: now, interval: interval, priority: priority, rank: rank, activeNode: node,
-                canProbe: isProbingEnabled))
+                canProbe: isProbingEnabled, margin: margin))
     }
 
     mutating func becomeActive(

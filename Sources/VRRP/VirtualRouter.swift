@@ -78,6 +78,9 @@ public struct VirtualRouter: Sendable {
     public internal(set) var priority: UInt8
     /// This node's position among the Backups of equal priority: 0 takes over first.
     public internal(set) var rank = 0
+    /// How much longer the Active node may be silent, because the link to it is slow or loses packets. It applies from
+    /// the next advertisement, and only with liveness probes: plain VRRP keeps the RFC's timers.
+    public var linkMargin = Duration.zero
     private(set) var tieBreaker: TieBreaker
     var phase = Phase.initialize
     /// The mismatches in the latest advertisement, so that each is reported only once.
@@ -139,7 +142,8 @@ public struct VirtualRouter: Sendable {
         reportedMismatches = []
         preemptionStartsAt = now.advanced(by: configuration.preemptDelay)
         if priority == 255 { return becomeActive(from: .initialize, because: .ownsAddresses, at: now) }
-        phase = .backup(Backup(waitingFrom: now, interval: configuration.interval, priority: priority, rank: rank))
+        phase = .backup(
+            Backup(waitingFrom: now, interval: configuration.interval, priority: priority, rank: rank, margin: margin))
         return [.release, .transition(from: .initialize, to: .backup, reason: reason)]
     }
 
@@ -248,13 +252,14 @@ public struct VirtualRouter: Sendable {
     }
 
     var isProbingEnabled: Bool { configuration.gracePeriod > .zero }
+    var margin: Duration { isProbingEnabled ? linkMargin : .zero }
 
     /// Takes over the addresses at once, at the request of the Active node `predecessor`.
     public mutating func acceptHandover(_ predecessor: TieBreaker, at now: Instant) -> [Action] {
         guard case .backup = phase else { return [] }
         let actions = becomeActive(from: .backup, because: .tookOver, at: now)
         guard case .active(var active) = phase else { return actions }
-        active.predecessor = (predecessor, now.advanced(by: ownTimers.activeDownInterval))
+        active.predecessor = (predecessor, now.advanced(by: ownTimers.activeDownInterval + margin))
         phase = .active(active)
         return actions
     }

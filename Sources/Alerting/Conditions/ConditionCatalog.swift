@@ -25,6 +25,10 @@ extension Condition.Code {
         case .networkFault:
             .init(
                 .risk, .nodes, "The network between the Pis is faulty", traits: [.local, .noLight], causes: [.isolated])
+        case .badLink:
+            .init(
+                .risk, .nodes, "The network link of % is unreliable", of: .node, fix: .identify,
+                traits: [.local, .noLight])
         case .interfaceDown:
             .init(.risk, .nodes, "A network port of % is down", of: .node, fix: .identify, traits: .local)
         case .duplicateCard: .init(.risk, .nodes, "Two Pis have copies of one card", traits: .noLight)

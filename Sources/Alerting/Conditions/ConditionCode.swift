@@ -12,6 +12,7 @@ extension Condition {
         case notServing = "not_serving"
         case noNodeServes = "no_node_serves"
         case networkFault = "network_fault"
+        case badLink = "bad_link"
         case interfaceDown = "interface_down"
         case duplicateCard = "duplicate_card"
         case oldVersion = "old_version"

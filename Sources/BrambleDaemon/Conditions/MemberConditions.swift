@@ -20,7 +20,7 @@ struct MemberConditions {
 
     var all: [Condition] {
         isolation + presence + serving + joinRequests
-            + node.problems.filter { !isAway($0.problem.node) }.compactMap(network)
+            + node.problems.filter { !isAboutAbsentMember($0.problem) }.compactMap(network)
     }
 
     /// The diagnosis is silent while the link is down.
@@ -71,6 +71,7 @@ struct MemberConditions {
         case .isolated: return node.condition(.isolated, message)
         case .duplicateIdentity: return Condition(.duplicateCard, message: message)
         case .pathFault, .unanswered: return Condition(.networkFault, message: message)
+        case .badLink(let id): return node.condition(.badLink, of: id, message)
         case .versionMismatch: return Condition(.oldVersion, message: message)
         case .releaseMismatch(let id, _): return node.condition(.releaseBehind, of: id, message)
         // The member is back or forgotten, and the next diagnosis drops these.
@@ -90,7 +91,11 @@ struct MemberConditions {
             && node.problems.contains { $0.problem == .keyMismatch(member.id, isDropped: false) }
     }
 
-    private func isAway(_ id: NodeID?) -> Bool { known.contains { $0.id == id && !$0.state.isPresent } }
+    private func isAboutAbsentMember(_ problem: ClusterProblem) -> Bool {
+        // Each outage of a flapping link would restart the delay of its alert.
+        if case .badLink = problem { return false }
+        return known.contains { $0.id == problem.node && !$0.state.isPresent }
+    }
 
     private func has(_ id: NodeID, _ codes: [Condition.Code]) -> Bool {
         others.contains { codes.contains($0.code) && $0.subject == "\(id)" }

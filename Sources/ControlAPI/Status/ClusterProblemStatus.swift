@@ -4,7 +4,7 @@ public import Wire
 /// A problem between a node and other nodes.
 public struct ClusterProblemStatus: Codable, Hashable, Sendable {
     /// `isolated`, `duplicate_identity`, `member_dead`, `member_hung`, `udp_blocked`, `one_way`, `mtu`, `key_changed`,
-    /// `other_key`, `dropped_key`, `forged`, `other_version` or `other_site`.
+    /// `other_key`, `dropped_key`, `forged`, `other_version`, `bad_link` or `other_site`.
     public var kind: String
     /// The ID of the affected member, if any.
     public var memberID: String?

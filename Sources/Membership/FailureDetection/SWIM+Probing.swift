@@ -4,6 +4,8 @@ import Wire
 struct Probe: Sendable, Equatable {
     let target: NodeID
     let sequence: UInt32
+    /// The repeated ping has its own number, so that a lost first ping can be told from a late one.
+    var retrySequence: UInt32?
     /// When to send the ping requests; nil once they have been sent.
     var indirectProbeAt: Instant?
     let failsAt: Instant
@@ -17,11 +19,14 @@ struct Probe: Sendable, Equatable {
     var nextDeadline: Instant { indirectProbeAt ?? failsAt }
 
     fileprivate func matchesAck(_ sequenceNumber: UInt32, from node: NodeID) -> Bool {
-        sequence == sequenceNumber && (target == node || helpers.contains(node))
+        (sequence == sequenceNumber || retrySequence == sequenceNumber) && (target == node || helpers.contains(node))
     }
 }
 
 extension SWIM {
+    /// How many copies of the repeated ping go over a link that loses packets.
+    private static var retriesAfterLoss: Int { 5 }
+
     /// Starts a probe round if one is due.
     mutating func startProbeRoundIfDue(at now: Instant, into actions: inout [Action]) {
         guard nextProbeAt <= now else { return }
@@ -42,11 +47,14 @@ extension SWIM {
         guard !isLeaving, let peer = peerTable[target], peer.state.isPresent else { return }
         guard !probes.contains(where: { $0.target == target }) else { return }
         let multiplier = usesBaseTimeout ? 1 : healthMultiplier.score + 1
+        let delay = linkQuality(to: target).delay
         let probe = Probe(
             target: target, sequence: nextSequence(),
-            indirectProbeAt: now.advanced(by: configuration.probeTimeout * multiplier),
-            failsAt: now.advanced(by: configuration.probeInterval * multiplier), usesBaseTimeout: multiplier == 1)
+            indirectProbeAt: now.advanced(by: max(configuration.probeTimeout * multiplier, delay)),
+            failsAt: now.advanced(by: max(configuration.probeInterval * multiplier, delay * 2)),
+            usesBaseTimeout: multiplier == 1)
         probes.append(probe)
+        links[target, default: LinkEstimator()].recordPing(probe.sequence, at: now)
         send(.ping(sequence: probe.sequence, target: target), to: peer, into: &actions)
     }
 
@@ -68,7 +76,11 @@ extension SWIM {
         probes[index].indirectProbeAt = nil
         probes[index].helpers = helpers.map(\.node)
         guard let peer = peerTable[probe.target] else { return }
-        send(.ping(sequence: probe.sequence, target: probe.target), to: peer, into: &actions)
+        let retrySequence = nextSequence()
+        probes[index].retrySequence = retrySequence
+        for _ in 0..<(linkQuality(to: probe.target).loss > 0 ? Self.retriesAfterLoss : 1) {
+            send(.ping(sequence: retrySequence, target: probe.target), to: peer, into: &actions)
+        }
         // A nack must arrive before the probe fails, to tell a silent target from silent helpers (Lifeguard).
         let nackTimeout = now.duration(to: probe.failsAt) * 8 / 10
         let request = Message.Body.pingRequest(
@@ -95,6 +107,7 @@ extension SWIM {
     ) {
         let node = origin.sender.node
         guard sequenceNumber != 0, !handleMTUProbeAck(sequenceNumber, by: node) else { return }
+        links[node]?.recordAck(sequenceNumber, at: now)
         if let index = probes.firstIndex(where: { $0.matchesAck(sequenceNumber, from: node) }) {
             let target = probes.remove(at: index).target
             pathMonitor.recordAck(target, directly: target == node, at: now)

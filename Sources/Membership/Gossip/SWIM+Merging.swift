@@ -139,11 +139,13 @@ extension SWIM {
 
     /// Updates the probe list, the hello schedule and the stored peers to match a peer's new state.
     private mutating func reconcile(_ peer: Peer, before: Peer?, at now: Instant) {
+        if before?.record.session != peer.record.session { links[peer.node]?.resetLoss() }
         if peer.state.isPresent {
             probeList.insert(peer.node, using: &random)
             helloSchedule.cancel(.peer(peer.node))
         } else {
             pathMonitor.remove(peer.node)
+            if peer.isForgotten { links[peer.node] = nil } else { links[peer.node]?.recordDeath(at: now) }
             probeList.remove(peer.node)
             probes.removeAll { $0.target == peer.node }
             if before?.state != peer.state { scheduleReconnect(peer, at: now) }

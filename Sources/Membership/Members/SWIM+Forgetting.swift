@@ -31,7 +31,7 @@ extension SWIM {
             helloSchedule.cancel(.peer(node))
         }
         (peerTable, probeList, pathMonitor) = (PeerTable(), ProbeList(), PathMonitor())
-        (probes, relays, mtuProbe) = ([], [], nil)
+        (probes, relays, mtuProbe, links) = ([], [], nil, [:])
         knownPeerCache.removeAll()
         schedulePeerStore(hasSetChanged: true, at: now)
         return actions

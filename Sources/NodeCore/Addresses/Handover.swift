@@ -21,8 +21,10 @@ struct Handover: Sendable {
     private(set) var offerCount = 1
     /// When to repeat the offer or try the next successor.
     private(set) var retryAt: Instant
+    /// The time between two offers.
+    private let step: Duration
 
-    /// Offers per successor. One is sent per `FloatingRouter.handoverStep`, because datagrams get lost and the
+    /// Offers per successor. One is sent per `step`, because datagrams get lost and the
     /// successor needs time to prepare.
     static let maxOffers = IncomingHandover.timeoutSteps + 3
     /// How many successors are tried in turn.
@@ -35,13 +37,14 @@ struct Handover: Sendable {
         self.purpose = purpose
         self.successor = successor
         self.unresponsive = unresponsive
+        self.step = step
         retryAt = now.advanced(by: step)
     }
 
     /// Whether the successor has been sent the maximum number of offers.
     var isExhausted: Bool { offerCount >= Self.maxOffers }
 
-    mutating func recordRetry(step: Duration, at now: Instant) {
+    mutating func recordRetry(at now: Instant) {
         offerCount += 1
         retryAt = now.advanced(by: step)
     }

@@ -126,6 +126,7 @@ extension Node {
         let local = Advertisement(
             virtualRouterID: routers[index].vrrp.configuration.virtualRouterID, priority: advertisement.priority,
             interval: advertisement.interval, addresses: advertisement.addresses)
+        routers[index].vrrp.linkMargin = linkMargin(to: sender)
         var routerActions = routers[index].vrrp.receive(local, from: TieBreaker(sender), at: now)
         routerActions.removeAll { if case .mismatchDetected = $0 { true } else { false } }
         perform(routerActions, of: index, at: now, into: &actions)

@@ -55,9 +55,10 @@ extension Node {
         let successors = routers[index].successors(in: membershipView).filter {
             $0.address != nil && !unresponsive.contains($0.node) && (target ?? $0.node) == $0.node
         }
-        guard let successor = successors.first else { return false }
-        routers[index].handover = Handover(
-            purpose, to: successor, after: unresponsive, step: routers[index].handoverStep, at: now)
+        let reliable = successors.first { !badLinks.badNodes.contains($0.node) }
+        guard let successor = reliable ?? successors.first else { return false }
+        let step = routers[index].handoverStep + linkMargin(to: successor.node) / 4
+        routers[index].handover = Handover(purpose, to: successor, after: unresponsive, step: step, at: now)
         routers[index].vrrp.handOver(to: TieBreaker(successor.node))
         actions += routers[index].addresses.map { .log(.handover($0, to: successor.node)) }
         sendHandoverOffer(index, into: &actions)
@@ -75,7 +76,7 @@ extension Node {
     mutating func retryHandoverIfDue(_ index: Int, at now: Instant, into actions: inout [Action]) {
         guard var handover = routers[index].handover, handover.retryAt <= now else { return }
         guard handover.isExhausted else {
-            handover.recordRetry(step: routers[index].handoverStep, at: now)
+            handover.recordRetry(at: now)
             routers[index].handover = handover
             return sendHandoverOffer(index, into: &actions)
         }

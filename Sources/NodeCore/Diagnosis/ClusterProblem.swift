@@ -46,6 +46,8 @@ public enum ClusterProblem: Hashable, Sendable {
     case udpBlocked(NodeID, hasAnswered: Bool)
     /// The network path to or from a live member is faulty.
     case pathFault(NodeID, PathFault)
+    /// The link of a node, which may be this one, loses packets or flaps.
+    case badLink(NodeID)
     /// Datagrams arrive from a node with the cluster key, but it never responds: this node's datagrams do not reach it.
     case unanswered
     /// A key change has separated a known node from this one. It seals with an unknown key or, if `isDropped`, with a
@@ -68,6 +70,7 @@ public enum ClusterProblem: Hashable, Sendable {
         case .udpBlocked: "udp_blocked"
         case .pathFault(_, .mtuTooSmall): "mtu"
         case .pathFault, .unanswered: "one_way"
+        case .badLink: "bad_link"
         case .keyMismatch: "key_changed"
         case .releaseMismatch: "other_site"
         case .unreadable(.otherKey): "other_key"
@@ -111,7 +114,7 @@ public enum ClusterProblem: Hashable, Sendable {
     public var node: NodeID? {
         switch self {
         case .dead(let node, _), .hung(let node), .udpBlocked(let node, _), .pathFault(let node, _),
-            .keyMismatch(let node, _),
+            .keyMismatch(let node, _), .badLink(let node),
             .versionMismatch(let node, _), .releaseMismatch(let node, _):
             node
         case .isolated, .duplicateIdentity, .unanswered, .unreadable: nil
@@ -166,6 +169,7 @@ extension ClusterProblem {
         case .pathFault(_, .mtuTooSmall):
             "small messages reach member \(name), but large ones don't: a link in between can't carry packets as large "
                 + "as its MTU says"
+        case .badLink: "messages to and from \(name) keep getting lost"
         case .unanswered:
             "a node\(evidence.locationPhrase) has this cluster's key but never answers: what this node sends doesn't arrive "
                 + "there"
@@ -212,6 +216,9 @@ extension ClusterProblem {
         case .pathFault(_, .inboundBlocked): "Check the firewall on this node, and the switches in between"
         case .pathFault(_, .mtuTooSmall):
             "On both nodes, set the MTU of the interface to what the network between them can carry"
+        case .badLink:
+            "Your site stays up, and \(name) gets no new visitors unless it leads. Check its cable, its switch port or "
+                + "its Wi-Fi signal"
         case .versionMismatch(_, let isNewer): "Update bramble \(isNewer ? "on this node" : "there")"
         case .releaseMismatch:
             "A node with an older version of bramble doesn't get the site from the others: update it"

@@ -16,15 +16,17 @@ extension Node {
     /// Checks for problems between this node and others when a check is due, and logs the changes.
     mutating func diagnose(at now: Instant, into actions: inout [Action]) {
         guard diagnosis.nextCheckAt <= now else { return }
+        let members = membership.members
         // Skip addresses that a present member uses now: the machine may have a new SD card, and so a new node ID.
-        let addressesInUse = Set(membership.members.filter(\.state.isPresent).compactMap(\.address))
-        let dead = membership.members.filter { $0.state == .dead }.compactMap { member in
+        let addressesInUse = Set(members.filter(\.state.isPresent).compactMap(\.address))
+        let dead = members.filter { $0.state == .dead }.compactMap { member in
             member.address.flatMap { addressesInUse.contains($0) ? nil : LifelinePeer(node: member.id, address: $0) }
         }
         let isAlone = !membershipView.hasPresentPeers && membershipView.hasDeadPeers
         actions += diagnosis.takeDueProbes(for: dead, isAlone: isAlone, now: now).map { .probeTCP($0) }
         let (new, resolved) = diagnosis.replaceFindings(
-            with: detectProblems(at: now) + detectReleaseMismatches(at: now), at: now)
+            with: detectProblems(at: now) + detectBadLinks(among: members, at: now) + detectReleaseMismatches(at: now),
+            at: now)
         actions += resolved.map { .log(.problemResolved($0, name: memberName(of: $0))) }
         // A duplicate node ID was already logged when it was detected.
         for finding in new where finding.problem != .duplicateIdentity {
@@ -33,7 +35,7 @@ extension Node {
         }
     }
 
-    /// All current problems except release mismatches, most harmful first.
+    /// All current problems except bad links and release mismatches, most harmful first.
     private func detectProblems(at now: Instant) -> [Diagnosis.Detection] {
         var found: [Diagnosis.Detection] = []
         // With the link down no peer is reachable, and `Health` already reports why.

@@ -18,12 +18,19 @@ extension Node {
         return announcement.acknowledgesAdvertisements && announcement.endpointHash == sharing.capability?.endpointHash
     }
 
+    private mutating func expectMessage(
+        from node: NodeID, address: SocketAddress, _ timing: PeerMonitor.Timing, at now: Instant
+    ) {
+        let margin = linkMargin(to: node)
+        peerMonitor.expectMessage(from: LifelinePeer(node: node, address: address), margin: margin, timing, at: now)
+    }
+
     /// Starts waiting for the peers' answers to an advertisement.
     mutating func expectHeartbeats(at now: Instant) {
         let timing = monitorTiming
         for peer in membershipView.presentPeers where sendsHeartbeats(peer.node) {
             guard let address = peer.address else { continue }
-            peerMonitor.expectMessage(from: LifelinePeer(node: peer.node, address: address), timing, at: now)
+            expectMessage(from: peer.node, address: address, timing, at: now)
         }
     }
 
@@ -34,7 +41,7 @@ extension Node {
             guard plan.members.contains(where: { $0.node == member.id && !$0.isDaemonDown }),
                 let address = member.address
             else { continue }
-            peerMonitor.expectMessage(from: LifelinePeer(node: member.id, address: address), monitorTiming, at: now)
+            expectMessage(from: member.id, address: address, monitorTiming, at: now)
         }
     }
 
@@ -46,7 +53,7 @@ extension Node {
         guard let node = routers[index].holder, node != session.node,
             let address = membership.members.first(where: { $0.id == node })?.address
         else { return }
-        peerMonitor.expectMessage(from: LifelinePeer(node: node, address: address), monitorTiming, at: now)
+        expectMessage(from: node, address: address, monitorTiming, at: now)
         if reason == .activeExited { peerMonitor.recordExit(node, at: now) }
         divertConnections(from: node, replaysSYNs: false, into: &actions)
     }
@@ -66,7 +73,11 @@ extension Node {
         for task in peerMonitor.advance(monitorTiming, at: now) {
             switch task {
             case .probe(let node): actions.append(.probeLiveness(node))
-            case .divert(let node, let isSilent): divertConnections(from: node, replaysSYNs: isSilent, into: &actions)
+            case .divert(let node, let isSilent):
+                divertConnections(from: node, replaysSYNs: isSilent, into: &actions)
+                if isSilent, let peer = membership.members.first(where: { $0.id == node }) {
+                    badLinks.recordOutage(of: peer.session, at: now)
+                }
             }
         }
     }

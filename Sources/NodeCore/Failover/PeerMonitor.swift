@@ -16,6 +16,7 @@ struct FailedPeers: Sendable {
 /// A peer answers each advertisement with a heartbeat. If that is missing, its kernel is probed over a lifeline. The
 /// verdict comes in two steps, because their cost differs if they are wrong. After less than an interval the peer is
 /// `silent`, and only gets no new connections. After nine intervals it is `lost`, and its connections are reset.
+/// On a slow or lossy link, each step takes about one `LinkMargin` longer.
 struct PeerMonitor: Sendable {
     enum State: Sendable {
         case responsive
@@ -69,6 +70,7 @@ struct PeerMonitor: Sendable {
         var lastHeartbeatAt: Instant?
         var wait: Wait?
         var jitter = JitterEstimator()
+        var margin = Duration.zero
         /// Whether gossip has the peer as suspect or dead.
         var isDoubted = false
         /// After a hang: until when other nodes may still have the peer as dead.
@@ -79,9 +81,17 @@ struct PeerMonitor: Sendable {
             state == .hung || state == .responsive && (recoveryEndsAt != nil || isDoubted && wait?.nextStepAt != nil)
         }
 
+        /// Whether it has answered neither an advertisement nor a probe, and has no verdict yet.
+        var isOverdue: Bool {
+            guard state == .responsive, let wait, wait.nextStepAt != nil else { return false }
+            return wait.unansweredProbes > 0 && !wait.hasKernelAnswered
+        }
+
         /// Whether nothing comes from the peer's machine, as far as can be told.
+        /// It doesn't await a slow link's verdict, which would delay the detection of this node's own isolation.
         var isUnheard: Bool {
             state == .silent || state == .lost || state == .responsive && wait != nil && wait?.nextStepAt == nil
+                || isOverdue && margin > .zero
         }
 
         mutating func change(to state: State, at now: Instant) {
@@ -145,28 +155,26 @@ struct PeerMonitor: Sendable {
     /// Whether nothing comes from the peer's machine.
     func isUnheard(_ node: NodeID) -> Bool { index(of: node).map { peers[$0].isUnheard } ?? false }
 
-    /// The peers that have answered neither an advertisement nor a probe, and have no verdict yet.
-    var overduePeers: [NodeID] {
-        peers.filter { peer in
-            guard peer.state == .responsive, let wait = peer.wait, wait.nextStepAt != nil else { return false }
-            return wait.unansweredProbes > 0 && !wait.hasKernelAnswered
-        }.map(\.lifeline.node)
-    }
+    var overduePeers: [NodeID] { peers.filter(\.isOverdue).map(\.lifeline.node) }
 
     // MARK: Events
 
     /// Starts waiting for a message from the peer, unless one has just arrived.
-    mutating func expectMessage(from lifeline: LifelinePeer, _ timing: Timing, at now: Instant) {
+    mutating func expectMessage(
+        from lifeline: LifelinePeer, margin: Duration = .zero, _ timing: Timing, at now: Instant
+    ) {
         guard let index = index(of: lifeline.node) else {
             peers.append(Peer(lifeline: lifeline, changedAt: now))
             peers.sort { $0.lifeline.node < $1.lifeline.node }
-            return expectMessage(from: lifeline, timing, at: now)
+            return expectMessage(from: lifeline, margin: margin, timing, at: now)
         }
         peers[index].lifeline = lifeline
+        peers[index].margin = margin
         guard peers[index].state == .responsive, peers[index].wait == nil else { return }
         // A peer doesn't answer an advertisement that closely follows another.
         if let last = peers[index].lastHeartbeatAt, now < last.advanced(by: timing.interval / 2) { return }
-        peers[index].wait = Wait(since: now, nextStepAt: now.advanced(by: timing.firstProbeDelay))
+        let delay = margin > .zero ? timing.firstProbeDelay + margin / 2 : timing.firstProbeDelay
+        peers[index].wait = Wait(since: now, nextStepAt: now.advanced(by: delay))
     }
 
     /// Records any message from the peer. Returns whether it had been taken for failed.
@@ -196,7 +204,7 @@ struct PeerMonitor: Sendable {
         guard let index = index(of: node), peers[index].state == .responsive, let wait = peers[index].wait,
             wait.unansweredProbes == 1, !wait.hasKernelAnswered
         else { return }
-        if now < peers[index].changedAt.advanced(by: Self.connectTimeout) {
+        if now < peers[index].changedAt.advanced(by: Self.connectTimeout + peers[index].margin) {
             peers[index].wait?.unansweredProbes = 0
         } else {
             peers[index].wait?.nextStepAt = nil
@@ -220,9 +228,9 @@ struct PeerMonitor: Sendable {
         var tasks: [Task] = []
         for index in peers.indices {
             guard let wait = peers[index].wait, let due = wait.nextStepAt, due <= now else { continue }
-            let node = peers[index].lifeline.node
+            let (node, margin) = (peers[index].lifeline.node, peers[index].margin)
             let hungAt = wait.since.advanced(
-                by: timing.interval * 3 / 2 + peers[index].jitter.gracePeriod(atLeast: timing.gracePeriod))
+                by: timing.interval * 3 / 2 + margin + peers[index].jitter.gracePeriod(atLeast: timing.gracePeriod))
             let limit = peers[index].jitter.isSteady ? Self.probesUntilSilent.steady : Self.probesUntilSilent.unsteady
             switch peers[index].state {
             case .responsive where wait.hasKernelAnswered && now < hungAt:
@@ -240,7 +248,7 @@ struct PeerMonitor: Sendable {
             }
             let spacing = peers[index].state == .responsive ? timing.probeSpacing.fast : timing.probeSpacing.slow
             peers[index].wait?.unansweredProbes += 1
-            peers[index].wait?.nextStepAt = now.advanced(by: spacing)
+            peers[index].wait?.nextStepAt = now.advanced(by: spacing + margin / 6)
             tasks.append(.probe(node))
         }
         return tasks

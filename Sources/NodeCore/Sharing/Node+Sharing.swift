@@ -66,9 +66,9 @@ extension Node {
     var isHolder: Bool { routers.contains { $0.vrrp.state == .active } }
 
     /// How long a holder waits for a heartbeat if `PeerMonitor` can't tell sooner. Nil if this node holds no address.
-    private var shareHeartbeatTimeout: Duration? {
+    private func heartbeatTimeout(of node: NodeID) -> Duration? {
         guard isHolder else { return nil }
-        return max(LoadSharingState.heartbeatInterval, routers.first?.interval ?? .zero) * 4
+        return max(LoadSharingState.heartbeatInterval, routers.first?.interval ?? .zero) * 4 + linkMargin(to: node) * 2
     }
 
     /// Whether this node may get new connections. An impaired node gets them only while no peer is better.
@@ -123,10 +123,11 @@ extension Node {
             sharing.replanAt = [sharing.replanAt, until].compactMap { $0 }.min()
             guard isAdmitted, let peer = sharing.peers[member.id] else { continue }
             var weight: UInt8 = 0
-            if capability.weight != nil, member.state == .alive, !peerMonitor.hasFailed(member.id),
+            let isSuppressed = ownWeight > 0 && badLinks.badNodes.contains(member.id)
+            if capability.weight != nil, member.state == .alive, !peerMonitor.hasFailed(member.id), !isSuppressed,
                 peer.announcement.endpointHash == capability.endpointHash
             {
-                let current = sharing.weight(of: peer, timeout: shareHeartbeatTimeout, at: now)
+                let current = sharing.weight(of: peer, timeout: heartbeatTimeout(of: member.id), at: now)
                 weight = current.weight
                 sharing.replanAt = [sharing.replanAt, current.until].compactMap { $0 }.min()
             }
@@ -235,7 +236,7 @@ extension Node {
         guard let announcement = try? ShareAnnouncement.decode(payload.dropFirst()) else {
             return ignored.increment("malformed word of a node's part in the floating address")
         }
-        sharing.receive(announcement, from: sender.node, timeout: shareHeartbeatTimeout, at: now)
+        sharing.receive(announcement, from: sender.node, timeout: heartbeatTimeout(of: sender.node), at: now)
     }
 
     /// The next load sharing timer.

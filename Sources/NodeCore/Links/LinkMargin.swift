@@ -1,0 +1,24 @@
+internal import Membership
+
+/// Computes a link's *margin*: how much longer than on a healthy cable a peer may be silent.
+enum LinkMargin {
+    /// The default advertisement interval, whose timeouts fit a healthy cable.
+    private static let baseInterval = Duration.milliseconds(20)
+    /// A radio pauses to scan or to retransmit, too rarely for the pings to show it.
+    private static let minWiFiDelay = Duration.milliseconds(100)
+    /// Keeps takeovers within `FloatingRouter.holderTimeout`.
+    private static let maximum = Duration.milliseconds(400)
+    /// The accepted probability that all messages within the margin are lost.
+    private static let falsePositiveRate = 1e-7
+
+    /// Returns the margin, less the part that a longer `interval` already provides.
+    static func margin(for quality: LinkQuality, isWiFi: Bool, interval: Duration) -> Duration {
+        var margin = isWiFi ? max(quality.delay, minWiFiDelay) : quality.delay
+        var probability = quality.loss
+        while probability > falsePositiveRate, margin < maximum {
+            margin += baseInterval
+            probability *= quality.loss
+        }
+        return max(.zero, min(margin, maximum) - max(.zero, interval - baseInterval))
+    }
+}

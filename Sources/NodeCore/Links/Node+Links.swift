@@ -1,0 +1,21 @@
+internal import Membership
+internal import Wire
+
+/// Adapts to the quality of each link: see `LinkMargin` and `BadLinkDetector`.
+extension Node {
+    /// What the link to a peer adds to the timeouts for that peer; zero on a healthy cable.
+    func linkMargin(to node: NodeID) -> Duration {
+        LinkMargin.margin(
+            for: membership.linkQuality(to: node), isWiFi: isOnWiFi || membershipView.wifiPeers.contains(node),
+            interval: .milliseconds(10 * Int(configuration.live.interval)))
+    }
+
+    /// A problem for each node with a bad link.
+    mutating func detectBadLinks(among members: [Member], at now: Instant) -> [Diagnosis.Detection] {
+        // A flapping peer is dead part of the time.
+        let links = members.filter { $0.id != session.node && ($0.state.isPresent || badLinks.hadRecentOutage($0.id)) }
+            .map { (peer: $0.session, quality: membership.linkQuality(to: $0.id)) }
+        badLinks.update(links, own: session.node, at: now)
+        return badLinks.badNodes.map { (.badLink($0), .init()) }
+    }
+}
