@@ -4,9 +4,6 @@ internal import Settings
 extension CardCustomization {
     static let settingsFileName = "bramble.toml"
 
-    /// The VRRP advertisement interval for Wi-Fi, where access points delay broadcasts by 100 ms or a few times that.
-    static let wifiInterval = "200ms"
-
     /// The new content of the card's `bramble.toml`; nil if the file needs no write.
     func updatedSettings(
         on partition: any BootPartition, _ report: inout CardReport
@@ -32,7 +29,7 @@ extension CardCustomization {
             try editor.set("floating", "addresses", to: Self.tomlArray(addresses))
             report.addresses = addresses
         }
-        try await updateInterval(&editor, on: partition, &report)
+        try await removeWiFiInterval(&editor, on: partition, &report)
         let edited = Configuration.parse(editor.text, file: Self.settingsFileName, hostName: "")
         // A pure removal succeeds even if the configuration is invalid.
         guard edited.configuration != nil || (key == nil && addresses.isEmpty && wifiNetwork == nil) else {
@@ -46,18 +43,14 @@ extension CardCustomization {
         return settingsFile
     }
 
-    /// Sets the Wi-Fi advertisement interval unless the user has chosen one, and removes it along with the Wi-Fi
-    /// network.
-    private func updateInterval(
+    /// Removes the interval that earlier versions wrote for Wi-Fi, along with the Wi-Fi network.
+    private func removeWiFiInterval(
         _ editor: inout SettingEditor, on partition: any BootPartition, _ report: inout CardReport
     ) async throws(FileEditError) {
-        if wifiNetwork != nil, try editor.has("floating", "interval") == false {
-            try editor.set("floating", "interval", to: "\"\(Self.wifiInterval)\"")
-            report.interval = Self.wifiInterval
-        } else if wifiNetwork == nil, partsToRemove.contains(.wifi), (try? editor.has("floating", "interval")) == true,
+        if wifiNetwork == nil, partsToRemove.contains(.wifi), (try? editor.has("floating", "interval")) == true,
             let file = try await partition.read("wpa_supplicant.conf"), !WiFiNetwork.isHandEdited(file),
-            // Only the exact line written above: an edited one is the user's choice.
-            editor.text.split(whereSeparator: \.isNewline).contains("interval = \"\(Self.wifiInterval)\"")
+            // Only their exact line: an edited one is the user's choice.
+            editor.text.split(whereSeparator: \.isNewline).contains("interval = \"200ms\"")
         {
             try editor.remove("floating", "interval")
             report.didRemoveInterval = true

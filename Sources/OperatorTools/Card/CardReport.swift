@@ -30,8 +30,6 @@ public struct CardReport: Hashable, Sendable, Codable {
     public var replacedKeyFingerprint: String?
     /// The floating addresses; nil if unchanged.
     public var addresses: [String]?
-    /// The VRRP advertisement interval; nil if unchanged.
-    public var interval: String?
     /// Whether the interval was removed along with the Wi-Fi network.
     public var didRemoveInterval = false
     /// The Wi-Fi network's name; nil if unchanged.
@@ -82,9 +80,6 @@ public struct CardReport: Hashable, Sendable, Codable {
                 "bramble.toml: the old key was \(replacedKeyFingerprint); cards with that key are another cluster")
         }
         if let addresses { lines.append("bramble.toml: floating addresses \(addresses.joined(separator: ", "))") }
-        if let interval {
-            lines.append("bramble.toml: interval = \"\(interval)\", because messages can be late over Wi-Fi")
-        }
         if let ssid, let country {
             lines.append("wpa_supplicant.conf: Wi-Fi \(TOMLNode.quoted(ssid)), country \(country)")
         }
@@ -120,7 +115,7 @@ public struct CardReport: Hashable, Sendable, Codable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case target, kind, files, removed, addresses, interval, country, timeZone, warnings
+        case target, kind, files, removed, addresses, country, timeZone, warnings
         case keyFingerprint = "key"
         case olderKeyCount = "olderKeys"
         case keptExistingKey = "keepsKey"

@@ -93,22 +93,14 @@ struct ImagerImport {
                 result.wifi = network
             }
         }
-        if wifi != nil {
-            use("the interval for Wi-Fi", nil) { (result) throws(ImagerError) in
-                try result.editSettings { (editor) throws(FileEditError) in
-                    if try editor.has("floating", "interval") { return }
-                    try editor.set("floating", "interval", to: "\"\(CardCustomization.wifiInterval)\"")
-                }
-            }
-        }
         ignored += config.ignored.names
     }
 
     /// Runs one step, and reports either `outcome` or why `setting` wasn't used.
-    private mutating func use(_ setting: String, _ outcome: String?, _ step: (inout Self) throws(ImagerError) -> Void) {
+    private mutating func use(_ setting: String, _ outcome: String, _ step: (inout Self) throws(ImagerError) -> Void) {
         do {
             try step(&self)
-            if let outcome { used.append(outcome) }
+            used.append(outcome)
         } catch {
             explanations.append("Ignored from Raspberry Pi Imager: \(setting), because \(error).")
         }

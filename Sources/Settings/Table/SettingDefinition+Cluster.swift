@@ -74,9 +74,8 @@ extension SettingDefinition {
             comment: "Which node leads first: the one with the highest priority, 1 to 254."),
         Self(
             "floating.interval", \.floating.interval, .centiseconds, [.reloadable],
-            help: "how often the leader says that it's alive, from 10 ms to 40.95 s. Use `\"200ms\"` over Wi-Fi",
-            comment: "How often the leader tells the other nodes that it is alive, \"10ms\" to \"40s\". Over Wi-Fi, "
-                + "\"200ms\" is better."),
+            help: "how often the leader says that it's alive, from 10 ms to 40.95 s",
+            comment: "How often the leader tells the other nodes that it is alive, \"10ms\" to \"40s\"."),
         Self(
             "floating.preempt", \.floating.preempt, .boolean, [.reloadable],
             help: "whether a node with a higher priority also takes over from a healthy leader",

@@ -58,7 +58,7 @@ def test_two_drills_at_once_give_each_pi_one_turn_despite_preemption(lab):
 
 
 def test_a_pi_on_wifi_gets_its_turn_and_a_cable_leads_again():
-    with Lab(3, {"floating": {"interval": "200ms"}}) as lab, Radio(lab.nodes[0]):
+    with Lab(3) as lab, Radio(lab.nodes[0]):
         wireless, *wired = lab.nodes
         lab.start(*wired)
         lab.wait_formed(*wired)

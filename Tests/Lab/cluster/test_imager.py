@@ -40,7 +40,7 @@ def test_the_settings_are_taken_and_no_secret_stays_on_the_boot_partition(tmp_pa
     files = card.files()
     assert sorted(path.name for path in card.boot.iterdir()) == [
         "authorized_keys", "bramble.toml", "cmdline.txt", "imager-report.txt", "time-zone.env"]
-    assert floating(card) == {"mdns": NAME, "interval": "200ms"}
+    assert floating(card) == {"mdns": NAME}
     assert files["boot/authorized_keys"].endswith(" bea@laptop\n")
     assert "\nTZ=WET0WEST," in files["boot/time-zone.env"]
     assert f'\ncountry=PT\nnetwork={{\n\tssid="Home"\n\tscan_ssid=1\n\tpsk={WIFI_KEY}\n}}\n' in files[WIFI]

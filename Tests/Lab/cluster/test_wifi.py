@@ -17,8 +17,6 @@ from prober import Prober
 
 CARD = Path(PROJECT, "overlays/rootfs/usr/lib")
 FLOATING6 = "fd77::250"
-# What a card with Wi-Fi has.
-INTERVAL = {"interval": "200ms"}
 
 
 def apply_sysctls(node: Node) -> None:
@@ -52,7 +50,7 @@ def wait_using(lab: Lab, interface: str) -> None:
 
 
 def test_cards_return_to_their_cables_and_then_need_no_wifi():
-    floating = {**SHARED["floating"], **INTERVAL, "addresses": [FLOATING, FLOATING6]}
+    floating = {**SHARED["floating"], "addresses": [FLOATING, FLOATING6]}
     with Lab(2, {"floating": floating}) as lab, contextlib.ExitStack() as stack:
         # Neighbour advertisements must say that the client is a router.
         ip("netns", "exec", lab.client, "sysctl", "-w", "net.ipv6.conf.all.forwarding=1")
@@ -84,7 +82,7 @@ def test_cards_return_to_their_cables_and_then_need_no_wifi():
 
 
 def test_nodes_that_met_over_wifi_without_addresses_move_to_their_cables():
-    with Lab(2, {"floating": INTERVAL}) as lab, contextlib.ExitStack() as stack:
+    with Lab(2) as lab, contextlib.ExitStack() as stack:
         for node in lab.nodes:
             stack.enter_context(Radio(node, beside_cable=True))
             apply_sysctls(node)
@@ -128,7 +126,7 @@ def test_check_names_what_sends_traffic_over_wifi():
 
 
 def test_a_leader_on_wifi_hands_over_without_failing_a_request_and_cables_win_takeovers():
-    with Lab(3, {"floating": INTERVAL}) as lab, Radio(lab.nodes[0]):
+    with Lab(3) as lab, Radio(lab.nodes[0]):
         wireless, *wired = lab.nodes
         lab.start(wireless)
         lab.wait_formed(wireless)

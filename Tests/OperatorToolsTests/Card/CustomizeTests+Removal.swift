@@ -66,6 +66,14 @@ extension CustomizeTests {
         #expect(try TestFiles.read(directory.file("bramble.toml")) == settings)
     }
 
+    @Test("the interval that an earlier version wrote for Wi-Fi is taken off with the Wi-Fi")
+    func oldWiFiInterval() throws {
+        try TestFiles.write("[floating]\ninterval = \"200ms\"\n", to: directory.file("bramble.toml"))
+        #expect(try customize(directory.path, everything).status == 0)
+        #expect(try customize(directory.path, ["--remove", "wifi"]).output.contains("removed interval"))
+        #expect(try !TestFiles.read(directory.file("bramble.toml")).contains("interval"))
+    }
+
     @Test("a file that is hidden on the card is seen")
     func hidden() throws {
         let image = try image()
