@@ -3,13 +3,15 @@
 internet_delay.py --radio MAC STATION PORT: creates two TAP devices, and delays the frames between them. Like an
 access point, it drops unicast frames that aren't for the station's MAC, and the station's frames from any other.
 
-Each line on standard input sets the delay in seconds. A line on standard output confirms the start and each change.
+Each line on standard input sets the delay in seconds, or the least and the greatest delay and the probability of a
+loss. Packets with random delays overtake each other. A line on standard output confirms the start and each change.
 """
 
-import collections
 import contextlib
 import fcntl
+import heapq
 import os
+import random
 import select
 import struct
 import sys
@@ -31,8 +33,8 @@ def main() -> None:
     mac = bytes.fromhex(sys.argv[2].replace(":", "")) if sys.argv[1] == "--radio" else None
     devices = [open_device(name, IFF_TAP if mac else IFF_TUN) for name in sys.argv[3 if mac else 1 :]]
     outputs = dict(zip(devices, devices[::-1] if mac else devices, strict=True))
-    queue: collections.deque[tuple[float, int, bytes]] = collections.deque()
-    delay = 0.0
+    queue: list[tuple[float, int, bytes]] = []
+    least = greatest = loss = 0.0
     print(flush=True)
     while True:
         timeout = max(0, queue[0][0] - time.monotonic()) if queue else None
@@ -40,17 +42,21 @@ def main() -> None:
             if ready == 0:
                 if not (line := os.read(0, 100)):
                     return
-                delay = float(line)
+                values = [float(word) for word in line.split()]
+                least, greatest, loss = values if len(values) > 1 else (values[0], values[0], 0)
                 print(flush=True)
                 continue
             with contextlib.suppress(BlockingIOError):
                 for _ in range(64):
                     data = os.read(ready, 65536)
+                    if random.random() < loss:
+                        continue
                     if not mac or (data[6:12] == mac if ready == devices[0] else data[0] & 1 or data[:6] == mac):
-                        queue.append((time.monotonic() + delay, outputs[ready], data))
+                        due = time.monotonic() + random.uniform(least, greatest)
+                        heapq.heappush(queue, (due, outputs[ready], data))
         while queue and queue[0][0] <= time.monotonic():
             with contextlib.suppress(OSError):  # The device is down.
-                os.write(*queue.popleft()[1:])
+                os.write(*heapq.heappop(queue)[1:])
 
 
 if __name__ == "__main__":

@@ -17,9 +17,10 @@ class Radio:
 
     It replaces the cable and takes its name and addresses, so `lab.holders` and `lab.blackhole` still work.
     With `beside_cable`, it is a second interface, wlan0, which has no addresses yet.
+    With `looks_wired`, the node takes it for a cable, as behind a mesh repeater or a powerline adapter.
     """
 
-    def __init__(self, node: Node, beside_cable: bool = False) -> None:
+    def __init__(self, node: Node, beside_cable: bool = False, looks_wired: bool = False) -> None:
         self.node, self.switch = node, node.lab.switch
         self.interface, self.port = ("wlan0", f"{node.name}w") if beside_cable else ("eth0", node.name)
         self.mac = f"02:77:00:00:01:{node.index:02x}"
@@ -33,15 +34,17 @@ class Radio:
             text=True,
             start_new_session=True,
         )
-        assert self._relay.stdin and self._relay.stdout
-        print(DELAY, file=self._relay.stdin, flush=True)
+        assert self._relay.stdout
         self._relay.stdout.readline()
+        self.set_quality(DELAY, DELAY)
         ip_batch(
             self.switch, f"link set {self.interface} netns {node.namespace}", f"link set {self.port} master br0 up"
         )
         ip("link", "set", self.interface, "address", self.mac, "up", inside=node.namespace)
         if not beside_cable:
             self.add_addresses(node.address, node.address6)
+        if looks_wired:
+            return
         folders = f"/sys/class/net/eth0/device /sys/class/net/{self.interface}/wireless"
         script = f'mount -t tmpfs tmpfs /sys/class/net && mkdir -p {folders} && exec "$@"'
         node.wrapper = ("unshare", "--mount", "sh", "-c", script, "sh")
@@ -60,6 +63,12 @@ class Radio:
             f"address add {ipv4}/24 broadcast + dev {self.interface}",
             f"address add {ipv6}/64 dev {self.interface} nodad",
         )
+
+    def set_quality(self, least: float, greatest: float, loss: float = 0) -> None:
+        """Sets the range of each frame's delay in seconds, and the probability of its loss, for both directions."""
+        assert self._relay.stdin and self._relay.stdout
+        print(least, greatest, loss, file=self._relay.stdin, flush=True)
+        self._relay.stdout.readline()
 
     def set_silent(self, is_silent: bool) -> None:
         """Has the access point drop all frames, or pass them again. The node keeps its carrier."""
