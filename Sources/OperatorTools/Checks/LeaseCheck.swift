@@ -82,25 +82,29 @@ enum LeaseCheck {
         else { return .noInterface }
         let identity =
             NodeFiles(directory: configuration.node.dataDirectory).loadLease()?.identity ?? LANIdentity(of: key)
-        let hardwareAddress = identity.hardwareAddress
         let constraints = DHCPClient.AddressConstraints(
             networks: DHCPInterfaceSelector.networks(of: interface).map {
                 .init(address: $0.number, prefix: $0.prefix)
             },
             nodeAddresses: Set(interfaces.flatMap(DHCPInterfaceSelector.networks).map(\.number)))
-        var systemRandom = SystemRandomNumberGenerator()
-        let client = DHCPClient(
-            .init(
-                clientIdentifier: identity.clientIdentifier, hardwareAddress: hardwareAddress,
-                wantsBroadcast: interface.medium == .wireless,
-                hostName: "bramble"), constraints: constraints, random: SeededGenerator(seed: systemRandom.next()))
-        do throws(SystemError) {
-            return try waitForOffer(
-                client, DHCPSocket(on: interface, hardwareAddress: MACAddress(bytes: hardwareAddress) ?? interfaceMAC))
-                ?? .noResponse(on: interface.name)
-        } catch {
-            return .systemError("\(error)")
+        let isWireless = interface.medium == .wireless
+        func discover(as mac: MACAddress) -> Outcome? {
+            let client = DHCPClient(
+                .init(
+                    clientIdentifier: identity.clientIdentifier, hardwareAddress: mac.bytes,
+                    wantsBroadcast: isWireless, hostName: "bramble"), constraints: constraints,
+                random: SeededGenerator(seed: .random(in: .min ... .max)))
+            do throws(SystemError) {
+                return try waitForOffer(client, DHCPSocket(on: interface, hardwareAddress: mac))
+            } catch {
+                return .systemError("\(error)")
+            }
         }
+        // The daemon's order: DHCP snooping on Wi-Fi drops any `chaddr` but the interface's.
+        let clusterMAC = MACAddress(bytes: identity.hardwareAddress) ?? interfaceMAC
+        let outcome = discover(as: isWireless ? interfaceMAC : clusterMAC) ?? .noResponse(on: interface.name)
+        guard isWireless, case .unusableOffer = outcome else { return outcome }
+        return discover(as: clusterMAC) ?? outcome
     }
 
     /// Waits for an offer, and returns nil on timeout. The DHCPREQUEST that would follow is not sent.

@@ -1,5 +1,6 @@
 """The floating address with a new router, on Wi-Fi, and beside a card with a dropped key."""
 
+import re
 import time
 from contextlib import ExitStack
 
@@ -7,6 +8,7 @@ import pytest
 from dhcp import IGNORE_CLIENT_IDS, NEW_POOL, POOL, Dnsmasq, Kea
 from harness.commands import ask
 from harness.dns_failover import NAME, at_knot, settings, wait_points_to
+from harness.internet_lines import nft
 from harness.leases import lease, leased, unconfigured, wait_leased
 from harness.radio import Radio
 from lab import FLOATING, Lab
@@ -135,6 +137,20 @@ def test_a_node_on_wifi_keeps_an_address_that_is_bound_and_reserved_to_its_own_m
         server.reserve(address, radio.mac)
         lab.start()
         assert wait_leased(lab) == address
+
+
+@pytest.mark.parametrize("habit", ["snoops", "reserves"])
+def test_check_gets_an_offer_on_wifi(habit):
+    with unconfigured(1) as lab, Radio(lab.nodes[0]) as radio, Dnsmasq(lab, POOL, "--no-ping") as server:
+        (node,) = lab.nodes
+        node.write_configuration()
+        if habit == "snoops":
+            # `chaddr` starts 36 bytes into the datagram.
+            rule = f"udp dport 67 @th,288,48 != 0x{radio.mac.replace(':', '')} drop"
+            nft(lab.client, f"table ip snoop {{ chain snoop {{ type filter hook input priority 0; {rule}; }}; }}")
+        else:
+            server.reserve(node.address, radio.mac)
+        lab.wait_until(lambda: re.search(r"offers\s+10.77.0.1\d\d", check(node).stdout), "it names an offer", 15)
 
 
 def test_a_card_with_a_dropped_key_leaves_the_address_to_the_cluster():
