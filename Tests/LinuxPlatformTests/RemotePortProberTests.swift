@@ -11,13 +11,13 @@ struct RemotePortProberTests {
 
     /// What a knock comes to; nil if it comes to nothing in ten seconds. `meanwhile` is called at each turn.
     private func knock(
-        at port: UInt16, asking: Bool = true, meanwhile: () -> Void = {}
+        at port: UInt16, asking: Bool = true, tag: [UInt8] = [], meanwhile: () -> Void = {}
     ) throws -> RemotePortProber.Outcome? {
         let (poller, knocker, token) = (try Poller(), RemotePortProber(), Poller.Token(7))
         let begin = MonotonicClock.now()
         let address = SocketAddress(ip: loopback, port: port)
         if let answer = knocker.startProbe(
-            at: address, checkingLiveness: asking, token: token, with: poller, now: begin)
+            at: address, checkingLiveness: asking, expecting: tag, token: token, with: poller, now: begin)
         {
             return answer
         }
@@ -37,6 +37,20 @@ struct RemotePortProberTests {
         let listener = try LifelineListener(port: 0)
         #expect(try knock(at: listener.port) { listener.recordHeartbeat(at: MonotonicClock.now()) } == .responded)
         #expect(try knock(at: listener.port, asking: false) == .accepted)
+    }
+
+    @Test("only a different tag reveals another cluster", arguments: [[], [1, 2], [1, 3]] as [[UInt8]])
+    func tags(tag: [UInt8]) throws {
+        let poller = try Poller()
+        let acceptor = try LifelineAcceptor(port: 0, poller: poller)
+        acceptor.tag = tag
+        func serve() {
+            let now = MonotonicClock.now()
+            for event in (try? poller.wait(until: now)) ?? [] { acceptor.handle(event, at: now) }
+        }
+        #expect(try knock(at: acceptor.port, meanwhile: serve) == .responded)
+        let outcome = try knock(at: acceptor.port, tag: [1, 2], meanwhile: serve)
+        #expect(outcome == (tag == [1, 3] ? .otherCluster : .responded))
     }
 
     @Test("in place of a program that hangs the kernel accepts, and nobody answers")

@@ -44,6 +44,8 @@ final class LifelineAcceptor {
     /// When accepting resumes; nil if it is not paused.
     private var pausedUntil: Instant?
     var limiter = LifelineConnectionLimiter()
+    /// What follows each liveness response.
+    var tag: [UInt8] = []
     /// The number of connections rejected by a connection limit or closed for sending too much.
     private(set) var rejectedCount: UInt64 = 0
 
@@ -108,8 +110,8 @@ final class LifelineAcceptor {
         switch received.result {
         case .wouldBlock: return
         case .data where connections[event.token.rawValue]?.recordRead(at: now) == true:
-            if received.hasLivenessRequest, isDaemonResponsive(now) {
-                connections[event.token.rawValue]?.socket.sendLivenessResponse()
+            if received.bytes.contains(LifelineSocket.livenessRequest), isDaemonResponsive(now) {
+                connections[event.token.rawValue]?.socket.sendLivenessResponse(tag: tag)
             }
         case .data:
             rejectedCount += 1
@@ -150,7 +152,7 @@ final class LifelineAcceptor {
     private func admit(_ socket: LifelineSocket, from ip: IPAddress?, at now: Instant) {
         guard let ip, limiter.acquire(ip) else {
             // A peer that only checks liveness still gets its response.
-            if isDaemonResponsive(now) { socket.sendLivenessResponse() }
+            if isDaemonResponsive(now) { socket.sendLivenessResponse(tag: tag) }
             return rejectedCount += 1
         }
         guard (try? poller.add(socket.descriptor, token: .init(nextToken))) != nil else { return limiter.release(ip) }

@@ -20,6 +20,7 @@ public final class LifelineListener: Sendable {
 
     private struct ListenerState {
         var members: Set<IPAddress> = []
+        var tag: [UInt8] = []
         var isClosing = false
         /// The bound port or the bind error, set by the listener thread.
         var bindResult: Result<UInt16, SystemError> = .failure(
@@ -60,11 +61,12 @@ public final class LifelineListener: Sendable {
     /// The current connection statistics.
     public var statistics: Statistics { shared.state.withLock { $0.statistics } }
 
-    /// Sets the addresses of known members, for which connection slots are reserved.
-    public func update(members: Set<IPAddress>) {
+    /// Sets the addresses of known members, for which connection slots are reserved, and the tag that identifies the
+    /// cluster in liveness responses.
+    public func update(members: Set<IPAddress>, tag: [UInt8] = []) {
         let hasChanged = shared.state.withLock { shared in
-            defer { shared.members = members }
-            return shared.members != members
+            defer { (shared.members, shared.tag) = (members, tag) }
+            return shared.members != members || shared.tag != tag
         }
         if hasChanged { commandEvent.signal() }
     }
@@ -141,7 +143,7 @@ public final class LifelineListener: Sendable {
             }
             acceptor.resumeAccepting(at: MonotonicClock.now())
             shared.state.withLock {
-                acceptor.limiter.members = $0.members
+                (acceptor.limiter.members, acceptor.tag) = ($0.members, $0.tag)
                 $0.statistics = Statistics(
                     connectionCounts: acceptor.limiter.connectionCounts, rejectedCount: acceptor.rejectedCount)
             }

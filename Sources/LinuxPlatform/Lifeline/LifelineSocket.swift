@@ -9,7 +9,7 @@ final class LifelineSocket {
     enum ReadResult: Hashable {
         /// No data is available.
         case wouldBlock
-        /// Data was read and discarded.
+        /// Data was read.
         case data
         /// The connection was closed or failed.
         case closed
@@ -81,20 +81,19 @@ final class LifelineSocket {
 
     /// Sends a byte that the peer's kernel acknowledges at once, even if its process hangs.
     /// - Returns: whether the byte was transmitted. During TCP loss recovery it may only be queued.
-    func sendProbe() -> Bool { send(0) && bramble_unsent_bytes(socket.rawValue) <= 0 }
+    func sendProbe() -> Bool { send([0]) && bramble_unsent_bytes(socket.rawValue) <= 0 }
 
     /// The liveness request and response bytes (ASCII ENQ and ACK). Versions that do not know the request discard it.
-    private static let (livenessRequest, livenessResponse) = (UInt8(0x05), UInt8(0x06))
+    static let (livenessRequest, livenessResponse) = (UInt8(0x05), UInt8(0x06))
 
     /// Sends a liveness request, which only the peer process can answer, not its kernel.
-    func sendLivenessRequest() -> Bool { send(Self.livenessRequest) }
+    func sendLivenessRequest() -> Bool { send([Self.livenessRequest]) }
 
-    /// Tells the peer that this process is responsive.
-    func sendLivenessResponse() { _ = send(Self.livenessResponse) }
+    /// Tells the peer that this process is responsive. Older versions discard the tag.
+    func sendLivenessResponse(tag: [UInt8]) { _ = send([Self.livenessResponse] + tag) }
 
-    private func send(_ byte: UInt8) -> Bool {
-        var byte = byte
-        return Glibc.send(socket.rawValue, &byte, 1, Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)) == 1
+    private func send(_ bytes: [UInt8]) -> Bool {
+        Glibc.send(socket.rawValue, bytes, bytes.count, Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)) == bytes.count
     }
 
     /// Whether all sent data has been acknowledged.
@@ -109,15 +108,15 @@ final class LifelineSocket {
     /// Reads and discards up to 32 bytes; never blocks.
     func discardInput() -> ReadResult { receive().result }
 
-    /// Reads up to 32 bytes without blocking. `hasLivenessRequest` is true if they contain a liveness request.
-    func receive() -> (result: ReadResult, hasLivenessRequest: Bool) {
+    /// Reads up to 32 bytes without blocking.
+    func receive() -> (result: ReadResult, bytes: [UInt8]) {
         var buffer: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
         let count = withUnsafeMutableBytes(of: &buffer) {
             recv(socket.rawValue, $0.baseAddress, $0.count, Int32(MSG_DONTWAIT))
         }
         if count > 0 {
-            return (.data, withUnsafeBytes(of: &buffer) { $0.prefix(count).contains(Self.livenessRequest) })
+            return (.data, withUnsafeBytes(of: &buffer) { Array($0.prefix(count)) })
         }
-        return (count < 0 && (errno == EAGAIN || errno == EINTR) ? .wouldBlock : .closed, false)
+        return (count < 0 && (errno == EAGAIN || errno == EINTR) ? .wouldBlock : .closed, [])
     }
 }

@@ -10,6 +10,8 @@ public final class RemotePortProber {
     public enum Outcome: Hashable, Sendable {
         /// Bramble responded to the liveness request. Only possible if the probe checks liveness.
         case responded
+        /// Bramble responded with another tag than the expected one. Older versions send none.
+        case otherCluster
         /// The connection was accepted, but the liveness request, if any, got no response.
         case accepted
         /// The host is up, but nothing listens on the port.
@@ -23,6 +25,7 @@ public final class RemotePortProber {
     private struct Attempt {
         let socket: LifelineSocket
         let checksLiveness: Bool
+        let tag: [UInt8]
         var deadline: Instant
         /// Whether the connection is established and the liveness response is pending.
         var isConnected = false
@@ -46,14 +49,14 @@ public final class RemotePortProber {
     /// Returns the outcome if it is known at once. Otherwise it comes from `handleEvent` for `token`, or from
     /// `expireProbes`.
     public func startProbe(
-        at address: SocketAddress, checkingLiveness checksLiveness: Bool, token: Poller.Token, with poller: Poller,
-        now: Instant
+        at address: SocketAddress, checkingLiveness checksLiveness: Bool, expecting tag: [UInt8] = [],
+        token: Poller.Token, with poller: Poller, now: Instant
     ) -> Outcome? {
         guard let socket = try? LifelineSocket(for: address.ip),
             (try? poller.add(socket.descriptor, token: token, for: .writable)) != nil
         else { return .timedOut }
         let attempt = Attempt(
-            socket: socket, checksLiveness: checksLiveness, deadline: now.advanced(by: Self.connectTimeout))
+            socket: socket, checksLiveness: checksLiveness, tag: tag, deadline: now.advanced(by: Self.connectTimeout))
         return handleConnectResult(socket.connect(to: address), attempt, token, with: poller, at: now)
     }
 
@@ -63,9 +66,10 @@ public final class RemotePortProber {
         guard attempt.isConnected else {
             return handleConnectResult(attempt.socket.finishConnect(), attempt, token, with: poller, at: now)
         }
-        switch attempt.socket.discardInput() {
+        let (result, bytes) = attempt.socket.receive()
+        switch result {
         case .wouldBlock: attempts[token.rawValue] = attempt
-        case .data: return .responded
+        case .data: return zip(bytes.dropFirst(), attempt.tag).allSatisfy(==) ? .responded : .otherCluster
         case .closed: return .accepted
         }
         return nil

@@ -8,6 +8,9 @@ extension Node {
         conflicts.isEmpty ? [] : floatingAddresses.map(\.ip).filter { conflicts[$0] != nil }
     }
 
+    /// Identifies the cluster's DHCP client to nodes that lack the key: its MAC address, or zeros without DHCP.
+    public var leaseTag: [UInt8] { leaseManager?.record.identity.hardwareAddress ?? [0, 0, 0, 0, 0, 0] }
+
     /// Reports that a host answered a probe for a floating address that this node does not hold (RFC 5227 §2.1.1).
     ///
     /// This is a conflict unless the address has a known holder. `macAddress` is used only in messages.
@@ -21,13 +24,16 @@ extension Node {
         return actions
     }
 
-    /// Declines the leased address once several probes in a row have found no daemon there.
+    /// Declines the leased address once several probes in a row have found no daemon there that may share the lease.
     ///
     /// Nodes that a key change or a firewall separates are still one DHCP client, and would decline each other's lease.
     mutating func conflictingHostProbed(_ ip: IPAddress, _ result: TCPProbeResult?, at now: Instant) -> [Action] {
         guard ip == leasedAddress else { return [] }
-        let isMembersOwn = membershipView.presentAddresses.contains { $0.ip == ip }
-        guard conflicts.confirmForeign(ip, isForeign: isMembersOwn || (result != .answered && result != .accepted))
+        // Nodes gossip from their own addresses. This also reveals versions that send no `leaseTag`.
+        let isNodesOwn =
+            membershipView.presentAddresses.contains { $0.ip == ip }
+            || link.drops.sources(at: now).contains { $0.ip == ip && $0.reason == .otherCluster }
+        guard conflicts.confirmForeign(ip, isForeign: isNodesOwn || (result != .answered && result != .accepted))
         else { return [] }
         var actions: [Action] = []
         declineLease(at: now, into: &actions)

@@ -11,7 +11,7 @@ from harness.dns_failover import NAME, at_knot, settings, wait_points_to
 from harness.internet_lines import nft
 from harness.leases import lease, leased, unconfigured, wait_leased
 from harness.radio import Radio
-from lab import FLOATING, Lab
+from lab import FLOATING, Lab, new_key
 from multicast import Avahi, Names
 from namespace import ip_batch
 
@@ -151,6 +151,20 @@ def test_check_gets_an_offer_on_wifi(habit):
         else:
             server.reserve(node.address, radio.mac)
         lab.wait_until(lambda: re.search(r"offers\s+10.77.0.1\d\d", check(node).stdout), "it names an offer", 15)
+
+
+@pytest.mark.parametrize("kind", ["own", "floating"])
+def test_an_address_that_an_unrelated_cluster_uses_is_declined(kind):
+    with unconfigured(1) as lab:
+        (node,) = lab.nodes
+        neighbour = lab.add_node({"cluster": {"key": new_key()}})
+        neighbour.start()
+        lab.wait_until(lab.holders, "the other cluster has its address")
+        taken = neighbour.address if kind == "own" else FLOATING
+        with Dnsmasq(lab, POOL, "--no-ping", f"--dhcp-host=bramble,{taken}") as server:
+            node.start()
+            lab.wait_until(lambda: f"DHCPDECLINE(eth0) {taken}" in server.log(), "it declines the address", 30)
+            assert wait_leased(lab, node) != taken and lab.holders() == [neighbour]
 
 
 def test_a_card_with_a_dropped_key_leaves_the_address_to_the_cluster():

@@ -68,6 +68,22 @@ struct LeaseNetworkTests {
         #expect(bench.known == [Self.old, Self.old, Self.old])
     }
 
+    @Test("an address from which another cluster's node gossips is declined")
+    mutating func ownAddressOfNeighbour() throws {
+        var random = SeededGenerator(seed: 9)
+        var neighbour = SealedLink(
+            session: Session(node: NodeID(high: 9, low: 9), bootCounter: 1, salt: 9),
+            sealingKeys: SealingKeys(ClusterKey(using: &random)), secret: Array(repeating: 9, count: 32))
+        let datagram = try neighbour.seal([0x16])
+        (bench.hasStranger, bench.strangerProbes) = (true, [.answered, .answered, .answered])
+        bench.restart()
+        for index in 0..<3 {
+            bench.call(index) { $0.receive(datagram, from: SocketAddress(ip: .v4(Self.old), port: 7373), at: $1) }
+        }
+        bench.run(for: .seconds(20))
+        #expect(bench.server.heard.filter { $0.messageType == .decline }.map(\.options.requestedAddress) == [Self.old])
+    }
+
     private mutating func startOnWiFi() {
         bench = LeaseBench(1)
         bench.call(0) { $0.setLeaseLink(LeaseBench.link(hardware: Self.radio), at: $1) }

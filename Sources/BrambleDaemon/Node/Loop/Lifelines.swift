@@ -78,8 +78,8 @@ final class Lifelines {
     /// Tells the listener that the node thread is still making progress.
     func recordHeartbeat() { listener?.recordHeartbeat(at: MonotonicClock.now()) }
 
-    /// Tells the listener the members' addresses.
-    func update(members: Set<IPAddress>) { listener?.update(members: members) }
+    /// Tells the listener the members' addresses, and the cluster's tag.
+    func update(members: Set<IPAddress>, tag: [UInt8]) { listener?.update(members: members, tag: tag) }
 
     /// Closes all lifelines and the listener.
     func close() {

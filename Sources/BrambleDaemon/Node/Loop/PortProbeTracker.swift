@@ -35,8 +35,9 @@ final class PortProbeTracker {
         nextToken =
             nextToken + 1 == WakeSource.portProbeTokens.upperBound
             ? WakeSource.portProbeTokens.lowerBound : nextToken + 1
+        let tag: [UInt8] = if case .conflictingHost = target { driver.node.leaseTag } else { [] }
         let outcome = prober.startProbe(
-            at: address, checkingLiveness: target != .gateway, token: token, with: poller, now: now)
+            at: address, checkingLiveness: target != .gateway, expecting: tag, token: token, with: poller, now: now)
         if let outcome { return report(FinishedProbe(target: target, outcome: Self.makeOutcome(outcome)), at: now) }
         targets[token.rawValue] = target
     }
@@ -80,7 +81,8 @@ final class PortProbeTracker {
         switch outcome {
         case .responded: .answered
         case .accepted: .accepted
-        case .refused: .refused
+        // Either way, no daemon of this cluster listens there.
+        case .refused, .otherCluster: .refused
         case .unreachable: .unreachable
         case .timedOut: .silent
         }

@@ -70,7 +70,7 @@ final class StatePublisher {
     /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives
     /// them priority.
     private func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
-        lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)))
+        lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)), tag: driver.withNode { $0.leaseTag })
         gossip.update(members: driver.withNode { $0.peerAddresses }, at: now)
     }
 
