@@ -123,7 +123,8 @@ public enum Event: Equatable, Sendable {
         case .sharingBlocked(let address, let isBlocked):
             return isBlocked
                 ? "this node's packets for \(address) get lost while another node holds that address, so it gets no visitors "
-                    + "until it leads. Firewalls such as ufw do that, and some managed switches (\"IP source guard\")"
+                    + "until it leads. Firewalls such as ufw do that, some managed switches (\"IP source guard\"), "
+                    + "and Wi-Fi next to a cable"
                 : "the network lets this node answer for \(address) again"
         case .draining(let isDraining):
             return isDraining

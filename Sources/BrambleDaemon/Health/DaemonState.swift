@@ -3,6 +3,7 @@ internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import DHCP
+internal import LinuxPlatform
 internal import NodeCore
 internal import Releases
 internal import Settings
@@ -124,6 +125,8 @@ final class DaemonState: Sendable {
         var trustedClients = TrustedClients()
         /// The addresses of all network interfaces.
         var interfaceAddresses: [IPAddress] = []
+        /// The last listing of the interfaces.
+        var interfaces: [Interface] = []
         /// Current warnings about the network interfaces.
         var networkWarnings: [String] = []
         /// Why this node uses its own MAC address instead of the lease's.

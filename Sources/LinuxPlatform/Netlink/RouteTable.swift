@@ -3,9 +3,9 @@ internal import Glibc
 internal import Wire
 
 /// The main routing table of the calling thread's network namespace.
-public enum RouteTable {
+enum RouteTable {
     /// The index of the interface of the preferred route to the subnet of `address`; nil if there is no such route.
-    public static func interface(toSubnetOf address: Interface.Address) throws(SystemError) -> UInt32? {
+    static func interface(toSubnetOf address: Interface.Address) throws(SystemError) -> UInt32? {
         // struct rtmsg has 12 bytes: the family at 0, the prefix length at 1 and the table at 4.
         var request = NetlinkRequest(type: Int32(RTM_GETROUTE), flags: netlinkDumpFlags)
         request.append(UInt8(address.ip.isIPv4 ? AF_INET : AF_INET6))

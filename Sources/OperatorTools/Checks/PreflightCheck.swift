@@ -36,8 +36,8 @@ public enum PreflightCheck {
         findings += serviceUser.withFilePermissions { KeyFileCheck.checkReadable(file.path, owner: serviceUser.owner) }
         findings.append(serviceUser.finding)
         findings.append(daemon.finding)
-        let wifiFindings = WiFiCheck.findings((try? InterfaceList.current()) ?? [])
-        findings += wifiFindings + ClusterChecks.findings(daemon.report)
+        findings += WiFiDetour.find(in: (try? InterfaceList.current()) ?? []).map(WiFiCheck.finding)
+        findings += ClusterChecks.findings(daemon.report)
         findings.append(serviceUser.withFilePermissions { ClusterKeyCheck.finding(configuration) })
         if configuration.cluster.sealingKeys != nil, let finding = KeyFileCheck.checkNotWorldReadable(file.path) {
             findings.append(finding)
@@ -69,10 +69,7 @@ public enum PreflightCheck {
             },
             peersAreCached: daemon.report == nil)
         findings += checkLease(configuration, onProgress: onProgress)
-        // The daemon blames a firewall if its load sharing probes take the wrong interface.
-        if wifiFindings.isEmpty, let sharing = LoadSharingCheck.finding(daemon.report, configuration) {
-            findings.append(sharing)
-        }
+        if let sharing = LoadSharingCheck.finding(daemon.report, configuration) { findings.append(sharing) }
         if let mdns = MDNSCheck.finding(configuration) { findings.append(mdns) }
         findings.append(
             LightChecks.finding(

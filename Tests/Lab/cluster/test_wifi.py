@@ -125,6 +125,23 @@ def test_check_names_what_sends_traffic_over_wifi():
         assert "IPv4 replies leave over Wi-Fi" in check()
 
 
+def test_status_and_check_blame_the_wifi_that_keeps_a_node_from_answering():
+    with Lab(2, {"floating": SHARED["floating"] | INTERVAL}) as lab, Radio(lab.nodes[1], beside_cable=True) as radio:
+        leader, node = lab.nodes
+        radio.add_addresses("10.77.0.52", "fd77::52")
+        for name in ("all", "wlan0"):
+            ip("netns", "exec", node.namespace, "sysctl", "-w", f"net.ipv4.conf.{name}.arp_ignore=0")
+        # Both interfaces answer ARP requests. This decides the race.
+        ip_batch(leader.namespace, f"neighbour replace {node.address} lladdr {radio.mac} dev eth0 nud permanent")
+        lab.start(leader)
+        lab.wait_formed(leader)
+        lab.start(node)
+        lab.wait_until(lambda: node.status().report.get("sharing", {}).get("problem"), "its probes fail")
+        for done in (command(node, "status"), node.run_command("check", "--config", node.config_path)):
+            text = " ".join(done.stdout.split())
+            assert "uses the Wi-Fi wlan0" in text and "firewall or" not in text, text
+
+
 def test_a_leader_on_wifi_hands_over_without_failing_a_request_and_cables_win_takeovers():
     with Lab(3) as lab, Radio(lab.nodes[0]):
         wireless, *wired = lab.nodes

@@ -68,7 +68,7 @@ final class NetworkState {
         let warnings = selector.warnings(interfaces)
         for warning in warnings where !self.warnings.contains(warning) { logger.warning("\(warning)") }
         self.warnings = warnings
-        daemonState.update { $0.networkWarnings = warnings }
+        daemonState.update { ($0.networkWarnings, $0.interfaces) = (warnings, interfaces) }
     }
 
     /// Tells the node when a new local address has appeared. A renewed address doesn't count.

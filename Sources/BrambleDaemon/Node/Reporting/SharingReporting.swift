@@ -1,6 +1,7 @@
 internal import Alerting
 internal import Balancing
 internal import ControlAPI
+internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Settings
@@ -8,18 +9,27 @@ internal import Wire
 
 /// Builds the status and metrics of load sharing and services.
 enum SharingReporting {
-    private static let packetsDroppedMessage =
-        "a firewall or the switch drops this node's packets for the floating address"
+    /// Why share probes fail. The rules only see those that arrive at the cable's interface.
+    private static func blockedMessage(_ snapshot: DaemonState.Snapshot) -> String {
+        guard let detour = WiFiDetour.find(in: snapshot.interfaces).first else {
+            return "a firewall or the switch drops this node's packets for the floating address, "
+                + "or the leader gets them over Wi-Fi"
+        }
+        return "this node uses the Wi-Fi \(detour.wifi) in place of the cable at \(detour.cable)"
+    }
 
     /// Returns the load sharing status; nil without floating addresses or other members.
-    static func status(_ node: NodeSnapshot, _ names: [NodeID: String], sharingProblem: String?) -> SharingStatus? {
+    static func status(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, _ names: [NodeID: String])
+        -> SharingStatus?
+    {
+        let sharingProblem = snapshot.sharingProblem
         let isAlone = !node.members.contains { $0.id != node.session.node && $0.state.isPresent }
         guard !node.floatingAddresses.isEmpty, !isAlone else { return nil }
         var status = SharingStatus(nodes: [], problem: sharingProblem)
         if sharingProblem == nil, node.sharing?.hasConfigurationMismatch == true {
             status.problem = "the leader has other floating addresses or ports in its settings"
         } else if sharingProblem == nil, node.sharing?.isBlocked == true {
-            status.problem = packetsDroppedMessage
+            status.problem = blockedMessage(snapshot)
         }
         if sharingProblem == nil, node.sharing?.isDisabledByHolders == false, let plan = node.sharing?.plan {
             status.nodes = zip(plan.members, plan.shares()).map { member, share in
@@ -51,7 +61,7 @@ enum SharingReporting {
         let localMember = node.sharing?.plan?.members.first { $0.node == node.session.node }
         guard localMember?.services.isEmpty == false, node.sharing?.isBlocked == true else { return down }
         let message =
-            "Services on this node may be out of reach: \(packetsDroppedMessage). If that's ufw, they still work."
+            "Services on this node may be out of reach: \(blockedMessage(snapshot)). If ufw is the cause, they still work."
         return down + [node.condition(.nodeLimited, message)]
     }
 

@@ -44,7 +44,7 @@ enum StatusBuilder {
         report.lease = LeaseReporting.report(node, names, at: now)
         report.apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
         report.services = SharingReporting.services(snapshot, node)
-        report.sharing = SharingReporting.status(node, names, sharingProblem: snapshot.sharingProblem)
+        report.sharing = SharingReporting.status(snapshot, node, names)
         report.mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.status) }
         report.forwarding = snapshot.internet.forwarding?.status
         report.tunnels = TunnelStatusBuilder.status(snapshot, of: node)
