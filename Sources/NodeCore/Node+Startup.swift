@@ -98,6 +98,9 @@ extension Node {
     }
 
     /// Takes over what the daemon has reported to `previous`, and reports again only if it changes.
+    ///
+    /// The daemon repeats what follows from the interfaces, such as `setOnWiFi`. An inherited value would make that
+    /// call a no-op, and the new virtual routers would keep the configured priority.
     public mutating func inheritReports(from previous: Node) {
         drain = previous.drain
         lifecycle.isDrainedForUpdate = previous.lifecycle.isDrainedForUpdate

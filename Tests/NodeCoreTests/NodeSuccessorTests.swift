@@ -1,6 +1,7 @@
 import Balancing
 import Membership
 import Testing
+import VRRP
 import Wire
 
 @testable import NodeCore
@@ -30,6 +31,16 @@ struct NodeSuccessorTests {
         if isReloadedAfterStop { bench.call { node, now in node.stopNow(at: now) } }
         bench.call { node, now in node.setPrivatePagesFingerprint(fingerprint, at: now) }
         #expect(try gossipedInfo(of: successor(of: bench)).protectedPathsHash == fingerprint ?? 0)
+    }
+
+    @Test("on Wi-Fi, it ranks behind cables once the daemon has reported the interfaces")
+    func wifi() throws {
+        var bench = Bench()
+        bench.call { node, now in node.setOnWiFi(true, at: now) }
+        var next = successor(of: bench)
+        _ = next.setOnWiFi(true, at: next.lastTickAt)
+        #expect(try gossipedInfo(of: next).isOnWiFi)
+        #expect(next.routers.first?.vrrp.priority == CablePreference.wifiPriority)
     }
 
     @Test("it has the keys of the last reload")
