@@ -36,6 +36,15 @@ struct DrillTests {
         #expect(text.lines[1].hasPrefix("oak") && !text.lines[1].contains("\u{1B}"))
     }
 
+    @Test("all addresses go to the tested node, and each goes back to its own holder after a stop")
+    func targets() {
+        var drill = report { ($0.steps[0].otherAddresses, $0.steps[1].state) = (["fd00::1"], .checking) }
+        #expect(drill.targets.map(\.address) == ["10.0.0.250", "fd00::1"])
+        #expect(drill.targets.map(\.node) == ["b", "b"])
+        drill.phase = .interrupted
+        #expect(drill.targets.map(\.node) == ["b", "a"])
+    }
+
     @Test("the report of fifty nodes fits into a request")
     func large() throws {
         let steps = (0..<50).map { DrillReport.Step(id: "\($0)", name: String(repeating: "n", count: 60)) }

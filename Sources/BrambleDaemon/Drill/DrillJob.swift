@@ -7,8 +7,8 @@ internal import Wire
 
 /// Starts drills, and replicates their report.
 ///
-/// The runner sends the report to all nodes twice a second. Whoever holds the address hands it to the node whose turn
-/// it is. Nothing is stored: when the reports stop, the address goes back to its first holder.
+/// The runner sends the report to all nodes twice a second. Whoever holds an address hands it to the node whose turn
+/// it is. Nothing is stored: when the reports stop, each address goes back to its first holder.
 final class DrillJob: Job {
     private let context: JobContext
     private let report = LatestValue<DrillReport?>(nil)
@@ -69,12 +69,12 @@ final class DrillJob: Job {
                 } while lastSync.withLock({ $0.duration(to: .now) }) < Self.lease
                 report.update { if $0?.phase == .moving { $0?.phase = .interrupted } }
             case .plug:
-                await OutageMeter(daemonState: daemonState).complete(&current)
+                await OutageProber(daemonState: daemonState).complete(&current)
                 if !Task.isCancelled { merge(current) }
             case .interrupted where current.current != nil || current.steps.last?.state == .waiting:
                 // Repeated, because a handover may be in flight.
                 for _ in 0..<4 where await sleepUnlessCancelled(Self.syncInterval) {
-                    steer(current, to: current.steps.last)
+                    steer(current)
                 }
             case .interrupted, .done: break
             }
@@ -130,11 +130,12 @@ final class DrillJob: Job {
         lastSync.withLock { $0 = .now }
         merge(offered)
         guard let current = report.value, current.phase == .moving else { return }
-        steer(current, to: current.current ?? current.steps.last)
+        steer(current)
     }
 
-    private func steer(_ report: DrillReport, to step: DrillReport.Step?) {
-        guard let ip = IPAddress(report.address), let target = step.flatMap({ NodeID($0.id) }) else { return }
-        context.mailbox.post(.resign(ip, to: target))
+    private func steer(_ report: DrillReport) {
+        for (address, node) in report.targets {
+            if let ip = IPAddress(address), let target = NodeID(node) { context.mailbox.post(.resign(ip, to: target)) }
+        }
     }
 }

@@ -10,7 +10,7 @@ internal import Wire
 struct DrillVisitor {
     let context: JobContext
 
-    /// The floating address that a drill moves. IPv4 comes first, because its holder answers peers itself.
+    /// A drill's first floating address. IPv4 is preferred, because its holder answers peers itself.
     static func address(_ snapshot: DaemonState.Snapshot) -> NodeSnapshot.AddressStatus? {
         let all = snapshot.node.map { LANVisitPlan.webAddresses(snapshot, $0) } ?? []
         return all.first(where: \.address.ip.isIPv4) ?? all.first

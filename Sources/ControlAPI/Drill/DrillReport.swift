@@ -25,6 +25,8 @@ public struct DrillReport: Codable, Hashable, Sendable {
         public var name: String
         /// Its board, kernel, links and version.
         public var machine: String?
+        /// The addresses that it had at the start and gets back, apart from the report's `address`.
+        public var otherAddresses: [String] = []
         /// Its progress.
         public var state = State.waiting
         /// What was found, in full sentences.
@@ -55,7 +57,7 @@ public struct DrillReport: Codable, Hashable, Sendable {
     public var revision: UInt32 = 0
     /// The current phase.
     public var phase = Phase.moving
-    /// The floating address that moves.
+    /// The first floating address that moves. Browsers and the measurement of the outage use this one.
     public var address: String
     /// Whether the owner is to be invited to pull a plug.
     public var plug: Bool
@@ -73,6 +75,13 @@ public struct DrillReport: Codable, Hashable, Sendable {
     public var isRunning: Bool { phase == .moving || phase == .plug }
     /// The step in progress.
     public var current: Step? { steps.first { $0.state == .moving || $0.state == .checking } }
+    /// Each moving address, and the ID of the node that should have it now. Between turns, that is its first holder.
+    public var targets: [(address: String, node: String)] {
+        let first = steps.suffix(1).map { (address, $0.id) }
+        let others = steps.flatMap { step in step.otherAddresses.map { ($0, step.id) } }
+        let tested = phase == .moving ? current?.id : nil
+        return (first + others).map { ($0, tested ?? $1) }
+    }
     /// Whether a node or the takeover has failed.
     public var hasFailed: Bool {
         steps.contains { $0.state == .failed } || outage.map { $0.milliseconds == nil } == true

@@ -1,6 +1,7 @@
 """`bramble drill`."""
 
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -15,6 +16,7 @@ from harness.radio import Radio
 from lab import FLOATING, Lab
 from namespace import ip_batch
 from node import toml
+from prober import Prober
 from terminal import Terminal
 
 
@@ -76,6 +78,29 @@ def test_a_pi_on_wifi_gets_its_turn_and_a_cable_leads_again():
         assert leader in lab.holders() and lab.wait_settled() is leader
 
 
+def test_each_address_is_tested_on_each_pi_and_goes_back_to_its_holder():
+    second = "10.77.0.251"
+    addresses = [FLOATING, second, "fd77::250"]
+    with Lab(3, {"floating": {"addresses": addresses, "spread": False, "interval": "200ms"}}) as lab:
+        leader, *others = lab.nodes
+        lab.start(leader)
+        lab.wait_until(lambda: all(map(lab.holders, addresses)), "one node has all addresses")
+        lab.start(*others)
+        lab.wait_settled()
+        assert command(leader, "resign", second).returncode == 0
+        lab.wait_until(lambda: leader not in lab.holders(second), "another node has the second address")
+        before = list(map(lab.holders, addresses))
+        (broken,) = (node for node in others if node not in lab.holders(second))
+        chain = f"type filter hook input priority 0; ip daddr {second} tcp dport 80 drop;"
+        nft(broken.namespace, f"table inet wall {{ chain wall {{ {chain} }}; }}")
+        with drill(leader) as process:
+            for node in (*others, leader):
+                lab.wait_until(lambda node=node: all(node in lab.holders(each) for each in addresses), "it has all")
+            report = result(process, 1)
+        assert states(report) == {node.name: "failed" if node is broken else "passed" for node in lab.nodes}
+        lab.wait_until(lambda: list(map(lab.holders, addresses)) == before, "each address is back")
+
+
 def test_a_broken_pi_is_found_and_a_drained_one_stays_drained(lab):
     lab.start()
     leader = lab.wait_settled()
@@ -83,7 +108,12 @@ def test_a_broken_pi_is_found_and_a_drained_one_stays_drained(lab):
     assert command(leader, "drain", drained.name).returncode == 0
     chain = f"type filter hook input priority 0; iifname != lo ip daddr {FLOATING} tcp dport 80 drop;"
     nft(broken.namespace, f"table inet wall {{ chain wall {{ {chain} }}; }}")
-    done = command(broken, "drill", "--plug", "--json")
+    with Prober(lab, pause=0.05) as prober:
+        lab.wait_until(lambda: prober.fetched, "a visitor gets the page")
+        done = command(broken, "drill", "--plug", "--json")
+    outage = max(later.at - earlier.at for earlier, later in itertools.pairwise(prober.fetched))
+    print(f"visitors got no answer for {outage:.1f} s")
+    assert 1 < outage < 20
     assert done.returncode == 1 and "pull" not in done.stderr, done
     assert states(json.loads(done.stdout)) == {broken.name: "failed", drained.name: "skipped", leader.name: "passed"}
     assert "firewall" in done.stdout

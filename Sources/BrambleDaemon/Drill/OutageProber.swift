@@ -1,0 +1,54 @@
+internal import ControlAPI
+internal import LinuxPlatform
+internal import NodeCore
+internal import Outside
+internal import Synchronization
+internal import Telemetry
+internal import Wire
+
+/// Sends the requests for an `OutageMeter`. Every node does, because the owner may unplug any of them.
+final class OutageProber: Sendable {
+    private let daemonState: DaemonState
+    private let meter: Mutex<OutageMeter>
+
+    init(daemonState: DaemonState) {
+        self.daemonState = daemonState
+        meter = Mutex(OutageMeter(members: daemonState.snapshot.node?.members ?? [], at: MonotonicClock.now()))
+    }
+
+    /// Waits for a pulled plug, and ends the report.
+    func complete(_ report: inout DrillReport) async {
+        let snapshot = daemonState.snapshot
+        report.phase = .interrupted
+        guard let node = snapshot.node, let probe = DrillVisitor.probe(snapshot), let leader = report.steps.last else {
+            return
+        }
+        let (key, isRunner) = (node.keyRing.newest.key, NodeID(report.runner) == node.session.node)
+        await withDiscardingTaskGroup { group in
+            defer { group.cancelAll() }
+            if isRunner {
+                group.addTask { await DrillTour.blink(leader.id, seconds: OutageMeter.plugSeconds, self.daemonState) }
+            }
+            while await sleepUnlessCancelled(meter.withLock { $0.requestInterval }),
+                let node = daemonState.snapshot.node
+            {
+                group.addTask { self.record(await probe.send(key: key, timeout: .seconds(1))) }
+                let faults = node.health.reasons + node.floatingAddresses.compactMap(\.fault)
+                let end = meter.withLock {
+                    $0.update(
+                        members: node.members, isLinkDown: faults.contains(where: \.isLinkDown),
+                        at: MonotonicClock.now())
+                }
+                guard let end else { continue }
+                (report.phase, report.outage) = end
+                break
+            }
+        }
+        if isRunner { await DrillTour.blink(leader.id, seconds: 0, daemonState) }
+    }
+
+    private func record(_ outcome: VisitRequest.Outcome) {
+        guard case .answered(let answer, _, _) = outcome else { return }
+        meter.withLock { $0.recordResponse(status: Int(answer.status), at: MonotonicClock.now()) }
+    }
+}

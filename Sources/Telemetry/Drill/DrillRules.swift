@@ -1,0 +1,86 @@
+public import ControlAPI
+public import Membership
+internal import Settings
+public import Wire
+
+/// The decisions of a drill: which nodes take part, and what the checks of a turn mean.
+public struct DrillRules: Sendable {
+    /// The result of a turn.
+    public typealias Verdict = (state: DrillReport.State, findings: [String])
+
+    /// One node's response to a request of the drill.
+    public struct Response: Sendable {
+        /// The node.
+        public let member: Member
+        /// Its message; nil if it has failed or can't tell.
+        public let message: String?
+        let failure: NodeFailure?
+
+        /// Creates a response.
+        public init(member: Member, message: String?, failure: NodeFailure?) {
+            (self.member, self.message, self.failure) = (member, message, failure)
+        }
+    }
+
+    private let nodes: [Response]
+    private let leader: Response
+    private let isStandardMode: Bool
+
+    private static let maxVisitors = 8
+
+    /// Takes all members' responses to `describe`; nil if the first holder isn't among them.
+    public init?(nodes: [Response], leader id: NodeID?, isStandardMode: Bool) {
+        guard let leader = nodes.first(where: { $0.member.id == id }) else { return nil }
+        (self.nodes, self.leader, self.isStandardMode) = (nodes, leader, isStandardMode)
+    }
+
+    /// The nodes that follow the drill. It is interrupted if one of them goes away.
+    public var participants: [NodeID] { nodes.filter { $0.failure == nil }.map(\.member.id) }
+
+    /// The nodes that check the site during a node's turn.
+    public func visitors(of id: NodeID) -> [NodeID] { participants.filter { $0 != id }.prefix(Self.maxVisitors) + [id] }
+
+    /// Why a node can't have its turn; nil if it can.
+    public func obstacle(for member: Member) -> Verdict? {
+        let failure = nodes.first { $0.member.id == member.id }?.failure
+        if member.id == leader.member.id { return nil }
+        if member.state == .left { return (.skipped, ["Bramble is stopped on it."]) }
+        if member.info.isDraining { return (.skipped, ["It is drained, and stays so."]) }
+        if failure?.reason == .olderVersion {
+            return (.skipped, ["Its older version of Bramble couldn't pass the address on. Update it."])
+        }
+        if failure != nil { return (.failed, ["It doesn't answer. Check its power, its cable and its firewall."]) }
+        if !member.info.isServing { return (.failed, ["It can't serve. `bramble status` says why."]) }
+        if isStandardMode { return (.skipped, ["In standard mode, the address can't be handed to a chosen Pi."]) }
+        return leader.failure.map { (.skipped, ["\($0.message), and keeps the address. Run `bramble resign` there."]) }
+    }
+
+    /// Judges a node's turn.
+    /// - Parameters:
+    ///   - inside: The visitors' responses, for each address.
+    ///   - outside: The responses to the check of the public names; nil if there are no such names.
+    ///   - lost: The addresses that the node no longer has.
+    public static func verdict(on id: NodeID, inside: [[Response]], outside: [Response]?, lost: [String]) -> Verdict {
+        var problems = (inside + [outside ?? []]).compactMap { responses -> String? in
+            let failures = responses.compactMap(\.failure).filter { $0.reason == .failed }
+            return failures.first.map { "Seen from \(HumanFormat.list(failures.map(\.name))): \($0.message)" }
+        }
+        if !lost.isEmpty { problems.append("It lost \(HumanFormat.list(lost)) during the test.") }
+        let reached = inside.map { $0.filter { $0.message != nil }.map(\.member) }
+        if reached.contains(where: \.isEmpty), problems.isEmpty { problems = ["No Pi could check the site in time."] }
+        guard problems.isEmpty else { return (.failed, problems) }
+        let others = (reached.first ?? []).filter { $0.id != id }.map(\.info.name)
+        let local = "The site works from \(others.isEmpty ? "this Pi. No other could try" : HumanFormat.list(others))."
+        guard let outside else { return (.passed, [local]) }
+        let unknown = "It couldn't be checked from outside. Try it on a phone without Wi-Fi."
+        return (.passed, [local, outside.compactMap(\.message).first ?? unknown])
+    }
+
+    /// The phase after the last turn. The owner is only asked to pull a plug if the site should survive that.
+    public func phase(after report: DrillReport) -> DrillReport.Phase {
+        let hasSuccessor = nodes.contains {
+            $0.member.id != leader.member.id && $0.failure == nil && !$0.member.info.isDraining
+        }
+        return report.plug && hasSuccessor && !report.hasFailed ? .plug : .done
+    }
+}
