@@ -6,6 +6,7 @@ from contextlib import ExitStack
 
 import pytest
 from dhcp import IGNORE_CLIENT_IDS, NEW_POOL, POOL, Dnsmasq, Kea
+from harness.card_network import CARD, networkd
 from harness.commands import ask
 from harness.dns_failover import NAME, at_knot, settings, wait_points_to
 from harness.internet_lines import nft
@@ -57,6 +58,28 @@ def test_the_address_and_the_name_follow_into_a_new_subnet():
             lab.wait_until(lambda: names.addresses() == {new}, "the name has the new address")
             assert not lab.holders(old)
             assert f"{new} from a DHCP server" in check(lab.nodes[0]).stdout
+
+
+def test_a_card_behind_a_switch_follows_a_new_router_but_not_one_that_is_off():
+    with unconfigured(1) as lab, ExitStack() as stack:
+        (node,) = lab.nodes
+        ip_batch(node.namespace, "address flush dev eth0 scope global")
+        ip_batch(lab.client, "address add 10.77.0.1/24 dev eth0")
+        with Dnsmasq(lab, POOL, "--no-ping", "--dhcp-option=option:router,10.77.0.1", lifetime="24h") as server:
+            card = stack.enter_context(networkd(node))
+            card.start(f"{CARD}/bramble/follow-router", ROUTER_SILENCE_SECONDS="4")
+            lab.start()
+            old = wait_leased(lab)
+            count = server.log().count("DHCPACK")
+            lab.stays_true(lambda: "udhcp" not in server.log(), "a router that answers isn't asked", 6)
+            ip_batch(lab.client, "address del 10.77.0.1/24 dev eth0")
+            lab.wait_until(lambda: server.log().count("DHCPACK") > count, "a separate server names the same router")
+        lab.stays_true(lambda: lab.holders(old), "the address stays without a server", 16)
+        assert "new router" not in card.output()
+        renumber(lab.client, 200)
+        with Dnsmasq(lab, NEW_POOL):
+            lab.wait_until(lambda: "new router 10.78.0.200" in card.output(), "the card notices")
+            wait_new_address(lab)
 
 
 def test_port_forwards_and_dns_follow_a_new_router(internet):

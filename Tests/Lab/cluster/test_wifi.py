@@ -2,34 +2,23 @@
 
 import contextlib
 import time
-from pathlib import Path
 
 from dhcp import POOL, SERVER, Dnsmasq
+from harness.card_network import CARD, networkd
 from harness.commands import command
 from harness.netlink import addresses_of
 from harness.radio import Radio
 from harness.sharing import SHARED, wait_answering
 from lab import FLOATING, Lab
-from meddlers import Meddler
 from namespace import ip, ip_batch
-from node import PROJECT, Node
+from node import Node
 from prober import Prober
 
-CARD = Path(PROJECT, "overlays/rootfs/usr/lib")
 FLOATING6 = "fd77::250"
 
 
 def apply_sysctls(node: Node) -> None:
     ip("netns", "exec", node.namespace, "sysctl", "-p", f"{CARD}/sysctl.d/60-bramble-arp.conf")
-
-
-def network_files() -> dict[str, str]:
-    """The card's files. They match by name here, because the lab's interfaces are virtual."""
-    files = {}
-    for path in CARD.glob("systemd/network/*.network"):
-        text = path.read_text().replace("Kind=!*", "")
-        files[f"networkd/{path.name}"] = text.replace("Type=ether", "Name=eth0").replace("Type=wlan", "Name=wlan0")
-    return files
 
 
 def wait_using(lab: Lab, interface: str) -> None:
@@ -59,9 +48,7 @@ def test_cards_return_to_their_cables_and_then_need_no_wifi():
             # As at boot, networkd finds the links down, so the kernel has added no routes of its own.
             ip_batch(node.namespace, "address flush dev eth0", "link set eth0 down", "link set wlan0 down")
             apply_sysctls(node)
-            networkd = stack.enter_context(Meddler(node, "networkd", network_files()))
-            networkd.start_bus()
-            networkd.start("/lib/systemd/systemd-networkd")
+            stack.enter_context(networkd(node))
         stack.enter_context(Dnsmasq(lab, POOL, "--no-ping", "--dhcp-range=fd77::,ra-only", "--ra-param=eth0,4,600"))
         lab.start()
         wait_using(lab, "eth0")
