@@ -20,6 +20,7 @@ FIRMWARE = ["bootcode.bin", "LICENCE.broadcom"] + [
     for name in (f"start{variant}.elf", f"fixup{variant}.dat")
 ]
 BOARDS = ["2710-rpi-3-b", "2710-rpi-3-b-plus", "2710-rpi-zero-2-w", "2711-rpi-4-b", "2711-rpi-cm4", "2712-rpi-5-b"]
+BOARDS += ["2711-rpi-400", "2712-rpi-500", "2712-rpi-cm5-cm5io"]
 TREES = [f"bcm{board}.dtb" for board in BOARDS]
 OVERLAYS = ["README", "overlay_map.dtb", "bcm2712d0.dtbo", "disable-bt.dtbo"]
 OPTIONS = re.sub(r"#.*|\w+:", "", (PROJECT / "image/card/kernel-options").read_text()).split()

@@ -26,8 +26,8 @@ def make_boot(checkout: Checkout, base: str, change: str = "true") -> tuple[int,
 @pytest.mark.parametrize(
     "base, boards",
     [
-        ("raspios", "2710-rpi-3-b-plus 2711-rpi-4-b 2711-rpi-cm4 2712-rpi-5-b"),
-        ("debian", "2710-rpi-3-b-plus 2837-rpi-3-b-plus 2711-rpi-4-b 2711-rpi-cm4-io"),
+        ("raspios", "2710-rpi-3-b-plus 2711-rpi-4-b 2711-rpi-cm4 2712-rpi-5-b 2712-rpi-500 2712-rpi-cm5-cm5io"),
+        ("debian", "2710-rpi-3-b-plus 2837-rpi-3-b-plus 2711-rpi-4-b 2711-rpi-400 2711-rpi-cm4-io"),
     ],
 )
 def test_the_files_that_an_update_carries_turn_eee_off_and_the_cm4s_usb_on(checkout, base, boards):
@@ -48,6 +48,7 @@ def test_the_files_that_an_update_carries_turn_eee_off_and_the_cm4s_usb_on(check
         ("debian", "rm *cm4-io.dtb", "cm4-io.dtb is missing"),
         ("debian", "fdtput -d *3-b.dtb /__symbols__ i2c1", "3-b.dtb doesn't take Bramble's overlays"),
         ("raspios", "fdtput -d *5-b.dtb /__symbols__ phy1", "5-b.dtb has no label phy1"),
+        ("raspios", "cp *3-b.dtb bcm2711-rpi-cm4s.dtb; rm *500.dtb", ""),
         ("raspios", "fdtput -d *4-b.dtb /__overrides__ watchdog", "4-b.dtb lacks the parameter watchdog"),
     ],
 )
