@@ -92,10 +92,10 @@ enum LeaseCheck {
             let client = DHCPClient(
                 .init(
                     clientIdentifier: identity.clientIdentifier, hardwareAddress: mac.bytes,
-                    wantsBroadcast: isWireless, hostName: "bramble"), constraints: constraints,
+                    wantsBroadcast: true, hostName: "bramble"), constraints: constraints,
                 random: SeededGenerator(seed: .random(in: .min ... .max)))
             do throws(SystemError) {
-                return try waitForOffer(client, DHCPSocket(on: interface, hardwareAddress: mac))
+                return try waitForOffer(client, DHCPSocket(on: interface, hardwareAddress: mac, isProbe: true))
             } catch {
                 return .systemError("\(error)")
             }
