@@ -100,8 +100,11 @@ extension Node {
 
     /// Whether the node is still waiting to learn if its peers serve a newer release.
     func isAwaitingPeerStatus(at now: Instant) -> Bool {
+        // A peer's status is dropped when it leaves, which must not restart the wait.
+        if settings.hasServed, !membershipView.hasPresentPeers { return false }
         // Per-host sites are defined by the shared records.
-        now < peerStatusDeadline && (site.hasNoPeerStatus || site.hasHostedSites && site.replica.hasUnsyncedPeers)
+        return now < peerStatusDeadline
+            && (site.hasNoPeerStatus || site.hasHostedSites && site.replica.hasUnsyncedPeers)
             || siteGossip.isAwaitingMerge
     }
 

@@ -164,6 +164,15 @@ struct NodeSignalTests {
         bench.run(for: .seconds(2))
         #expect(bench.snapshot.siteAccess == .open)
     }
+
+    @Test("a node that has just begun to serve goes on when its only peer leaves")
+    func accessAfterLeave() {
+        var bench = Bench(peers: [1])
+        bench.run(for: .milliseconds(700))
+        #expect(bench.snapshot.siteAccess == .open)
+        bench.leave(0)
+        #expect(bench.snapshot.siteAccess == .open)
+    }
 }
 
 extension Bench {
