@@ -20,7 +20,6 @@ actor SyncWorker {
 
     private let home: HomeID
     private let peers: SyncPeers
-    private let server: ObjectServer
     private let stores: SyncStores
     private let logger: Logger
     private let downloads: SyncDownloads
@@ -33,7 +32,7 @@ actor SyncWorker {
     /// When to ask the other homes again for a current release that is damaged here.
     private var repairRetryAt = Instant.zero
     private var repairs = ReleaseRepairs()
-    private var loggedProblems: [String] = []
+    private var reporter: SyncReporter
 
     /// How soon to look again while something is outstanding that no event announces. It starts short, because a
     /// release goes to the other homes only once this node has activated it, which may change no record.
@@ -45,7 +44,8 @@ actor SyncWorker {
         _ home: HomeID, peers: SyncPeers, server: ObjectServer, stores: SyncStores, mirror: DownloadMirror,
         logger: Logger
     ) {
-        (self.home, self.peers, self.server, self.stores, self.logger) = (home, peers, server, stores, logger)
+        (self.home, self.peers, self.stores, self.logger) = (home, peers, stores, logger)
+        reporter = SyncReporter(peers: peers, server: server, stores: stores, logger: logger)
         let steps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         self.steps = steps
         downloads = SyncDownloads(stores.releaseManager, mirror: mirror) { steps.continuation.yield() }
@@ -90,7 +90,9 @@ actor SyncWorker {
             return Offer(home: home, channel: peer.channel, plan: local.replica.plan(entries))
         }
         failures.keep(only: Set(offers.flatMap(\.plan.updates).map(\.key)))
-        report(local, offers: offers, connected: connected, homes: homes)
+        reporter.report(
+            local, plans: offers.map { ($0.home, $0.plan) }, failures: failures.messages, connected: connected,
+            homes: homes)
         stores.daemonState.homeLinks.caughtUp.update { caughtUp in
             // A release that has been stored counts only once it is served.
             let ahead = offers.filter { $0.plan.isBehind || !caughtUp.contains($0.home.id) && !$0.plan.servesAllSites }
@@ -120,62 +122,6 @@ actor SyncWorker {
         return !failures.isEmpty || !damagedReleases(local).isEmpty || downloads.hasInherited
             || local.site.served == nil || local.hasLostState
             || local.site.siteVersions.contains(where: \.isChanging)
-    }
-
-    // MARK: - Reporting
-
-    /// Sends this home's state to the other homes, and shows theirs to the other nodes.
-    private func report(
-        _ local: SyncStores.Snapshot, offers: [Offer], connected: [HomeID: SyncPeers.Peer], homes: LinkedHomes
-    ) {
-        // A joining home must not conclude that this one has no site.
-        let entries = local.unpublishedSite == nil && !local.hasLostState ? local.replica.sharedEntries : nil
-        let listed = local.site.report.allReleases.filter { !$0.isDraft && $0.site != AppSite.restoredState }
-        let shared = entries.map { $0.values.compactMap(\.value?.release) + listed } ?? []
-        server.share(Set(shared.map(\.edition.release)))
-        let release = local.replica.isJoining ? "" : local.site.served.map { "\($0)" } ?? ""
-        var problems = SyncMessages.problems(
-            failures: failures.messages, plans: offers.map { ($0.home, $0.plan) }, local: local)
-        let summary = failures.messages.isEmpty && local.rejectedPrograms.isEmpty ? "" : problems.first ?? ""
-        var outgoing = SyncState(entries: entries, release: release, problem: summary)
-        outgoing.linkedReleases = connected.mapValues(\.state.release)
-        outgoing.keepsPagesClosed =
-            ClosedRelease.olderNodes(among: stores.daemonState.snapshot.node?.members ?? []).isEmpty
-        peers.outgoing.publish(outgoing)
-        let older = OlderHomes(
-            among: homes.others.map(\.id), states: connected.mapValues(\.state),
-            previous: local.site.records[OlderHomes.key])
-        stores.write(older, to: OlderHomes.key, in: local)
-
-        show(release, of: home, in: local)
-        for other in homes.others {
-            if let state = connected[other.id]?.state {
-                show(state.release, of: other.id, in: local)
-                if !state.problem.isEmpty { problems.append(SyncMessages.problem(state.problem, of: other)) }
-                continue
-            }
-            let relay = offers.first { connected[$0.home.id]?.state.linkedReleases[other.id] != nil }?.home.id
-            if let relay, let relayed = connected[relay]?.state.linkedReleases[other.id] {
-                show(relayed, of: other.id, relay: relay, in: local)
-            } else if let last = local.site.records[.release(of: other.id)], last.relay != nil {
-                stores.write(
-                    last.label.isEmpty ? nil : HomeRelease(label: last.label), to: .release(of: other.id), in: local)
-            }
-        }
-        let unreadable = homes.others.filter { peers.connected.value[$0.id]?.isUnreadable == true }
-        problems += unreadable.map(SyncMessages.unreadableState)
-        let isAdvice = summary.isEmpty && unreadable.isEmpty && connected.values.allSatisfy(\.state.problem.isEmpty)
-        stores.write(
-            problems.isEmpty ? nil : SyncProblems(problems, isAdvice: isAdvice), to: SyncProblems.key, in: local)
-        for problem in problems where !loggedProblems.contains(problem) { logger.warning("\(problem)") }
-        loggedProblems = problems
-    }
-
-    /// Shows a home's release to the other nodes.
-    private func show(_ release: String, of home: HomeID, relay: HomeID? = nil, in local: SyncStores.Snapshot) {
-        let label = TerminalText.escape(String(release.unicodeScalars.prefix(SyncMessages.maxLabelLength)))
-        let record = label.isEmpty && relay == nil ? nil : HomeRelease(label: label, relay: relay)
-        stores.write(record, to: .release(of: home), in: local)
     }
 
     // MARK: - Storing
