@@ -31,8 +31,7 @@ final class StateDeletionJob: Job {
         guard case .purgeApp(let app) = request, DataFolderEntry.isAppName(app), let host = AppSite.host(of: app) else {
             return .failure("Nothing was changed. Write the name of an app, such as guestbook.")
         }
-        let snapshot = context.daemonState.snapshot
-        guard let node = snapshot.node, node.hasCurrentSettings else {
+        guard let node = await context.daemonState.node(once: { $0.hasCaughtUp }), !node.hasLostState else {
             return .failure("Nothing was changed, because this node isn't up to date. Try again, or use another one.")
         }
         guard !Self.isRestoring(app, node) else {
@@ -50,7 +49,7 @@ final class StateDeletionJob: Job {
                 "The program is removed, but not its state, because this node is stopping. Use another one.")
         }
         let names = HumanFormat.list(open.map { TerminalText.escape($0.info.name) })
-        let isConfigured = snapshot.configuration.apps.contains { $0.name == app }
+        let isConfigured = context.daemonState.snapshot.configuration.apps.contains { $0.name == app }
         let hadState = node.records.cardStates.contains { $0.state.apps.contains(app) }
         // An unknown name is still requested, because a node may have state that no record lists.
         guard isConfigured || hadState || Self.lastRelease(of: app, in: node.records) > 0 else {

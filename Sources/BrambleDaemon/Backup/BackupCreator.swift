@@ -57,6 +57,7 @@ final class BackupCreator: Sendable {
 
     /// Writes a backup to `sink`. Throws a `BackupError`, a `CancellationError`, or what `sink` throws.
     func create(to sink: Sink) async throws -> CreatedBackup {
+        _ = await daemonState.node { $0.hasCaughtUp }
         let (node, key) = try checkReadiness()
         defer { runningCount.withLock { $0 -= 1 } }
         let count = runningCount.withLock { count in

@@ -26,8 +26,9 @@ actor RecoveryKeyCommands {
     }
 
     private func execute(_ request: BackupRequest) async -> ControlReply {
+        let node = await daemonState.node { $0.hasCaughtUp }
         if let reason = daemonState.snapshot.node?.lossRefusal { return .failure(reason) }
-        guard daemonState.snapshot.node?.hasCurrentSettings == true else {
+        guard node != nil else {
             return .failure(
                 "This node doesn't have the cluster's settings yet. Try again in a moment, or use another one.")
         }

@@ -192,6 +192,15 @@ final class DaemonState: Sendable {
     /// A copy of the current state.
     var snapshot: Snapshot { storage.withLock { $0 } }
 
+    /// Lets a command wait for a node that has just started. Returns nil after 15 seconds, or on cancellation.
+    func node(once isReady: @Sendable (NodeSnapshot) -> Bool) async -> NodeSnapshot? {
+        for _ in 0..<150 {
+            if let node = snapshot.node, isReady(node) { return node }
+            guard await sleepUnlessCancelled(.milliseconds(100)) else { break }
+        }
+        return nil
+    }
+
     /// Mutates the state under the lock. Compute new values before the call, because the node thread may be waiting.
     /// The old values are deallocated after unlocking.
     func update(_ change: (inout Snapshot) -> Void) {

@@ -24,8 +24,6 @@ final class RestoreJob: Job {
 
     /// How long an answer waits for a command that has stopped reading.
     private static let replyTimeout = Duration.seconds(10)
-    /// How often a request looks, every 100 ms, whether a node that has just started has caught up.
-    private static let catchUpAttempts = 150
 
     init(_ context: JobContext) { (self.context, stage) = (context, RestoreStage(context)) }
 
@@ -151,15 +149,10 @@ final class RestoreJob: Job {
 
     /// A node that is behind would take a running cluster for a blank one.
     private func currentNode() async throws(RestoreFailure) -> NodeSnapshot {
-        for _ in 0..<Self.catchUpAttempts {
-            if let node = context.daemonState.snapshot.node,
-                node.hasCurrentSettings || [.settingsDamaged, .recordsLost].contains(node.siteAccess),
-                !node.hasUnsyncedPeers
-            {
-                return node
-            }
-            guard await sleepUnlessCancelled(.milliseconds(100)) else { break }
+        let node = await context.daemonState.node {
+            ($0.hasCurrentSettings || [.settingsDamaged, .recordsLost].contains($0.siteAccess)) && !$0.hasUnsyncedPeers
         }
+        if let node { return node }
         throw RestoreFailure(
             .refused, "This node doesn't have the state of the other nodes yet. `bramble status` says more.")
     }

@@ -160,8 +160,8 @@ final class UpdateJob: Job {
 
     /// Writes the records of a command, and returns when this node's status shows them.
     private func command(_ make: (UpdateCommands) throws(UpdateRefusal) -> RecordChanges) async throws(Failure) {
-        guard let view = driver.view(context.daemonState.snapshot),
-            context.daemonState.snapshot.node?.siteAccess != .awaitingPeers
+        guard await context.daemonState.node(once: { $0.siteAccess != .awaitingPeers }) != nil,
+            let view = driver.view(context.daemonState.snapshot)
         else { throw Failure(description: "This node is still starting. Try again in a moment.") }
         let changes: RecordChanges
         do throws(UpdateRefusal) {

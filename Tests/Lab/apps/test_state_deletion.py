@@ -58,6 +58,17 @@ def test_a_later_program_cancels_a_deletion_even_if_it_is_removed_again(program)
         assert os.path.exists(kept)
 
 
+def test_a_starting_node_delays_a_backup_or_a_deletion_instead_of_refusing_it():
+    with Lab(2) as lab, cluster_with_apps(lab) as helpers:
+        first, second = lab.nodes
+        second.stop()
+        for words in ("backup key", f"backup create {lab.directory}/b.tar.age", "app remove cache --delete-state"):
+            first.stop()
+            first.start(write=False, environment=helpers[first].environment)
+            lab.wait_until(first.status, "it takes commands")
+            command(first, *words.split())
+
+
 def test_a_failing_deletion_is_a_condition_until_a_retry_succeeds():
     with Lab(2) as lab, cluster_with_apps(lab) as helpers:
         first, second = lab.nodes

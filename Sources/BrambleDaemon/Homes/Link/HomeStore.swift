@@ -14,9 +14,6 @@ actor HomeStore {
     /// The changes that wait for the running one, in order; nil while none is running.
     private var queue: [CheckedContinuation<Void, Never>]?
 
-    /// How often a change looks, every 100 ms, whether the node has the settings of its peers.
-    private static let catchUpAttempts = 150
-
     init(settings: SettingsService, daemonState: DaemonState, logger: Logger) {
         (self.settings, self.daemonState, self.logger) = (settings, daemonState, logger)
     }
@@ -87,16 +84,16 @@ actor HomeStore {
     }
 
     private func waitUntilCurrent() async throws(HomeProblem) {
-        for _ in 0..<Self.catchUpAttempts {
-            let node = daemonState.snapshot.node
-            if node?.hasCurrentSettings == true || node?.siteAccess == .settingsDamaged { return }
-            guard await sleepUnlessCancelled(.milliseconds(100)) else { break }
+        if await daemonState.node(once: { $0.hasCurrentSettings || $0.siteAccess == .settingsDamaged }) != nil {
+            return
         }
         throw .other("Nothing was changed, because this node doesn't have the cluster's settings yet. Use another one.")
     }
 }
 
 extension NodeSnapshot {
-    /// Whether the node has caught up with the settings of its peers.
-    var hasCurrentSettings: Bool { ![.awaitingPeers, .settingsBehind].contains(siteAccess) && !hasLostState }
+    /// Whether the node no longer waits for the settings of its peers.
+    var hasCaughtUp: Bool { ![.awaitingPeers, .settingsBehind].contains(siteAccess) }
+    /// Whether the node has caught up, and its state is intact.
+    var hasCurrentSettings: Bool { hasCaughtUp && !hasLostState }
 }
