@@ -7,6 +7,9 @@ The keys in them were made for this, and protect nothing.
 
 With --records after NAME, it writes record_folders/NAME.tar.gz: two nodes of one home, with the records that only
 exist or matter after a fault. BRAMBLE_OLD must then be a program that can't keep pages closed, such as 3ce8ddad's.
+
+With --recovery, it writes recovery_folders/NAME.tar.gz: a node that has missed the removal of a protection,
+its peer, and a lone node that has given up its records and is resetting its password.
 """
 
 import json
@@ -16,7 +19,11 @@ import tarfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness.cluster_settings import PLUM, config, run
+from backups.restoring import flash, wait_serving
+from harness.cluster_settings import PLUM, config, get, run
+from harness.damage import lose, wait_code
+from harness.dashboard import PASSWORD, set_password
+from harness.dashboard_access import boot_card
 from harness.internet import Internet
 from harness.internet_homes import BaseHome
 from harness.linked_sites import ANN, BLOG, folder, tokens, wait_page
@@ -24,6 +31,7 @@ from node import BRAMBLE_OLD, Node
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "data_folders")
 RECORD_FOLDER = os.path.join(os.path.dirname(FOLDER), "record_folders")
+RECOVERY_FOLDER = os.path.join(os.path.dirname(FOLDER), "recovery_folders")
 
 
 def add_homes(internet: Internet, nodes: int = 1) -> tuple[BaseHome, BaseHome]:
@@ -101,6 +109,53 @@ def fill_records(internet: Internet, home: BaseHome, parents: BaseHome) -> None:
     interrupt_rollback(first)
 
 
+def miss_removal(internet: Internet, home: BaseHome, parents: BaseHome) -> None:
+    """Both homes remove a protection while the second node is off. The later list of opened releases replaces this
+    home's, so only files.homes.live says that its release is public."""
+    (first, second), other = home.nodes, parents.nodes[0]
+    internet.start()
+    config(first, "set", ANN, PLUM)
+    home.publish({"index.html": "common"})
+    internet.link(home, parents)
+    wait_page(parents, "common")
+    other.stop()
+    home.publish({"index.html": "unseen", "private/index.html": "public now"})
+    second.stop()
+    config(first, "unset", "protect./private")
+    first.stop()
+
+    other.start()
+    wait_page(parents, "common")
+    config(other, "unset", "protect./private")
+    config(other, "set", "site.listings", "true")
+    first.start()
+    wait_page(parents, "unseen")
+    home.wait_until(lambda: get(first, "site.listings"), "the later removal has crossed")
+    first.stop()
+
+
+def interrupt_reset(node: Node) -> None:
+    """Has a new card give up its records, and cuts the power before a password from the card is in the new ones."""
+    flash(node, node.lab.key)
+    node.start()
+    wait_serving(node)
+    set_password(node, "a lost one")
+    lose(node, "shared")
+    node.start()
+    wait_code(node, "state_lost")
+    config(node, "confirm")
+    set_password(node, "a forgotten one")
+    node.stop()
+    boot_card(node, PASSWORD.encode())
+    # A folder in place of the temporary file makes each write of the records fail.
+    obstacle = Path(node.data_path, "shared.new")
+    obstacle.mkdir()
+    node.start()
+    node.lab.wait_until(lambda: "from the card" in node.log(), "the password is in memory")
+    node.kill()
+    obstacle.rmdir()
+
+
 def save(path: str, nodes: dict[str, Node]) -> None:
     """Archives each node's data folder and cluster settings under its key in `nodes`."""
     os.makedirs(os.path.dirname(path), exist_ok=True)
@@ -119,6 +174,12 @@ def main(name: str, *options: str) -> None:
             home, parents = add_homes(internet, nodes=2)
             fill_records(internet, home, parents)
             save(f"{RECORD_FOLDER}/{name}.tar.gz", {"first": home.nodes[0], "second": home.nodes[1]})
+        elif "--recovery" in options:
+            home, parents = add_homes(internet, nodes=2)
+            miss_removal(internet, home, parents)
+            interrupt_reset(parents.nodes[0])
+            nodes: dict[str, Node] = {"first": home.nodes[0], "second": home.nodes[1], "lone": parents.nodes[0]}
+            save(f"{RECOVERY_FOLDER}/{name}.tar.gz", nodes)
         else:
             homes = add_homes(internet)
             fill(internet, *homes)

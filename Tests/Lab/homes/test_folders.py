@@ -6,10 +6,13 @@ import shutil
 import tarfile
 
 import pytest
-from harness.cluster_settings import get, run, status_at
+from backups.restoring import back_up, command, flash, wait_serving
+from harness.cluster_settings import get, run, status_at, wait_private
+from harness.dashboard import PASSWORD
+from harness.dashboard_access import try_password
 from harness.linked_sites import BLOG, page, tokens, wait_page
 from harness.storage_helper import StorageHelper
-from homes.data_folder import FOLDER, RECORD_FOLDER, add_homes
+from homes.data_folder import FOLDER, RECORD_FOLDER, RECOVERY_FOLDER, add_homes
 from node import Node
 
 
@@ -59,3 +62,27 @@ def test_stored_records_keep_their_effect(internet, name):
     )
     refused = run(first, "rollback", "1")
     assert refused.returncode == 1 and "the linked home" in " ".join(refused.stderr.split()), "home-older is ignored"
+
+
+@pytest.mark.parametrize("name", sorted(os.listdir(RECOVERY_FOLDER)))
+def test_a_node_that_missed_the_removal_of_a_protection_opens_the_release_that_was_live(internet, name):
+    home, _ = add_homes(internet, nodes=2)
+    first, second = home.nodes
+    load(f"{RECOVERY_FOLDER}/{name}", {"first": first, "second": second}, home.directory)
+    second.start()
+    wait_private(second, "/private/")
+    first.start()
+    home.wait_until(lambda: status_at(second, "/private/") == 200, "files.homes.live leaves the release open")
+
+
+@pytest.mark.parametrize("name", sorted(os.listdir(RECOVERY_FOLDER)))
+def test_an_interrupted_password_reset_and_a_loss_of_revocations_keep_their_effect(single, name):
+    node = single.nodes[0]
+    flash(node, single.key)
+    load(f"{RECOVERY_FOLDER}/{name}", {"lone": node}, single.directory)
+    node.start()
+    wait_serving(node)
+    report = command(node, "restore", *back_up(node), "--dry-run")
+    assert not report["preview"]["blank"], "revocations-lost is ignored"
+    single.wait_until(lambda: not os.path.exists(f"{node.data_path}/card-password"), "card-password is used up")
+    assert try_password(node, PASSWORD) == 200
