@@ -81,13 +81,13 @@ def test_a_pi_on_wifi_gets_its_turn_and_a_cable_leads_again():
 def test_each_address_is_tested_on_each_pi_and_goes_back_to_its_holder():
     second = "10.77.0.251"
     addresses = [FLOATING, second, "fd77::250"]
-    with Lab(3, {"floating": {"addresses": addresses, "spread": False, "interval": "200ms"}}) as lab:
+    with Lab(3, {"floating": {"addresses": addresses, "spread": False}}) as lab:
         leader, *others = lab.nodes
         lab.start(leader)
         lab.wait_until(lambda: all(map(lab.holders, addresses)), "one node has all addresses")
         lab.start(*others)
         lab.wait_settled()
-        assert command(leader, "resign", second).returncode == 0
+        assert command(leader, "resign", "--address", second).returncode == 0
         lab.wait_until(lambda: leader not in lab.holders(second), "another node has the second address")
         before = list(map(lab.holders, addresses))
         (broken,) = (node for node in others if node not in lab.holders(second))

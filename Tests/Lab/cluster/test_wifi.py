@@ -113,7 +113,7 @@ def test_check_names_what_sends_traffic_over_wifi():
 
 
 def test_status_and_check_blame_the_wifi_that_keeps_a_node_from_answering():
-    with Lab(2, {"floating": SHARED["floating"] | INTERVAL}) as lab, Radio(lab.nodes[1], beside_cable=True) as radio:
+    with Lab(2, SHARED) as lab, Radio(lab.nodes[1], beside_cable=True) as radio:
         leader, node = lab.nodes
         radio.add_addresses("10.77.0.52", "fd77::52")
         for name in ("all", "wlan0"):
