@@ -52,7 +52,11 @@ struct NoAcknowledgedChangeIsLost: Checker {
         undone.formUnion(update.settings.undoneEdits)
         for event in update.newEvents {
             switch event {
-            case .readFile(let edits): fileEdits.formUnion(edits)
+            // A start ends the unfinished proposals.
+            case .readFirstFile: seenAtProposal[card] = nil
+            case .readFile(let edits):
+                seenAtProposal[card] = nil
+                fileEdits.formUnion(edits)
             case .proposed(let edits):
                 seenAtProposal[card, default: [:]][edits, default: []].append(seen[card] ?? [])
                 unset.formUnion(edits.filter { $0.value == nil }.map(\.key))
@@ -67,7 +71,7 @@ struct NoAcknowledgedChangeIsLost: Checker {
                 for holder in [card] + confirmed.compactMap({ cards[$0]?.count == 1 ? cards[$0]?.first : nil }) {
                     acknowledged[holder, default: []].append(change)
                 }
-            case .readFirstFile, .published: break
+            case .published: break
             }
         }
         seen[card, default: []].formUnion(update.settings.values.edits)
