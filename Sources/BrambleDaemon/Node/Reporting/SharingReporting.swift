@@ -15,7 +15,10 @@ enum SharingReporting {
             return "a firewall or the switch drops this node's packets for the floating address, "
                 + "or the leader gets them over Wi-Fi"
         }
-        return "this node uses the Wi-Fi \(detour.wifi) in place of the cable at \(detour.cable)"
+        let message = "this node uses the Wi-Fi \(detour.wifi) in place of the cable at \(detour.cable)"
+        // The kernel's default ARP settings only make a detour possible.
+        if case .arp = detour.cause { return message + ", or a firewall drops its packets for the floating address" }
+        return message
     }
 
     /// Returns the load sharing status; nil without floating addresses or other members.
