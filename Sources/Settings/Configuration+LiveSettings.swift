@@ -6,7 +6,8 @@ extension Configuration {
         var settings = LiveSettings(
             httpPort: http.port,
             floatingAddresses: floating.routers.map { FloatingAddress(ip: $0.address, virtualRouterID: $0.routerID) },
-            priority: floating.priority, interval: floating.interval, preempt: floating.preempt)
+            priority: floating.priority, preempt: floating.preempt)
+        if let interval = floating.interval { (settings.interval, settings.adaptsTimeouts) = (interval, false) }
         settings.leasedRouterID = floating.leasedRouterID
         settings.preemptDelay = floating.preemptDelay
         settings.mode = floating.mode == .standard ? .standard : .sealed

@@ -1,3 +1,4 @@
+import NodeCore
 import Testing
 
 @testable import Settings
@@ -39,6 +40,12 @@ struct SettingChangeTests {
     func sameIsNoChange() throws {
         let (one, other) = ("[floating]\ninterval = \"20ms\"\n", "# again\n[floating]\ninterval = \"0.02s\"\n")
         #expect(try changes(from: one, to: other).isEmpty)
+    }
+
+    @Test("a set interval turns adaptive timeouts off, even at 20 ms", arguments: ["", "floating.interval = '20ms'"])
+    func setInterval(_ text: String) throws {
+        let live = try #require(Configuration.parse(text, file: "f", hostName: "pi").configuration).liveSettings
+        #expect(live.interval == 2 && live.adaptsTimeouts == text.isEmpty)
     }
 
     @Test("the effective text is a file that comes to the same, but for the keys")

@@ -11,14 +11,13 @@ enum LinkMargin {
     /// The accepted probability that all messages within the margin are lost.
     private static let falsePositiveRate = 1e-7
 
-    /// Returns the margin, less the part that a longer `interval` already provides.
-    static func margin(for quality: LinkQuality, isWiFi: Bool, interval: Duration) -> Duration {
+    static func margin(for quality: LinkQuality, isWiFi: Bool) -> Duration {
         var margin = isWiFi ? max(quality.delay, minWiFiDelay) : quality.delay
         var probability = quality.loss
         while probability > falsePositiveRate, margin < maximum {
             margin += baseInterval
             probability *= quality.loss
         }
-        return max(.zero, min(margin, maximum) - max(.zero, interval - baseInterval))
+        return min(margin, maximum)
     }
 }

@@ -5,10 +5,11 @@ internal import Wire
 extension Node {
     /// What the link to a peer adds to the timeouts for that peer; zero on a healthy cable.
     func linkMargin(to node: NodeID) -> Duration {
-        LinkMargin.margin(
-            for: membership.linkQuality(to: node), isWiFi: isOnWiFi || membershipView.wifiPeers.contains(node),
-            interval: .milliseconds(10 * Int(configuration.live.interval)))
+        guard configuration.live.adaptsTimeouts else { return .zero }
+        return LinkMargin.margin(for: membership.linkQuality(to: node), isWiFi: usesWiFi(to: node))
     }
+
+    private func usesWiFi(to node: NodeID) -> Bool { isOnWiFi || membershipView.wifiPeers.contains(node) }
 
     /// A problem for each node with a bad link.
     mutating func detectBadLinks(among members: [Member], at now: Instant) -> [Diagnosis.Detection] {

@@ -28,6 +28,10 @@ struct LinkScenarios {
         network.hosts.map { network.snapshot(of: $0)?.floatingAddresses.first?.transitionCount }
     }
 
+    private func setOnWiFi(_ id: HostID, in network: inout NodeNetwork) {
+        network.withHost(id) { host, now in host.execute(host.node.setOnWiFi(true, at: now), at: now) }
+    }
+
     /// Cuts the leader's power, and returns the time until another host leads.
     private func takeOver(_ network: inout NodeNetwork) throws -> Duration {
         network.apply(.powerOff(try network.leader()))
@@ -115,11 +119,19 @@ struct LinkScenarios {
         var network = NodeNetwork.ofNodes(3)
         let leader = try network.leader()
         let backups = network.hosts.filter { $0 != leader }
-        network.withHost(backups[index]) { host, now in host.execute(host.node.setOnWiFi(true, at: now), at: now) }
+        setOnWiFi(backups[index], in: &network)
         network.apply(.conditionsAt(backups[index], Self.jittery))
         network.run(for: .seconds(15))
         #expect(try takeOver(&network) <= .milliseconds(37))
         network.run(for: .seconds(2))
         #expect(network.activeHosts == [backups[1 - index]], network.report)
+    }
+
+    @Test("a set interval alone decides the takeover, also on Wi-Fi")
+    func setInterval() throws {
+        var network = NodeNetwork.ofNodes(2, interval: 1)
+        for id in network.hosts { setOnWiFi(id, in: &network) }
+        network.run(for: .seconds(3))
+        #expect(try takeOver(&network) <= .milliseconds(37), network.report)
     }
 }
