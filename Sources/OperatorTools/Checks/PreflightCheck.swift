@@ -36,7 +36,11 @@ public enum PreflightCheck {
         findings += serviceUser.withFilePermissions { KeyFileCheck.checkReadable(file.path, owner: serviceUser.owner) }
         findings.append(serviceUser.finding)
         findings.append(daemon.finding)
-        findings += WiFiDetour.find(in: (try? InterfaceList.current()) ?? []).map(WiFiCheck.finding)
+        let interfaces = (try? InterfaceList.current()) ?? []
+        findings += WiFiDetour.find(in: interfaces).map(WiFiCheck.finding)
+        if InterfaceSelector(configuration).isOnWiFi(for: configuration.floating.addresses, in: interfaces) {
+            findings += WiFiCheck.checkInterval(configuration.floating)
+        }
         findings += ClusterChecks.findings(daemon.report)
         findings.append(serviceUser.withFilePermissions { ClusterKeyCheck.finding(configuration) })
         if configuration.cluster.sealingKeys != nil, let finding = KeyFileCheck.checkNotWorldReadable(file.path) {

@@ -1,8 +1,24 @@
 internal import ControlAPI
 internal import LinuxPlatform
+internal import Settings
 
-/// Checks that Wi-Fi takes no traffic from a cable in the same subnet.
+/// Checks that Wi-Fi takes no traffic from a cable in the same subnet, and that the timeouts allow for it.
 enum WiFiCheck {
+    /// Warns a node on Wi-Fi of short timeouts that don't adapt. Access points delay multicast by 100 ms or more.
+    static func checkInterval(_ floating: Configuration.Floating) -> [Finding] {
+        guard floating.hasAddresses, floating.interval.map({ $0 < 20 }) ?? (floating.mode == .standard) else {
+            return []
+        }
+        return [
+            .warning(
+                "Wi-Fi", "floating.interval is too short for Wi-Fi, so a node may take over from a healthy leader",
+                unaffected: "the site, apart from the connections that break each time",
+                advice: floating.mode == .standard
+                    ? "Run `sudo bramble config set floating.interval 200ms`, and give other VRRP routers the same."
+                    : "Run `sudo bramble config unset floating.interval`.")
+        ]
+    }
+
     static func finding(_ detour: WiFiDetour) -> Finding {
         let (message, fix): (String, String)
         switch detour.cause {

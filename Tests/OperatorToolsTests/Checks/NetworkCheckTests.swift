@@ -120,4 +120,14 @@ struct NetworkCheckTests {
         #expect(findings.map(\.severity) == [.good, .warning, .problem])
         #expect(findings[1].unaffected?.contains(weight == 0 ? "can't become leader" : "priority is 20 lower") == true)
     }
+
+    @Test("on Wi-Fi, a short interval gets a warning unless the timeouts adapt", arguments: [false, true])
+    func wifiInterval(_ isStandard: Bool) {
+        var floating = Configuration(nodeName: "pi").floating
+        floating.mode = isStandard ? .standard : .sealed
+        for (interval, warns) in [(nil, isStandard), (10, true), (20, false)] as [(UInt16?, Bool)] {
+            floating.interval = interval
+            #expect(WiFiCheck.checkInterval(floating).isEmpty != warns)
+        }
+    }
 }
