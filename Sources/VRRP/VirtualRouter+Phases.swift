@@ -48,14 +48,17 @@ extension VirtualRouter {
             }
             activeDownDeadline = now.advanced(
                 by: resigned ? timers.skewTime : timers.activeDownInterval - timeoutReduction)
-            if margin > .zero, !resigned {
-                // Each rank also needs longer to hear the one before it.
-                activeDownDeadline = activeDownDeadline.advanced(by: margin + margin * min(rank, Timers.maxRank) / 8)
+            if margin > .zero {
+                activeDownDeadline = activeDownDeadline.advanced(
+                    by: (resigned ? .zero : margin) + Self.skew(margin, rank: rank))
             }
             (self.interval, self.margin) = (interval, margin)
             departure = resigned ? .resigned : .none
             lastAdvertisement = node.map { ($0, now) }
         }
+
+        /// The extra time that a rank needs to hear those before it on a slow link; at most one margin.
+        private static func skew(_ margin: Duration, rank: Int) -> Duration { margin * min(rank, 2) / 2 }
 
         /// When the next liveness probe is due; nil if probing is finished or pointless.
         ///
@@ -137,11 +140,12 @@ extension VirtualRouter {
             activeDownDeadline = activeDownDeadline.advanced(by: current.skewTime - previous.skewTime)
         }
 
-        /// Shortens the wait to a delay that depends only on `rank`.
+        /// Shortens the wait to a delay that depends only on `rank` and the link.
         mutating func handleActiveExit(at now: Instant, rank: Int) {
             departure = .exited
             let step = max(Timers.duration(of: interval) / 4, Self.minDelayPerRank)
-            activeDownDeadline = min(activeDownDeadline, now.advanced(by: step * min(rank, Timers.maxRank)))
+            let delay = step * min(rank, Timers.maxRank) + Self.skew(margin, rank: rank)
+            activeDownDeadline = min(activeDownDeadline, now.advanced(by: delay))
         }
 
         /// Waits one more interval if the timer fired an interval late or more, because a local stall may explain the

@@ -213,4 +213,22 @@ struct SignOfLifeTests {
         let actions = router.deadlineReached(at: start + down)
         #expect(actions.last == .transition(from: .backup, to: .active, reason: .activeExited))
     }
+
+    @Test("a margin separates the ranks, however the Active node goes", arguments: ["silent", "resigned", "exited"])
+    func marginPerRank(_ departure: String) throws {
+        func wait(rank: Int, margin: Duration) throws -> Duration {
+            var router = Fixture.allowing()
+            router.setRank(rank)
+            router.linkMargin = margin
+            _ = router.receive(
+                Fixture.advertisement(departure == "resigned" ? 0 : 200), from: Fixture.higher, at: start)
+            if departure == "exited" { router.handleActiveExit(at: start) }
+            let found = takeOver(&router, after: start, answers: false)
+            return try #require(found).after
+        }
+        for (rank, skew) in [0, 100, 200, 200].enumerated() {
+            let extra = try wait(rank: rank, margin: .milliseconds(200)) - wait(rank: rank, margin: .zero)
+            #expect(extra == .milliseconds(departure == "silent" ? 200 + skew : skew))
+        }
+    }
 }

@@ -134,4 +134,17 @@ struct LinkScenarios {
         network.run(for: .seconds(3))
         #expect(try takeOver(&network) <= .milliseconds(37), network.report)
     }
+
+    @Test("with jitter, only one backup claims after a crash", arguments: Seeds.first(3))
+    func crash(_ seed: UInt64) throws {
+        var network = NodeNetwork.ofNodes(3, seed: seed)
+        network.apply(.conditions(Self.jittery))
+        network.run(for: .seconds(15))
+        network.apply(.crash(try network.leader()))
+        for _ in 0..<1000 {
+            network.run(for: .milliseconds(1))
+            try #require(network.activeHosts.count <= 1, network.report)
+        }
+        #expect(network.activeHosts.count == 1, network.report)
+    }
 }
