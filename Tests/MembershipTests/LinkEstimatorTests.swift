@@ -30,7 +30,7 @@ struct LinkEstimatorTests {
     @Test("the delay follows the round trips up and down, and late answers are no loss")
     func delay() {
         #expect(quality(after: 40) { $0 < 32 ? 1 : 40 }.delay == .milliseconds(80))
-        #expect(quality(after: 60) { $0 < 32 ? 40 : 1 }.delay == .zero)
+        #expect(quality(after: 40) { $0 < 32 ? 40 : 1 }.delay == .zero)
         let late = quality(after: 200) { 1001 - $0 % 5 * 200 }
         #expect(late.delay == .milliseconds(400) && late.loss == 0 && !late.isLossy)
     }
@@ -53,5 +53,11 @@ struct LinkEstimatorTests {
         func roundTrip(_ index: Int) -> Int? { index < 128 && index % 8 == 0 ? nil : 1 }
         #expect(quality(after: 128, roundTrip).loss == 0.125)
         #expect([50, 60, 240, 260].map { quality(after: $0, roundTrip).isLossy } == [false, true, true, false])
+    }
+
+    @Test("loss that has come back is reported until four windows have none")
+    func relapse() {
+        func roundTrip(_ index: Int) -> Int? { index < 528 && index % 400 < 128 && index % 8 == 0 ? nil : 1 }
+        #expect([400, 528, 1020, 1040].map { quality(after: $0, roundTrip).isLossy } == [false, true, true, false])
     }
 }

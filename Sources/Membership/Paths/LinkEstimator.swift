@@ -6,7 +6,7 @@ public struct LinkQuality: Hashable, Sendable {
     public var delay = Duration.zero
     /// The fraction of round trips that fail; zero unless losses recur.
     public var loss = 0.0
-    /// Whether the loss is high enough to report. It stays set until a whole window has none.
+    /// Whether the loss is high enough to report. It stays set until a window has none; four after a relapse.
     public var isLossy = false
     /// When the member was last declared dead although it had neither restarted nor hung.
     public var lastOutageAt: Instant?
@@ -28,10 +28,16 @@ struct LinkEstimator: Sendable {
     private var lastAckAt = Instant.zero
     /// When the member was declared dead, if no ack has arrived since.
     private var diedAt: Instant?
+    /// Whether `isLossy` has been cleared before. A link near the threshold would otherwise keep toggling it.
+    private var hasRecovered = false
+    /// For how many acks the loss window has been empty.
+    private var cleanAcks = 0
 
     private static let maxSamples = 32
     /// A link is slow if a quarter of its round trips take longer than this.
     private static let slowRoundTrip = Duration.milliseconds(5)
+    /// This many fast round trips in a row end that, so that a load spike has no lasting effect.
+    private static let samplesUntilFast = 8
     private static let maxDelay = Duration.milliseconds(400)
     /// How many loss bursts in the window count as recurring, and how many make the link lossy.
     private static let minBursts = (recurring: 4, lossy: 8)
@@ -64,20 +70,26 @@ struct LinkEstimator: Sendable {
     /// Forgets losses and outages, because a restart drops pings too.
     mutating func resetLoss() {
         (unanswered, diedAt, quality.lastOutageAt) = (0, nil, nil)
-        updateLoss(0)
+        (quality.loss, quality.isLossy, hasRecovered) = (0, false, false)
     }
 
     private mutating func updateLoss(_ lost: UInt128) {
         let bursts = (lost & ~(lost >> 1)).nonzeroBitCount
         quality.loss = bursts < Self.minBursts.recurring ? 0 : Double(lost.nonzeroBitCount) / Double(lost.bitWidth)
-        quality.isLossy = bursts >= (quality.isLossy ? 1 : Self.minBursts.lossy)
+        cleanAcks = bursts == 0 ? cleanAcks + 1 : 0
+        if bursts >= Self.minBursts.lossy { quality.isLossy = true }
+        if quality.isLossy, cleanAcks > (hasRecovered ? lost.bitWidth * 3 : 0) {
+            (quality.isLossy, hasRecovered) = (false, true)
+        }
     }
 
     private mutating func updateDelay(_ roundTrip: Duration) {
         if roundTrips.count == Self.maxSamples { roundTrips.removeFirst() }
         roundTrips.append(roundTrip)
         quality.delay = .zero
-        guard roundTrips.count(where: { $0 > Self.slowRoundTrip }) * 4 >= roundTrips.count else { return }
+        guard roundTrips.count(where: { $0 > Self.slowRoundTrip }) * 4 >= roundTrips.count,
+            roundTrips.suffix(Self.samplesUntilFast).contains(where: { $0 > Self.slowRoundTrip })
+        else { return }
         // The longest one may be a stall.
         let peak = roundTrips.sorted().dropLast().last ?? roundTrip
         if peak > Self.slowRoundTrip { quality.delay = min(peak * 2, Self.maxDelay) }
