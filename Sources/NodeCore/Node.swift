@@ -58,6 +58,7 @@ public struct Node: Sendable {
     /// Detects failed peers while this node holds an address.
     var peerMonitor = PeerMonitor()
     var badLinks = BadLinkDetector()
+    var pauses = PauseEstimator()
     /// The long-lived client connections of all nodes.
     var connections = ConnectionDirectory()
     var standardMode = StandardModeState()
@@ -138,6 +139,7 @@ public struct Node: Sendable {
             if let reply { actions.append(.send(reply, to: .address(source))) }
             handleDuplicateNodeID(other, from: source.ip, at: now, into: &actions)
         case .message(let sender, let payload):
+            pauses.recordMessage(from: sender, at: now)
             let hasRecovered = recordMessage(payload, from: sender.node, at: now)
             dispatch(payload, from: source, sender: sender, at: now, into: &actions)
             let isRoutine = repeats.isRoutine(payload, from: sender.node, causing: actions, at: now)

@@ -51,8 +51,13 @@ extension Node {
     ) {
         guard [.activeSilent, .activeHung, .activeExited].contains(reason) else { return }
         guard let node = routers[index].holder, node != session.node,
-            let address = membership.members.first(where: { $0.id == node })?.address
+            let peer = membership.members.first(where: { $0.id == node }), let address = peer.address
         else { return }
+        // A preempted holder also counts as silent, but its advertisement isn't overdue.
+        let due = routers[index].lastPeerAdvertisementAt?.advanced(by: routers[index].interval)
+        if reason == .activeSilent, let due, due < now {
+            pauses.recordSilence(of: peer.session, since: due, isWiFi: usesWiFi(to: node))
+        }
         expectMessage(from: node, address: address, monitorTiming, at: now)
         if reason == .activeExited { peerMonitor.recordExit(node, at: now) }
         divertConnections(from: node, replaysSYNs: false, into: &actions)
@@ -77,6 +82,8 @@ extension Node {
                 divertConnections(from: node, replaysSYNs: isSilent, into: &actions)
                 if isSilent, let peer = membership.members.first(where: { $0.id == node }) {
                     badLinks.recordOutage(of: peer.session, at: now)
+                    let since = peerMonitor.waitingSince(node) ?? now
+                    pauses.recordSilence(of: peer.session, since: since, isWiFi: usesWiFi(to: node))
                 }
             }
         }

@@ -155,6 +155,9 @@ struct PeerMonitor: Sendable {
     /// Whether nothing comes from the peer's machine.
     func isUnheard(_ node: NodeID) -> Bool { index(of: node).map { peers[$0].isUnheard } ?? false }
 
+    /// Since when a message from the peer is due; nil if none is.
+    func waitingSince(_ node: NodeID) -> Instant? { index(of: node).flatMap { peers[$0].wait?.since } }
+
     var overduePeers: [NodeID] { peers.filter(\.isOverdue).map(\.lifeline.node) }
 
     // MARK: Events

@@ -6,10 +6,13 @@ extension Node {
     /// What the link to a peer adds to the timeouts for that peer; zero on a healthy cable.
     func linkMargin(to node: NodeID) -> Duration {
         guard configuration.live.adaptsTimeouts else { return .zero }
-        return LinkMargin.margin(for: membership.linkQuality(to: node), isWiFi: usesWiFi(to: node))
+        var quality = membership.linkQuality(to: node)
+        quality.delay = max(quality.delay, pauses.delay(to: node, at: lastTickAt))
+        return LinkMargin.margin(for: quality, isWiFi: usesWiFi(to: node))
     }
 
-    private func usesWiFi(to node: NodeID) -> Bool { isOnWiFi || membershipView.wifiPeers.contains(node) }
+    /// Whether either end of the link to a peer is wireless.
+    func usesWiFi(to node: NodeID) -> Bool { isOnWiFi || membershipView.wifiPeers.contains(node) }
 
     /// A problem for each node with a bad link.
     mutating func detectBadLinks(among members: [Member], at now: Instant) -> [Diagnosis.Detection] {

@@ -147,4 +147,21 @@ struct LinkScenarios {
         }
         #expect(network.activeHosts.count == 1, network.report)
     }
+
+    @Test("a link that keeps pausing soon causes no takeover and no blame", arguments: [false, true])
+    func pauses(_ isWiFi: Bool) throws {
+        var network = NodeNetwork.ofNodes(2)
+        for id in network.hosts where isWiFi { setOnWiFi(id, in: &network) }
+        for round in 0..<8 {
+            network.run(for: .seconds(6))
+            let leader = try network.leader()
+            network.apply(.partition(network.hosts.map { [$0] }))
+            network.run(for: .milliseconds(isWiFi ? 200 : 80))
+            if round >= 3 {
+                #expect(network.activeHosts == [leader] && serving(network, leader) == network.hosts, network.report)
+                #expect(blamed(network).isEmpty, network.report)
+            }
+            network.apply(.heal)
+        }
+    }
 }
