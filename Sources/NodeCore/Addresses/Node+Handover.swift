@@ -55,7 +55,7 @@ extension Node {
         let successors = routers[index].successors(in: membershipView).filter {
             $0.address != nil && !unresponsive.contains($0.node) && (target ?? $0.node) == $0.node
         }
-        let reliable = successors.first { !badLinks.badNodes.contains($0.node) }
+        let reliable = successors.first { !isSuppressed($0.node) }
         guard let successor = reliable ?? successors.first else { return false }
         let step = routers[index].handoverStep + linkMargin(to: successor.node) / 4
         routers[index].handover = Handover(purpose, to: successor, after: unresponsive, step: step, at: now)

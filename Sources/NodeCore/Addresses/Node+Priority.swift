@@ -62,6 +62,8 @@ extension Node {
 
     /// The priority of a node that should lead only if no other node can.
     static let lastResortPriority: UInt8 = 1
+    /// The highest priority with a bad link. Even with the isolation penalty, it beats a node that lacks a site.
+    private static let badLinkPriority: UInt8 = 3
 
     /// Whether this node serves, but lacks a hosted site or can't take uploads.
     var isImpaired: Bool { siteGossip.lacksHostedSite || health.cannotWrite }
@@ -81,6 +83,7 @@ extension Node {
         guard !isLastResort, configuration.live.priority > priorityPenalty else {
             return Self.lastResortPriority
         }
-        return min(configuration.live.priority - priorityPenalty, defersToCables ? CablePreference.wifiPriority : .max)
+        let limit = hasBadLink ? Self.badLinkPriority : defersToCables ? CablePreference.wifiPriority : .max
+        return min(configuration.live.priority - priorityPenalty, limit)
     }
 }

@@ -35,7 +35,8 @@ struct AddressRebalancer: Sendable {
 /// Rebalancing of floating addresses.
 ///
 /// A holder moves one address at a time to a node that holds at least two fewer, so a lone address never moves for
-/// balance. A last-resort node hands all its addresses to the others, and a node on Wi-Fi to wired ones.
+/// balance. A last-resort node or one with a bad link hands all its addresses to better ones, and a node on Wi-Fi to
+/// wired ones.
 extension Node {
     /// Moves at most one address, if a move is due. Called after every event.
     mutating func rebalanceAddresses(at now: Instant, into actions: inout [Action]) {
@@ -43,7 +44,7 @@ extension Node {
             startHandover(move.router, .rebalancing, onlyTo: move.successor, at: now, into: &actions)
         }
         guard configuration.live.mode == .sealed, !configuration.live.preempt, !isDraining, !isStopping,
-            let move = isLastResort ? nextEvacuation(at: now) : nextMove(at: now)
+            let move = isLastResort || hasLastingBadLink(at: now) ? nextEvacuation(at: now) : nextMove(at: now)
         else { return rebalancer.resetTimer() }
         guard rebalancer.pollTimer(at: now) else { return }
         startHandover(move.router, .rebalancing, onlyTo: move.successor, at: now, into: &actions)
@@ -53,9 +54,11 @@ extension Node {
     /// moves it doesn't wait for unrelated members to be stable.
     private mutating func nextMoveToCable(at now: Instant) -> (router: Int, successor: NodeID)? {
         let isWanted = defersToCables && priority == CablePreference.wifiPriority && isHolder
-        let due = cablePreference.update(
+        var due = cablePreference.update(
             isWanted ? membershipView.candidates : [],
             spreadsAddresses: configuration.live.rebalancesAddresses && routers.count > 1, at: now)
+        // Between two nodes, the fault is more likely at the wireless end.
+        if membershipView.presentPeers.count > 1 { due.removeAll(where: isSuppressed) }
         guard !due.isEmpty, routers.allSatisfy({ $0.handover == nil }),
             let held = routers.firstIndex(where: { $0.vrrp.state == .active })
         else { return nil }
@@ -63,13 +66,13 @@ extension Node {
             .first { due.contains($0.node) && rebalancer.canOffer($0.node, at: now) }.map { (held, $0.node) }
     }
 
-    /// The next address that a last-resort node should hand over, and its successor; nil if there is none.
+    /// The next address to hand to a node of higher priority, and its successor; nil if there is none.
     private func nextEvacuation(at now: Instant) -> (router: Int, successor: NodeID)? {
         let held = routers.indices.first { routers[$0].vrrp.state == .active && routers[$0].handover == nil }
         let successors = held.map { routers[$0].successors(in: membershipView) } ?? []
         guard let held,
             let successor = successors.first(where: {
-                $0.priority > Self.lastResortPriority && rebalancer.canOffer($0.node, at: now)
+                $0.priority > priority && rebalancer.canOffer($0.node, at: now)
             })
         else { return nil }
         return (held, successor.node)
@@ -84,7 +87,8 @@ extension Node {
         let priorityThreshold = priority == Self.lastResortPriority ? 0 : Self.lastResortPriority
         let available = membershipView.candidates.filter {
             let wouldHandBack = !isOnWiFi && $0.isOnWiFi == true && $0.priority == CablePreference.wifiPriority
-            return !wouldHandBack && $0.priority > priorityThreshold && rebalancer.canOffer($0.node, at: now)
+            return !wouldHandBack && !isSuppressed($0.node) && $0.priority > priorityThreshold
+                && rebalancer.canOffer($0.node, at: now)
         }
         let loads = available.map { candidate in
             (node: candidate.node, count: routers.count { $0.holder == candidate.node })

@@ -24,8 +24,9 @@ extension Node {
         }
         let isAlone = !membershipView.hasPresentPeers && membershipView.hasDeadPeers
         actions += diagnosis.takeDueProbes(for: dead, isAlone: isAlone, now: now).map { .probeTCP($0) }
+        let linkProblems = detectBadLinks(among: members, at: now, into: &actions)
         let (new, resolved) = diagnosis.replaceFindings(
-            with: detectProblems(at: now) + detectBadLinks(among: members, at: now) + detectReleaseMismatches(at: now),
+            with: detectProblems(at: now) + linkProblems + detectReleaseMismatches(at: now),
             at: now)
         actions += resolved.map { .log(.problemResolved($0, name: memberName(of: $0))) }
         // A duplicate node ID was already logged when it was detected.

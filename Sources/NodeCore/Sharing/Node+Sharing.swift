@@ -123,7 +123,7 @@ extension Node {
             sharing.replanAt = [sharing.replanAt, until].compactMap { $0 }.min()
             guard isAdmitted, let peer = sharing.peers[member.id] else { continue }
             var weight: UInt8 = 0
-            let isSuppressed = ownWeight > 0 && badLinks.badNodes.contains(member.id)
+            let isSuppressed = ownWeight > 0 && self.isSuppressed(member.id)
             if capability.weight != nil, member.state == .alive, !peerMonitor.hasFailed(member.id), !isSuppressed,
                 peer.announcement.endpointHash == capability.endpointHash
             {

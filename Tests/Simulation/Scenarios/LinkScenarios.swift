@@ -59,18 +59,18 @@ struct LinkScenarios {
         network.expectNoViolation()
     }
 
-    @Test("a node with 10 % loss is named, and held back unless it leads", arguments: [false, true], Seeds.first(3))
+    @Test("a node with 10 % loss is named, held back, and gives up the lead", arguments: [false, true], Seeds.first(3))
     func loss(_ ofLeader: Bool, _ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(3, seed: seed)
         let first = try network.leader()
         let victim = try #require(network.hosts.first { ($0 == first) == ofLeader })
         network.apply(.conditionsAt(victim, LinkConditions(loss: 0.1)))
-        network.run(for: .seconds(30))
+        network.run(for: .seconds(ofLeader ? 100 : 30))
         let (leader, before) = (try network.leader(), transitions(network))
         for _ in 0..<30 {
             network.run(for: .seconds(1))
             try #require(blamed(network) == [victim], network.report)
-            try #require(serving(network, leader) == network.hosts.filter { $0 != victim || leader == victim })
+            try #require(serving(network, leader) == network.hosts.filter { $0 != victim })
         }
         network.apply(.conditionsAt(victim, nil))
         network.run(for: .seconds(30))
@@ -163,5 +163,45 @@ struct LinkScenarios {
             }
             network.apply(.heal)
         }
+    }
+
+    @Test("two lossy nodes on Wi-Fi are held back, and the wired leader is not blamed")
+    func twoWeakNodes() throws {
+        var network = NodeNetwork.ofNodes(3)
+        let leader = try network.leader()
+        let weak = network.hosts.filter { $0 != leader }
+        for id in weak {
+            setOnWiFi(id, in: &network)
+            network.apply(.conditionsAt(id, LinkConditions(loss: 0.1)))
+        }
+        network.run(for: .seconds(45))
+        #expect(blamed(network) == weak && serving(network, leader) == [leader], network.report)
+    }
+
+    @Test("a leader on Wi-Fi doesn't hand over to a lossy cable")
+    func lossyCable() throws {
+        var network = NodeNetwork.ofNodes(3)
+        let leader = try network.leader()
+        let wired = try #require(network.hosts.first { $0 != leader })
+        for id in network.hosts where id != wired { setOnWiFi(id, in: &network) }
+        network.run(for: .seconds(1))
+        network.apply(.conditionsAt(wired, LinkConditions(loss: 0.1)))
+        network.run(for: .seconds(45))
+        #expect(network.activeHosts == [leader], network.report)
+    }
+
+    @Test("cuts of different nodes don't add up, and slow no takeover")
+    func alternatingCuts() throws {
+        var network = NodeNetwork.ofNodes(3)
+        for round in 0..<6 {
+            let victim = HostID(round % 2)
+            network.apply(.partition([[victim], network.hosts.filter { $0 != victim }]))
+            network.run(for: .seconds(2))
+            network.apply(.heal)
+            network.run(for: .seconds(12))
+            let leader = try network.leader()
+            try #require(blamed(network).isEmpty && serving(network, leader) == network.hosts, network.report)
+        }
+        #expect(try takeOver(&network) <= .milliseconds(37), network.report)
     }
 }
