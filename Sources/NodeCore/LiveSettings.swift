@@ -18,8 +18,8 @@ public struct LiveSettings: Hashable, Sendable {
     public var priority: UInt8
     /// The time between advertisements in centiseconds, 1 to 4095 (RFC 9568 §5.2.7).
     public var interval: UInt16
-    /// Whether slow and lossy links extend the timeouts that follow from `interval`.
-    public var adaptsTimeouts = true
+    /// Whether slow and lossy links extend the timeouts that follow from `interval`: only at its default.
+    public var adaptsTimeouts: Bool { interval == 2 }
     /// Whether a node of a higher priority takes over from a healthy Active node.
     public var preempt: Bool
     /// How long after startup a higher-priority node waits before it preempts a healthy Active node.

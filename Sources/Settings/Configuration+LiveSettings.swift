@@ -6,8 +6,7 @@ extension Configuration {
         var settings = LiveSettings(
             httpPort: http.port,
             floatingAddresses: floating.routers.map { FloatingAddress(ip: $0.address, virtualRouterID: $0.routerID) },
-            priority: floating.priority, preempt: floating.preempt)
-        if let interval = floating.interval { (settings.interval, settings.adaptsTimeouts) = (interval, false) }
+            priority: floating.priority, interval: floating.interval, preempt: floating.preempt)
         settings.leasedRouterID = floating.leasedRouterID
         settings.preemptDelay = floating.preemptDelay
         settings.mode = floating.mode == .standard ? .standard : .sealed

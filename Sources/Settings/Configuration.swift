@@ -78,9 +78,8 @@ public struct Configuration: Hashable, Sendable {
         public var interface: String?
         /// The VRRP priority, 1 to 254 (RFC 9568 §5.2.4).
         public var priority: UInt8 = 100
-        /// The time between advertisements, in centiseconds, 1 to 4095 (RFC 9568 §5.2.7). Nil for the default,
-        /// with timeouts that adapt to each link.
-        public var interval: UInt16?
+        /// The time between advertisements, in centiseconds, 1 to 4095 (RFC 9568 §5.2.7).
+        public var interval: UInt16 = 2
         /// Whether a higher-priority node takes over from a healthy Active node.
         public var preempt = false
         /// How long a higher-priority node waits after startup or a fault before it preempts.

@@ -67,9 +67,6 @@ struct CommentedFileTests {
         let defaults = try #require(Configuration.parse("", file: "", hostName: "pi").configuration).settings
         let changed = Set(all.map { "\($0.path) = \($0.value)" }).subtracting(
             defaults.map { "\($0.path) = \($0.value)" })
-        #expect(
-            Set(changed.map { $0.prefix { $0 != " " } }) == [
-                "cluster.keys", "node.name", "floating.interface", "floating.interval",
-            ])
+        #expect(Set(changed.map { $0.prefix { $0 != " " } }) == ["cluster.keys", "node.name", "floating.interface"])
     }
 }

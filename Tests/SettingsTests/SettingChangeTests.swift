@@ -42,10 +42,10 @@ struct SettingChangeTests {
         #expect(try changes(from: one, to: other).isEmpty)
     }
 
-    @Test("a set interval turns adaptive timeouts off, even at 20 ms", arguments: ["", "floating.interval = '20ms'"])
+    @Test("a set interval turns adaptive timeouts off", arguments: ["", "floating.interval = '30ms'"])
     func setInterval(_ text: String) throws {
         let live = try #require(Configuration.parse(text, file: "f", hostName: "pi").configuration).liveSettings
-        #expect(live.interval == 2 && live.adaptsTimeouts == text.isEmpty)
+        #expect(live.adaptsTimeouts == text.isEmpty)
     }
 
     @Test("the effective text is a file that comes to the same, but for the keys")

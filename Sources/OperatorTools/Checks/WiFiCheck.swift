@@ -6,9 +6,8 @@ internal import Settings
 enum WiFiCheck {
     /// Warns a node on Wi-Fi of short timeouts that don't adapt. Access points delay multicast by 100 ms or more.
     static func checkInterval(_ floating: Configuration.Floating) -> [Finding] {
-        guard floating.hasAddresses, floating.interval.map({ $0 < 20 }) ?? (floating.mode == .standard) else {
-            return []
-        }
+        let adapts = floating.mode == .sealed && floating.interval == Configuration(nodeName: "").floating.interval
+        guard floating.hasAddresses, floating.interval < 20, !adapts else { return [] }
         return [
             .warning(
                 "Wi-Fi", "floating.interval is too short for Wi-Fi, so a node may take over from a healthy leader",

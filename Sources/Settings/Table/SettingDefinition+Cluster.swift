@@ -73,12 +73,10 @@ extension SettingDefinition {
             help: "who takes over when the leader is gone: the node with the highest number, from 1 to 254",
             comment: "Which node leads first: the one with the highest priority, 1 to 254."),
         Self(
-            "floating.interval", \.floating.interval, .optional(.centiseconds), [.reloadable],
-            defaultDescription: "automatic", example: "\"20ms\"",
+            "floating.interval", \.floating.interval, .centiseconds, [.reloadable],
             help: "how often the leader says that it's alive, from 10 ms to 40.95 s. "
-                + "Unless you set it, that's 20 ms, and [slow links get more time](failures.md#slow-and-bad-links)",
-            comment: "How often the leader tells the other nodes that it is alive, \"10ms\" to \"40s\".\n"
-                + "If you set it, slow links get no extra time."),
+                + "[Slow links get more time](failures.md#slow-and-bad-links) only with the default",
+            comment: "How often the leader tells the other nodes that it is alive, \"10ms\" to \"40s\"."),
         Self(
             "floating.preempt", \.floating.preempt, .boolean, [.reloadable],
             help: "whether a node with a higher priority also takes over from a healthy leader",

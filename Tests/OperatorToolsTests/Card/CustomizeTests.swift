@@ -53,7 +53,7 @@ struct CustomizeTests {
         let sealingKeys = try #require(configuration.cluster.sealingKeys)
         #expect(configuration.floating.addresses.map(\.description) == ["192.168.1.250", "fd00::250"])
         #expect(!configuration.floating.usesDHCP && result.output.contains(sealingKeys.newest.fingerprint))
-        #expect(configuration.floating.interval == nil)
+        #expect(configuration.floating.interval == 2)
         let written = ["key = ", "addresses = "]
         let others = text.split(separator: "\n").filter { line in !written.contains { line.hasPrefix($0) } }
         #expect(others == (try CardImage.settings()).split(separator: "\n"))

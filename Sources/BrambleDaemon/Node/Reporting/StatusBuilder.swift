@@ -143,7 +143,7 @@ enum StatusBuilder {
             address: "\(floating.address.ip)", routerID: floating.address.virtualRouterID, state: state(floating.state),
             holderID: floating.holder.map { "\($0)" }, holderName: floating.holder.flatMap { names[$0] },
             holderAddress: floating.externalHolder.map { "\($0)" },
-            priority: floating.priority, intervalMilliseconds: UInt32(configuration.liveSettings.interval) * 10,
+            priority: floating.priority, intervalMilliseconds: UInt32(configuration.floating.interval) * 10,
             transitions: floating.history.map {
                 FloatingStatus.Transition(
                     from: state($0.from), to: state($0.to), reason: $0.reason.description,

@@ -90,7 +90,6 @@ struct NodeFactory: Sendable {
         var configuration = Node.Configuration(
             name: id.description, httpPort: 80, sealingKeys: sealingKeys, floatingAddresses: cluster.floating,
             priority: cluster.priority, interval: cluster.interval)
-        configuration.live.adaptsTimeouts = cluster.interval == 2
         if let live { configuration.live = live }
         (configuration.settings, configuration.recordLoss) = (settings, loss)
         configuration.membership.versions = versions
