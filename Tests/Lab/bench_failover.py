@@ -73,13 +73,16 @@ class Benchmark:
         """What the hypervisor took so far, in percent."""
         return processes.stolen_share(self.times, processes.machine_times())
 
-    def in_turn(self, part: str, runs: int, measure) -> list[list]:
+    def in_turn(self, part: str, runs: int, measure, restarts: bool = False) -> list[list]:
         """What each contestant did in each run; who begins changes from run to run."""
         found: list[list] = [[] for _ in self.contestants]
         for run in range(runs):
             for place in range(len(self.contestants)):
                 index = (run + place) % len(self.contestants)
                 contestant, what = self.contestants[index], f"{part} {run + 1}/{runs}"
+                # Bramble holds back a node whose link fails a fourth time, unless it has restarted.
+                if restarts and run % 3 == 0:
+                    contestant.reset()
                 outcome = self.attempts.make(what, contestant, lambda: measure(contestant, run))
                 if outcome is not None:
                     found[index].append(outcome)
@@ -93,7 +96,7 @@ class Benchmark:
         fault, runs = FAULTS[part], self.options.runs
         with Weather(self.contestants[0].network.switch) as weather:
             found = self.in_turn(part, runs, lambda contestant, run: outage.measure(
-                contestant, fault, weather, run, runs, self.options.step))
+                contestant, fault, weather, run, runs, self.options.step), restarts=True)
         self.rows += rows.of_outage(part, fault.title, found)
 
     def measure_browser(self) -> None:
@@ -101,7 +104,8 @@ class Benchmark:
         for fault in (FAULTS["link"], FAULTS["link-other"]):
             for kind, measure in (("slowest page load", browsing.load_pages), ("download stands", browsing.download)):
                 title = f"{fault.title}, Chromium, {kind}"
-                found = self.in_turn(title, -(-self.options.runs // 4), lambda contestant, _: measure(contestant, fault))
+                found = self.in_turn(title, -(-self.options.runs // 4), lambda contestant, _: measure(contestant, fault),
+                                     restarts=True)
                 self.rows += browsing.rows_of(title, found)
 
     def measure_load(self, part: str) -> None:
