@@ -163,6 +163,15 @@ def second_node_is_not_heard(scene: Scene, leader: int) -> Steps:
     firewall(scene.victim)
 
 
+@Fault("bad_link", "risk", "identify", nodes=3)
+def a_pi_loses_a_tenth_of_its_datagrams(scene: Scene) -> Steps:
+    scene.start()
+    yield
+    firewall(scene.victim, "udp dport 7373 numgen random mod 10 0 drop")
+    yield
+    firewall(scene.victim)
+
+
 @Fault("interface_down", "risk", "identify")
 def a_tracked_interface_loses_its_link(scene: Scene) -> Steps:
     namespace = scene.victim.namespace
