@@ -223,8 +223,8 @@ extension Node {
     private var leaseSearchDelay: Duration {
         // While this node holds an address of the former subnet, no other node searches.
         if let leasedAddress, isActive(for: leasedAddress) { return LeaseManager.listenDelay }
-        return (membershipView.hasPresentPeers ? LeaseManager.listenDelay : .zero) + LeaseManager.rankDelay
-            * leaseSearchRank
+        // Wait even without peers: a request from the lease's MAC address would divert an undiscovered holder's traffic.
+        return LeaseManager.listenDelay + LeaseManager.rankDelay * leaseSearchRank
     }
 
     /// How many members would search before this node.

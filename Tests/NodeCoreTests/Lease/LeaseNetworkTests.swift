@@ -84,6 +84,18 @@ struct LeaseNetworkTests {
         #expect(bench.server.heard.filter { $0.messageType == .decline }.map(\.options.requestedAddress) == [Self.old])
     }
 
+    @Test("a node whose network comes up late listens for a holder before it uses the lease's MAC address")
+    mutating func lateNetwork() {
+        bench = LeaseBench(1)
+        bench.call(0) { $0.setLeaseLink(nil, at: $1) }
+        bench.run(for: .seconds(10))
+        bench.call(0) { $0.setLeaseLink(LeaseBench.link(), at: $1) }
+        bench.run(for: .milliseconds(900))
+        #expect(bench.server.heard.isEmpty)
+        bench.run(for: .milliseconds(200))
+        #expect(bench.known == [Self.old])
+    }
+
     private mutating func startOnWiFi() {
         bench = LeaseBench(1)
         bench.call(0) { $0.setLeaseLink(LeaseBench.link(hardware: Self.radio), at: $1) }
