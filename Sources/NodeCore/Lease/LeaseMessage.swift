@@ -15,6 +15,8 @@ struct LeaseMessage: Hashable, Sendable {
     var record: LeaseRecord
     /// The sender's search, if it is searching.
     var search: Search?
+    /// False if the sender is an earlier version, which drops `prefersLeaseMAC`.
+    var hasPreference = true
 
     private enum Flag {
         static let live: UInt8 = 1
@@ -22,6 +24,7 @@ struct LeaseMessage: Hashable, Sendable {
         static let search: UInt8 = 4
         static let prefersLeaseMAC: UInt8 = 8
         static let fromWiFi: UInt8 = 16
+        static let hasPreference: UInt8 = 32
     }
 
     /// Encodes the message as kind, flags and body, with the lease's age measured at `now`.
@@ -31,6 +34,7 @@ struct LeaseMessage: Hashable, Sendable {
         let flags = [
             (record.isLive, Flag.live), (record.lease != nil, Flag.lease), (search != nil, Flag.search),
             (record.prefersLeaseMAC, Flag.prefersLeaseMAC), (record.isFromWiFi, Flag.fromWiFi),
+            (hasPreference, Flag.hasPreference),
         ]
         writer.writeInteger(flags.filter(\.0).map(\.1).reduce(UInt8(0), |))
         writer.writeInteger(record.version)
@@ -59,6 +63,7 @@ struct LeaseMessage: Hashable, Sendable {
         record = LeaseRecord(version: version, identity: identity, lease: lease, isLive: flags & Flag.live != 0)
         record.prefersLeaseMAC = flags & Flag.prefersLeaseMAC != 0
         record.isFromWiFi = flags & Flag.fromWiFi != 0
+        hasPreference = flags & Flag.hasPreference != 0
         guard flags & Flag.search != 0 else { return }
         let unanswered = try reader.readInteger(UInt16.self)
         search = Search(

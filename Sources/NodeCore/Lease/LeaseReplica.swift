@@ -40,6 +40,15 @@ struct LeaseReplica: Sendable {
         actions.append(.storeLease(new))
     }
 
+    /// Clears `prefersLeaseMAC` in both records of one identity if they disagree, and returns whether they did. A blank
+    /// node that gets the lease before it meets its cluster can't know that the cluster is older.
+    mutating func mergePreference(with other: inout LeaseRecord, into actions: inout [Action]) -> Bool {
+        guard other.identity == record.identity, other.prefersLeaseMAC != record.prefersLeaseMAC else { return false }
+        (record.prefersLeaseMAC, other.prefersLeaseMAC) = (false, false)
+        apply(record, runsClient: false, into: &actions)
+        return true
+    }
+
     /// Moves past the version of a peer's stale record, so that it cannot win once the local record is stale too.
     mutating func advanceVersion(past stale: LeaseRecord) {
         if stale.version >= record.version { record.version = stale.version + 1 }

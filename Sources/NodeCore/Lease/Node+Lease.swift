@@ -57,13 +57,16 @@ extension Node {
     mutating func receiveLease(
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant, into actions: inout [Action]
     ) {
-        guard let leaseManager else { return ignored.increment("a lease, and this node has its addresses configured") }
+        guard var leaseManager else { return ignored.increment("a lease, and this node has its addresses configured") }
         guard var message = try? LeaseMessage(decoding: payload, at: now) else {
             return ignored.increment("malformed lease")
         }
         if let lease = message.record.lease, lease.expiresAt <= now { message.record.isLive = false }
         if leaseManager.isFromOtherNetwork(message.record) { return ignored.increment("a lease of another network") }
-        message.record.inheritPreference(from: leaseManager.record)
+        if !message.hasPreference { message.record.inheritPreference(from: leaseManager.record) }
+        let didDisagree = leaseManager.replica.mergePreference(with: &message.record, into: &actions)
+        self.leaseManager = leaseManager
+        if didDisagree { sendLease(to: [source], at: now, into: &actions) }
         if let search = message.search {
             self.leaseManager?.peerSearch = LeaseManager.PeerSearch(
                 node: sender.node, search: search, expiresAt: now.advanced(by: LeaseManager.peerSearchTimeout))

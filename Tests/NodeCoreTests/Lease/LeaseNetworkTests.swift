@@ -96,6 +96,22 @@ struct LeaseNetworkTests {
         #expect(bench.known == [Self.old])
     }
 
+    @Test("a blank node that gets the lease first doesn't change its cluster's MAC address", arguments: [false, true])
+    mutating func blankNodeFirst(isNewCluster: Bool) {
+        for index in 0..<3 {
+            bench.kill(index)
+            bench.places[index].stored?.prefersLeaseMAC = isNewCluster
+        }
+        bench.places[0].stored = nil
+        bench.start(0)
+        bench.run(for: .seconds(7))
+        #expect(bench.places[0].stored?.prefersLeaseMAC == true)
+        for index in 1..<3 { bench.start(index) }
+        bench.run(for: .seconds(7))
+        #expect(bench.places.allSatisfy { $0.stored?.prefersLeaseMAC == isNewCluster })
+        #expect(bench.known == [Self.old, Self.old, Self.old])
+    }
+
     private mutating func startOnWiFi() {
         bench = LeaseBench(1)
         bench.call(0) { $0.setLeaseLink(LeaseBench.link(hardware: Self.radio), at: $1) }
