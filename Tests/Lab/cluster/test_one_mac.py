@@ -189,6 +189,16 @@ def test_a_node_that_cannot_use_the_mac_leads_with_its_own_and_says_so(obstacle)
         lab.wait_until(lambda: "its own MAC address" in conditions(second), "the owner is told")
 
 
+def test_the_address_outlasts_the_nodes_own_by_the_grace_period():
+    with unconfigured(1) as lab, router(lab) as server:
+        address, _ = start_bound(lab, server)
+        began = time.monotonic()
+        ip("-4", "address", "flush", "dev", "eth0", inside=lab.nodes[0].namespace)
+        lab.wait_until(lambda: "isn't in any network of this node" in lab.nodes[0].log(), "the node gives up")
+        assert time.monotonic() - began >= 2
+        lab.wait_until(lambda: not lab.holders(address), "the address is gone")
+
+
 def test_a_strict_reverse_path_filter_is_loosened_and_a_crash_is_tidied():
     with unconfigured(1) as lab, router(lab) as server:
         (node,) = lab.nodes

@@ -62,7 +62,7 @@ final class LocalAddresses {
     func baseInterface(of ip: IPAddress) -> Interface? {
         if let interface = network.selector.interface(for: ip, in: network.interfaces) { return interface }
         guard orphaned.isInGracePeriod(ip), let index = held[ip]?.interface else { return nil }
-        return network.interfaces.first { $0.index == index && $0.isUp }
+        return network.interfaces.first { $0.index == network.virtualMACs.baseIndex(of: index) && $0.isUp }
     }
 
     /// Returns the interface to add a floating address to: its base interface, or the virtual MAC interface on top of
