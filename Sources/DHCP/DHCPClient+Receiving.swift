@@ -107,6 +107,10 @@ extension DHCPClient {
     }
 
     private mutating func handleNak(_ message: DHCPMessage, at now: Instant) -> [Action] {
+        if toleratesNak, let lease {
+            enterBound(renewAt: lease.renewAt)
+            return []
+        }
         let serverMessage = Self.sanitized(message.options.errorMessage ?? [])
         let isRebooting = state == .rebooting
         rejectionCount += 1

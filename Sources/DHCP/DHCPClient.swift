@@ -150,6 +150,8 @@ public struct DHCPClient: Sendable {
     var rejectionCount = 0
     /// How often a server has refused the first `chaddr` in this transaction.
     var refusalCount = 0
+    /// Whether the lease outlasts a NAK in this transaction.
+    var toleratesNak = false
     /// The address to ask for: the current or the previous one.
     var preferredAddress: UInt32?
     /// The offer that the client is requesting.
@@ -196,8 +198,10 @@ public struct DHCPClient: Sendable {
     }
 
     /// Asks any server to confirm the lease now, because the network may have changed (RFC 2131 §3.7).
-    public mutating func rebind(at now: Instant) -> [Action] {
-        lease == nil ? [] : startTransaction(.rebinding, at: now)
+    ///
+    /// With `toleratingNak`, for a mere change of `chaddr`, a NAK returns the client to `bound` until T1.
+    public mutating func rebind(toleratingNak: Bool, at now: Instant) -> [Action] {
+        lease == nil ? [] : startTransaction(.rebinding, toleratingNak: toleratingNak, at: now)
     }
 
     /// Sends a DHCPDECLINE because another host uses the address, and starts over after ten seconds (RFC 2131 §3.1).
@@ -216,10 +220,11 @@ public struct DHCPClient: Sendable {
     // MARK: Transitions
 
     /// Starts a transaction with a new ID in `state`.
-    mutating func startTransaction(_ state: State, at now: Instant) -> [Action] {
+    mutating func startTransaction(_ state: State, toleratingNak: Bool = false, at now: Instant) -> [Action] {
         transactionID = random.next()
         transactionStartedAt = now
         refusalCount = 0
+        toleratesNak = toleratingNak
         return enter(state, at: now)
     }
 

@@ -154,7 +154,8 @@ extension Node {
             var client = leaseManager?.makeClient(on: link, members: membershipView.presentAddresses)
         else { return }
         client.resume(lease, at: now)
-        let clientActions = leaseManager?.needsRebind == true ? client.rebind(at: now) : []
+        let isSameLink = leaseManager?.needsConfirmation == false
+        let clientActions = leaseManager?.needsRebind == true ? client.rebind(toleratingNak: isSameLink, at: now) : []
         leaseManager?.client = client
         leaseManager?.resendAt = now.advanced(by: LeaseManager.resendInterval)
         perform(clientActions, at: now, into: &actions)

@@ -112,6 +112,24 @@ struct LeaseNetworkTests {
         #expect(bench.known == [Self.old, Self.old, Self.old])
     }
 
+    @Test("a takeover on Wi-Fi that the server refuses keeps the lease until its renewal")
+    mutating func refusedTakeover() throws {
+        bench = LeaseBench(2)
+        bench.server.seconds = 600
+        bench.kill(0)
+        bench.run(for: .seconds(10))
+        bench.start(0, link: LeaseBench.link(hardware: Self.radio))
+        bench.run(for: .seconds(6))
+        bench.server.reservedFor = try #require(bench.places[1].stored).identity.hardwareAddress
+        bench.server.onlyClient = Self.radio
+        bench.kill(1)
+        bench.run(for: .seconds(120))
+        #expect(bench.server.heard.last?.hardwareAddress == Self.radio)
+        #expect(bench.holders(Self.old) == [0])
+        bench.run(for: .seconds(440))
+        #expect(bench.holders(Self.old + 1) == [0])
+    }
+
     private mutating func startOnWiFi() {
         bench = LeaseBench(1)
         bench.call(0) { $0.setLeaseLink(LeaseBench.link(hardware: Self.radio), at: $1) }
