@@ -17,18 +17,18 @@ public final class DHCPSocket: Sendable {
     public let interface: UInt32
     /// The client's MAC address (`chaddr`).
     public let hardwareAddress: MACAddress
-    /// The source of sent frames: the client's address or, on Wi-Fi, the interface's.
+    /// The source of sent frames: the client's address or the interface's.
     private let sourceMAC: MACAddress
 
     /// Opens a socket on an interface. Needs CAP_NET_RAW.
     ///
-    /// If `hardwareAddress` is not the interface's own, a wired interface also accepts frames for it. With `isProbe`,
-    /// frames come from the interface's address, so that switches keep sending the cluster's traffic to its holder.
-    public init(on interface: Interface, hardwareAddress: MACAddress, isProbe: Bool = false) throws(SystemError) {
+    /// With `fromOwnMAC`, frames come from the interface's address. Otherwise they come from `hardwareAddress`, and the
+    /// interface also accepts frames for it.
+    public init(on interface: Interface, hardwareAddress: MACAddress, fromOwnMAC: Bool = false) throws(SystemError) {
         socket = try .packetSocket(Int32(SOCK_RAW.rawValue), "a packet socket for DHCP")
         self.interface = interface.index
         self.hardwareAddress = hardwareAddress
-        sourceMAC = isProbe || interface.medium == .wireless ? interface.mac ?? hardwareAddress : hardwareAddress
+        sourceMAC = fromOwnMAC ? interface.mac ?? hardwareAddress : hardwareAddress
         try check(bramble_attach_dhcp_filter(socket.rawValue, hardwareAddress.bytes), "filter DHCP packets")
         _ = bramble_enable_auxdata(socket.rawValue)
         if sourceMAC != interface.mac {

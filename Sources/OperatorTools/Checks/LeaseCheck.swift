@@ -95,7 +95,8 @@ enum LeaseCheck {
                     wantsBroadcast: true, hostName: "bramble"), constraints: constraints,
                 random: SeededGenerator(seed: .random(in: .min ... .max)))
             do throws(SystemError) {
-                return try waitForOffer(client, DHCPSocket(on: interface, hardwareAddress: mac, isProbe: true))
+                // A frame from the cluster's MAC address would divert the holder's traffic.
+                return try waitForOffer(client, DHCPSocket(on: interface, hardwareAddress: mac, fromOwnMAC: true))
             } catch {
                 return .systemError("\(error)")
             }

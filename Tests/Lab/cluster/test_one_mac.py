@@ -169,7 +169,7 @@ def test_an_earlier_versions_lease_keeps_its_macs_until_the_owner_asks(virtual_m
 
 @pytest.mark.parametrize("obstacle", ["filter", "no-interface"])
 def test_a_node_that_cannot_use_the_mac_leads_with_its_own_and_says_so(obstacle):
-    with unconfigured(2) as lab, router(lab):
+    with unconfigured(2) as lab, Dnsmasq(lab, POOL, "--no-ping", "--dhcp-option=option:T1,4") as server:
         first, second = lab.nodes
         first.start()
         address, mac = wait_leased(lab, first), lease(first)["hardware_address"]
@@ -187,6 +187,14 @@ def test_a_node_that_cannot_use_the_mac_leads_with_its_own_and_says_so(obstacle)
         assert wait_leased(lab, second) == address
         assert resolve(lab, address) != mac
         lab.wait_until(lambda: "its own MAC address" in conditions(second), "the owner is told")
+        if obstacle == "filter":
+            server.reserve(address, mac)
+            ack = f"DHCPACK(eth0) {address} {mac}"
+            count = server.log().count(ack)
+            lab.wait_until(lambda: server.log().count(ack) > count, "the lease is renewed through the filter", 90)
+            subprocess.run(["ip", "netns", "exec", lab.switch, "nft", "delete table netdev port"], check=True)
+            lab.wait_until(lambda: resolve(lab, address) == mac, "the cluster's MAC address is back")
+            lab.wait_until(lambda: "its own MAC address" not in conditions(second), "the note ends")
 
 
 def test_the_address_outlasts_the_nodes_own_by_the_grace_period():

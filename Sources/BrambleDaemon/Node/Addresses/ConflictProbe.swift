@@ -15,6 +15,8 @@ struct ConflictProbe {
         let address: IPAddress
         let owner: MACAddress
         let interface: UInt32
+        /// Whether the packet answers an ARP probe.
+        var isProbeReply = false
     }
 
     private let arp: ARPWatcher
@@ -118,18 +120,24 @@ struct ConflictProbe {
     /// Reads the received ARP and NDP packets and records replies and claims.
     mutating func receive() {
         for received in arp.drain().packets {
-            record(.v4(received.packet.senderIP), received.packet.senderMAC, on: received.interface, isProbe: false)
+            let (packet, interface) = (received.packet, received.interface)
+            var claim = Claim(address: .v4(packet.senderIP), owner: packet.senderMAC, interface: interface)
+            claim.isProbeReply = packet.targetIP == 0
+            record(claim, isProbe: false)
         }
         for received in neighbours?.drain() ?? []
         where !(received.claim.isProbe && clusterNonces.contains(received.claim.nonce)) {
-            record(received.claim.ip, received.mac, on: received.interface, isProbe: received.claim.isProbe)
+            let claim = Claim(address: received.claim.ip, owner: received.mac, interface: received.interface)
+            record(claim, isProbe: received.claim.isProbe)
         }
     }
 
-    private mutating func record(_ ip: IPAddress, _ owner: MACAddress, on interface: UInt32, isProbe: Bool) {
-        for index in targets.indices { targets[index].recordReply(ip, from: owner, on: interface) }
+    private mutating func record(_ claim: Claim, isProbe: Bool) {
+        for index in targets.indices {
+            targets[index].recordReply(claim.address, from: claim.owner, on: claim.interface)
+        }
         // A probe is not a claim: if the address is in use, its holder's kernel replies.
-        if !isProbe { claims.insert(Claim(address: ip, owner: owner, interface: interface)) }
+        if !isProbe { claims.insert(claim) }
     }
 
     /// Returns and clears the claims received since the last call.

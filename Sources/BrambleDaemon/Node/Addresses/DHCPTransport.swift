@@ -48,10 +48,13 @@ final class DHCPTransport {
             DHCPClient.Network(address: $0.number, prefix: $0.prefix)
         }
         let link = LeaseLink(
-            ownHardwareAddress: interface.medium == .wireless ? ownMAC.bytes : nil, networks: networks,
+            ownHardwareAddress: needsOwnMAC(interface) ? ownMAC.bytes : nil, networks: networks,
             localAddresses: Set(network.interfaces.flatMap(DHCPInterfaceSelector.networks).map(\.number)))
         driver.perform(driver.node.setLeaseLink(link, at: now))
     }
+
+    /// Whether the link passes only frames from the interface's own MAC address.
+    private func needsOwnMAC(_ link: Interface) -> Bool { link.medium == .wireless || network.filteredAddress != nil }
 
     /// Prefers the interfaces in the leased address's subnet, so that a link to a second network doesn't end the lease.
     private var leaseInterface: Interface? {
@@ -66,7 +69,7 @@ final class DHCPTransport {
     func send(_ request: OutgoingDHCPMessage) {
         guard let base = leaseInterface, let mac = MACAddress(bytes: request.hardwareAddress) else { return }
         // A macvlan with this MAC address takes unicast replies away from a VLAN or a bond.
-        let virtual = driver.node.leasedAddress.flatMap { network.virtualMACs.interface(of: $0, on: base) }
+        let virtual = driver.node.leasedAddress.map { network.interface(of: $0, on: base) }
         let interface = virtual.flatMap { $0.mac == mac ? $0 : nil } ?? base
         if let socket, socket.hardwareAddress == mac, socket.interface == interface.index {
             return send(request, on: socket)
@@ -74,7 +77,9 @@ final class DHCPTransport {
         let isOpening = pendingRequests.first?.hardwareAddress == request.hardwareAddress
         if !isOpening { closeSocket() }
         pendingRequests.append(request)
-        if !isOpening { interfaceManager.updateDHCPSocket(.open(on: interface, as: mac)) }
+        if !isOpening {
+            interfaceManager.updateDHCPSocket(.open(on: interface, as: mac, fromOwnMAC: needsOwnMAC(base)))
+        }
     }
 
     /// Handles the result of opening the DHCP socket, and sends the pending requests.

@@ -31,7 +31,7 @@ final class InterfaceManager: Sendable {
 
     /// A request to open or close the DHCP socket.
     enum DHCPSocketRequest: Sendable {
-        case open(on: Interface, as: MACAddress)
+        case open(on: Interface, as: MACAddress, fromOwnMAC: Bool)
         case close
     }
 
@@ -220,9 +220,9 @@ private final class InterfaceWorker {
 
     private func execute(_ request: InterfaceManager.DHCPSocketRequest) {
         dhcpSocket = nil
-        guard case .open(let interface, let mac) = request else { return }
+        guard case .open(let interface, let mac, let fromOwnMAC) = request else { return }
         do throws(SystemError) {
-            let socket = try DHCPSocket(on: interface, hardwareAddress: mac)
+            let socket = try DHCPSocket(on: interface, hardwareAddress: mac, fromOwnMAC: fromOwnMAC)
             dhcpSocket = socket
             mailbox.post(.dhcpSocketOpened(.success(socket)))
         } catch {

@@ -68,7 +68,7 @@ final class LocalAddresses {
     /// Returns the interface to add a floating address to: its base interface, or the virtual MAC interface on top of
     /// that.
     func targetInterface(of address: FloatingAddress) -> Interface? {
-        baseInterface(of: address.ip).map { network.virtualMACs.interface(of: address.ip, on: $0) ?? $0 }
+        baseInterface(of: address.ip).map { network.interface(of: address.ip, on: $0) }
     }
 
     /// Adds or renews an address. `willClaim` runs once its interface is known, before the kernel is asked.

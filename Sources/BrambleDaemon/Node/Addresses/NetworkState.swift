@@ -18,6 +18,10 @@ final class NetworkState {
     var wantedMACs: [IPAddress: MACAddress] = [:] {
         didSet { if wantedMACs != oldValue { refresh() } }
     }
+    /// The leased address, while the link drops the frames of its MAC address. Its macvlan then only sends probes.
+    var filteredAddress: IPAddress? {
+        didSet { if filteredAddress != oldValue { refresh() } }
+    }
     /// Whether the first listing has finished or failed. Until then, an empty list means nothing.
     private(set) var isInitialized = false
     /// Whether the last listing succeeded.
@@ -36,6 +40,11 @@ final class NetworkState {
 
     var selector: InterfaceSelector { InterfaceSelector(driver.configuration) }
     var gossipInterfaces: [Interface] { selector.gossipInterfaces(interfaces) }
+
+    /// Returns the virtual interface on `base` that carries a floating address, or else `base`.
+    func interface(of ip: IPAddress, on base: Interface) -> Interface {
+        ip == filteredAddress ? base : virtualMACs.interface(of: ip, on: base) ?? base
+    }
 
     /// Requests a new listing of the interfaces. The kernel may be slow, so the result arrives through the mailbox.
     func refresh() {

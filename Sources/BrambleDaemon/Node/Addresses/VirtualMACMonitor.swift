@@ -46,7 +46,7 @@ final class VirtualMACMonitor {
         (self.announcer, daemonState) = (announcer, setup.daemonState)
     }
 
-    /// Whether the link drops the frames of the lease's MAC address. Each takeover tests it again.
+    /// Whether the link drops the frames of the lease's MAC address. The holder keeps testing it.
     private var isFiltered: Bool { (controlReplies ?? 0) >= Self.maxControlReplies }
     private var router: UInt32? { driver.node.leaseRecord?.lease.map { $0.router ?? $0.server } }
 
@@ -64,6 +64,7 @@ final class VirtualMACMonitor {
     func update() {
         var wanted: [IPAddress: MACAddress] = [:]
         var conflicts: [String: String] = [:]
+        var filtered: IPAddress?
         var leaseProblem = network.virtualMACs.leaseProblem
         for address in driver.floatingAddresses {
             guard let mac = configuredMAC(of: address) else { continue }
@@ -78,11 +79,12 @@ final class VirtualMACMonitor {
             } else if isFiltered, !mac.isVirtualRouter {
                 leaseProblem =
                     "a switch or a virtual machine's host drops the packets of \(mac). Allow that address there"
-                continue
+                filtered = address.ip
             }
             wanted[address.ip] = mac
         }
         network.wantedMACs = wanted
+        network.filteredAddress = filtered
         let warning = leaseProblem.map {
             "as leader, this node answers with its own MAC address instead of the cluster's. That works with most "
                 + "routers, and [floating] lease_mac = \"never\" ends this note. The reason: \($0)"
@@ -100,7 +102,7 @@ final class VirtualMACMonitor {
 
     /// Evaluates an ARP or NDP packet of another host.
     func receive(_ claim: ConflictProbe.Claim, at now: Instant) {
-        if let count = controlReplies, !bursts.isEmpty, !isFiltered, claim.address == router.map(IPAddress.v4) {
+        if let count = controlReplies, claim.isProbeReply, claim.address == router.map(IPAddress.v4) {
             controlReplies = network.virtualMACs.baseIndex(of: claim.interface) == claim.interface ? count + 1 : nil
         }
         // In standard mode, routers with one VRID elect one holder, and `AddressProblem` reports the rival.
@@ -119,19 +121,17 @@ final class VirtualMACMonitor {
     func advance(at now: Instant) {
         guard let due = nextDeadline, due <= now else { return }
         bursts = bursts.filter { $0.value > 0 && addresses.held[$0.key] != nil }.mapValues { $0 - 1 }
-        for address in driver.floatingAddresses where bursts[address.ip] != nil {
-            addresses.announce(address)
-            guard address.ip == driver.node.leasedAddress, controlReplies != nil, !isFiltered, let router else {
-                continue
-            }
-            for case let link? in [addresses.targetInterface(of: address), addresses.baseInterface(of: address.ip)] {
-                _ = announcer?.probe(router, on: link)
-            }
+        for address in driver.floatingAddresses where bursts[address.ip] != nil { addresses.announce(address) }
+        if controlReplies != nil, let router, let ip = driver.node.leasedAddress, addresses.held[ip] != nil,
+            let base = addresses.baseInterface(of: ip), let virtual = network.virtualMACs.interface(of: ip, on: base)
+        {
+            for link in [virtual, base] { _ = announcer?.probe(router, on: link) }
+        } else {
+            controlReplies = nil
         }
-        if driver.node.leasedAddress.flatMap({ addresses.held[$0] }) == nil { controlReplies = nil }
         collisions = collisions.filter { now < $0.value.expiresAt }
         update()
-        let isIdle = bursts.isEmpty && collisions.isEmpty && !isFiltered
+        let isIdle = bursts.isEmpty && collisions.isEmpty && controlReplies == nil
         nextDeadline = isIdle ? nil : now.advanced(by: bursts.isEmpty ? .seconds(1) : Self.burstInterval)
     }
 }
