@@ -77,8 +77,9 @@ public final class MacvlanLinks {
     /// Sets the sysctls: the macvlan answers ARP only for its own address, and return traffic leaves through the
     /// parent.
     private func configureSysctls(_ name: String, isIPv4: Bool, parent: String) throws(SystemError) {
+        try setSysctl("ipv4", name, "arp_ignore", 1)
         if isIPv4 {
-            for (key, value) in [("arp_ignore", 1), ("arp_filter", 0), ("accept_local", 1)] {
+            for (key, value) in [("arp_filter", 0), ("accept_local", 1)] {
                 try setSysctl("ipv4", name, key, value)
             }
             try loosenReversePathFilter(name)

@@ -109,7 +109,7 @@ final class VirtualMACMonitor {
         guard claim.owner.isVirtualRouter, driver.configuration.floating.mode == .sealed,
             !driver.isFloating(claim.address),
             let own = driver.floatingAddresses.first(where: { configuredMAC(of: $0) == claim.owner }),
-            addresses.baseInterface(of: own.ip)?.index == claim.interface
+            own.ip.isIPv4 == claim.address.isIPv4, addresses.baseInterface(of: own.ip)?.index == claim.interface
         else { return }
         let known = collisions[claim.owner]
         guard known?.other.bytes.lexicographicallyPrecedes(claim.address.bytes) != true else { return }
