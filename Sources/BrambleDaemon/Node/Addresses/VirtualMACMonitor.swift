@@ -129,6 +129,13 @@ final class VirtualMACMonitor {
         } else {
             controlReplies = nil
         }
+        // Other VRRP implementations send ARP too rarely to confirm a collision.
+        for address in driver.floatingAddresses where bursts.isEmpty {
+            guard let mac = configuredMAC(of: address), case .v4(let other) = collisions[mac]?.other,
+                let base = addresses.baseInterface(of: address.ip)
+            else { continue }
+            _ = announcer?.probe(other, on: base)
+        }
         collisions = collisions.filter { now < $0.value.expiresAt }
         update()
         let isIdle = bursts.isEmpty && collisions.isEmpty && controlReplies == nil
