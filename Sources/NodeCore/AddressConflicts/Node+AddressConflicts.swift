@@ -42,7 +42,7 @@ extension Node {
     }
 
     /// Whether a node with a dropped key may have the same lease. It can't know that it is outdated, so this node
-    /// holds the address regardless, and the periodic announcements make the other one release it.
+    /// holds the address regardless, and its announcements make the other one release it.
     private func ignoresConflicts(at ip: IPAddress, _ now: Instant) -> Bool {
         ip == leasedAddress && link.drops.sources(at: now).contains { $0.reason == .droppedKey }
     }
@@ -67,9 +67,13 @@ extension Node {
         for address in floatingAddresses {
             if conflicts.expireConflict(for: address.ip, at: now) { actions.append(.log(.addressFreed(address))) }
             guard let claim = conflicts.takeDueClaim(to: address.ip, at: now),
-                let router = routers.first(where: { $0.contains(address.ip) }), router.vrrp.state == .active,
-                !ignoresConflicts(at: address.ip, now)
+                let router = routers.first(where: { $0.contains(address.ip) }), router.vrrp.state == .active
             else { continue }
+            if ignoresConflicts(at: address.ip, now) {
+                // The other holder takes periodic announcements for echoes if they closely follow its own.
+                actions.append(.announce(address))
+                continue
+            }
             switch conflicts.evaluate(
                 claim, to: address.ip, lastPeerAdvertisementAt: router.lastPeerAdvertisementAt, at: now)
             {
