@@ -194,4 +194,4 @@ def test_a_check_looks_for_a_server_with_a_key_and_without_and_says_at_a_termina
         assert "no DHCP server answers on eth0" in quiet.stdout and not quiet.stderr, quiet
         at_terminal = subprocess.run(["script", "-qec", shlex.join(node.command(*check)), "/dev/null"], text=True,
                                      stdin=subprocess.DEVNULL, capture_output=True, timeout=60, check=False).stdout
-        assert "looking for a DHCP server, for up to 4 s" in at_terminal, at_terminal
+        assert "looking for a DHCP server, for up to 8 s" in at_terminal, at_terminal

@@ -101,9 +101,10 @@ enum LeaseCheck {
                 return .systemError("\(error)")
             }
         }
-        // The daemon's order: DHCP snooping on Wi-Fi drops any `chaddr` but the interface's.
+        // The daemon's order. DHCP snooping drops any `chaddr` but the frame's source, so a cable tries that too.
         let clusterMAC = MACAddress(bytes: identity.hardwareAddress) ?? interfaceMAC
-        let outcome = discover(as: isWireless ? interfaceMAC : clusterMAC) ?? .noResponse(on: interface.name)
+        if !isWireless, let outcome = discover(as: clusterMAC) { return outcome }
+        let outcome = discover(as: interfaceMAC) ?? .noResponse(on: interface.name)
         guard isWireless, case .unusableOffer = outcome else { return outcome }
         return discover(as: clusterMAC) ?? outcome
     }

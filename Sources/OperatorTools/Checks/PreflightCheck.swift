@@ -199,7 +199,7 @@ public enum PreflightCheck {
             configuration.floating.interface == nil
             ? InterfaceSelector(configuration).gossipInterfaces(interfaces) : interfaces
         let (key, isClusterKey) = leaseKey(configuration)
-        onProgress("looking for a DHCP server, for up to \(LeaseCheck.timeout.components.seconds) s …")
+        onProgress("looking for a DHCP server, for up to \(2 * LeaseCheck.timeout.components.seconds) s …")
         var finding = LeaseCheck.finding(
             LeaseCheck.probe(configuration, key, among: candidates), staticAddresses: configuration.floating.addresses)
         if !isClusterKey, finding.severity == .good {
