@@ -50,10 +50,11 @@ def test_a_card_with_a_network_joins_it_and_prefers_its_cable(tmp_path):
             return bench.http(address=address, timeout=10).status == 200
 
         # Afterwards Wi-Fi has the older lease, whose routes would win with equal metrics.
-        for is_plugged, interface in ((False, "wlan0"), (True, "eth0")):
+        for is_plugged in (False, True):
             guest.monitor("set_link", name="wire", up=is_plugged)
-            bench.wait_until(lambda: f" {address}/" in guest.run(f"ip -4 address show {interface}") and answers(),
-                             f"the site answers on {interface}", 180)
+            bench.wait_until(lambda: bool(guest.addresses()) == is_plugged, "the cable's lease follows its link", 180)
+            bench.wait_until(lambda: (f" {address}/" in guest.run("ip -4 address show wlan0")) != is_plugged and answers(),
+                             f"the site answers over {'the cable' if is_plugged else 'Wi-Fi'}", 180)
         ip_batch(bench.switch, "link set uplink nomaster")
         bench.wait_until(answers, "the site answers while Wi-Fi is silent", 20)
         assert all(answers() for _ in range(12))
