@@ -187,6 +187,7 @@ def test_an_address_that_an_unrelated_cluster_uses_is_declined(kind):
         with Dnsmasq(lab, POOL, "--no-ping", f"--dhcp-host=bramble,{taken}") as server:
             node.start()
             lab.wait_until(lambda: f"DHCPDECLINE(eth0) {taken}" in server.log(), "it declines the address", 30)
+        with Dnsmasq(lab):
             assert wait_leased(lab, node) != taken and lab.holders() == [neighbour]
 
 
