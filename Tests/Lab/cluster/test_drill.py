@@ -102,6 +102,9 @@ def test_each_address_is_tested_on_each_pi_and_goes_back_to_its_holder():
 
 
 def test_a_broken_pi_is_found_and_a_drained_one_stays_drained(lab):
+    # With load sharing, only the broken node's own visitors would wait.
+    for node in lab.nodes:
+        node.configuration["floating"]["share"] = False
     lab.start()
     leader = lab.wait_settled()
     broken, drained = lab.backups(leader)
