@@ -56,7 +56,7 @@ def start_bound(lab, server, extra=""):
     mac = lab.wait_until(server.leases, "the server has stored the lease")[0][1]
     assert resolve(lab, address) == mac
     server.bind(address, mac)
-    lab.wait_until(lambda: all(node.status().signal in ("leader", "member") for node in lab.nodes), "all have settled")
+    lab.wait_until(lambda: all(node.status().states[address] != "initialize" for node in lab.nodes), "all can lead")
     return address, mac
 
 

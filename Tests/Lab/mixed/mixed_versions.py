@@ -10,13 +10,16 @@ import pytest
 from backups import creating as backups
 from deploy.bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
 from deploy.webhook_samples import github
+from dhcp import Dnsmasq
 from harness.button import Button
 from harness.cluster_settings import PLUM, add_pages, config, statuses, wait_value, wait_warning
 from harness.commands import command
 from harness.dashboard import PASSWORD
 from harness.dashboard_access import new_cluster, power_on, role, scoped_token, sign_in
 from harness.first_password import assert_closed, gather
+from harness.floating import neighbour
 from harness.garage import garage
+from harness.leases import lease, wait_leased
 from harness.pairing import KEYLESS, close, one_cluster, pairing
 from harness.programs import SETTINGS as APP
 from harness.programs import ask, running, wait_app
@@ -51,6 +54,25 @@ def test_publishing_and_rollback(mixed):
     all_serve(lab, "three", first)
     second.start()
     all_serve(lab, "three")
+
+
+def test_the_version_that_began_the_lease_decides_on_its_mac(mixed):
+    lab, first, second = mixed
+    for node in lab.nodes:
+        del node.configuration["floating"]["addresses"]
+    with Dnsmasq(lab, ("10.77.0.100", "10.77.0.119"), "--dhcp-option=option:T1,4") as server:
+        first.start()
+        address = wait_leased(lab, first)
+        for leaving, joining in [(first, second), (second, first)]:
+            joining.start()
+            wait_leased(lab, first, second)
+            assert leaving.stop() == 0
+            assert wait_leased(lab, joining) == address
+            is_one_device = neighbour(lab, address) == lease(joining)["hardware_address"]
+            assert is_one_device == (first.program == joining.program == BRAMBLE)
+            if joining is second:
+                count = server.log().count("DHCPACK")
+                lab.wait_until(lambda count=count: server.log().count("DHCPACK") > count, "it renews the lease", 90)
 
 
 def test_a_drill_leaves_the_address_on_no_old_node(mixed):
