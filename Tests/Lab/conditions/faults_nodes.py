@@ -47,7 +47,7 @@ def another_cluster_has_the_same_virtual_mac(scene: Scene) -> Steps:
     other = scene.enter_context(Lab(1, {"floating": {"virtual_mac": True, "addresses": ["10.77.0.249"]}})).nodes[0]
     other.configuration["cluster"]["port"] = 7473
     other.namespace = Stranger(scene.home).namespace
-    ip("address", "replace", "10.77.0.99/24", "dev", "eth0", inside=other.namespace)
+    ip_batch(other.namespace, "link set lo up", "address add 10.77.0.99/24 dev eth0")
     yield
     other.start()
     yield
