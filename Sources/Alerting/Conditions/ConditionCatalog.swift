@@ -41,7 +41,7 @@ extension Condition.Code {
         case .noLease: .init(.outage, .settings, "The cluster has no address", traits: .noLight, causes: [.isolated])
         case .addressConflict: .init(.outage, .settings, "Another device uses %", traits: [.local, .noLight])
         case .macConflict:
-            .init(.risk, .settings, "Another device uses the MAC address of %", traits: [.local, .noLight])
+            .init(.risk, .settings, "The MAC address of % is taken", traits: [.local, .noLight])
         case .addressUnusable:
             .init(.risk, .settings, "A Pi can't take over %", traits: [.local, .noLight], causes: [.isolated])
         case .addressDown:
