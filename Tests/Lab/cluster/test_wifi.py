@@ -2,6 +2,7 @@
 
 import contextlib
 import time
+from pathlib import Path
 
 from dhcp import POOL, SERVER, Dnsmasq
 from harness.card_network import CARD, networkd
@@ -45,6 +46,8 @@ def test_cards_return_to_their_cables_and_then_need_no_wifi():
         ip("netns", "exec", lab.client, "sysctl", "-w", "net.ipv6.conf.all.forwarding=1")
         radios = [stack.enter_context(Radio(node, beside_cable=True)) for node in lab.nodes]
         for node in lab.nodes:
+            # The replies must outweigh the advertisements, which are multicast on all interfaces.
+            Path(node.site_path, "large.bin").write_bytes(bytes(50_000))
             # As at boot, networkd finds the links down, so the kernel has added no routes of its own.
             ip_batch(node.namespace, "address flush dev eth0", "link set eth0 down", "link set wlan0 down")
             apply_sysctls(node)
@@ -63,8 +66,8 @@ def test_cards_return_to_their_cables_and_then_need_no_wifi():
                 wait_answering(lab, lab.nodes, address)
             lab.wait_until(lambda: all(command(node, "status").returncode == 0 for node in lab.nodes), "all is well")
             before = sum(radio.bytes_sent() for radio in radios)
-            size = sum(len(lab.http(address=address).body) for address in (FLOATING, FLOATING6) * 200)
-            assert sum(radio.bytes_sent() for radio in radios) - before < size / 2
+            size = sum(len(lab.http("/large.bin", address).body) for address in (FLOATING, FLOATING6) * 200)
+            assert sum(radio.bytes_sent() for radio in radios) - before < size / 20
             assert not any(radio.mac in ip("neighbour", "show", FLOATING, inside=lab.client) for radio in radios)
 
 
