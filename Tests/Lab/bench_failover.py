@@ -28,7 +28,7 @@ import leftovers
 from bench import browsing, idle, load, outage, processes, rows, table
 from bench.children import HarnessError
 from bench.contestant import Contestant
-from bench.contestants import Balanced, Bramble, Keepalived, OldBramble
+from bench.contestants import Balanced, Bramble, Keepalived, LeasedBramble, OldBramble
 from bench.demands import demand
 from bench.faults import FAULTS, PLANNED
 from bench.progress import Attempts, say
@@ -166,13 +166,13 @@ def options_of(arguments: list[str]) -> argparse.Namespace:
 
 def main() -> int:
     options = options_of(sys.argv[1:])
-    demand("bench-failover", "/usr/sbin/keepalived", "nginx", "haproxy")
+    demand("bench-failover", "/usr/sbin/keepalived", "nginx", "haproxy", "dnsmasq")
     leftovers.sweep()
     with ExitStack() as stack:
         try:
             ours = [Bramble(), OldBramble()] if BRAMBLE_OLD else [Bramble()]
             peers = [Keepalived(0.1), Keepalived(0.01), Balanced()]
-            contestants = [stack.enter_context(made) for made in (*ours, *peers)]
+            contestants = [stack.enter_context(made) for made in (*ours, *peers, LeasedBramble())]
             benchmark = Benchmark(contestants, options)
             for part in options.parts:
                 benchmark.run(part)

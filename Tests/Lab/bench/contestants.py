@@ -105,6 +105,26 @@ class Bramble(Ours, Contestant):
             raise children.HarnessError(f"{self.title}: {name} does not {command}: {said}")
 
 
+class LeasedBramble(Bramble):
+    """Ours with an address from DHCP, which it holds at the lease's MAC address."""
+
+    title = "bramble, leased"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.router = subprocess.Popen(children.inside(
+            self.network.namespace("c"), "dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--port=0",
+            "--user=root", "--pid-file=", "--no-ping", "--dhcp-authoritative", "--leasefile-ro",
+            f"--dhcp-range={FLOATING},{FLOATING},24h"))
+
+    def __exit__(self, *_: object) -> None:
+        super().__exit__()
+        self.router.wait()
+
+    def values(self, name: str) -> dict[str, object]:
+        return {**super().values(name), "floating": '["auto"]'}
+
+
 class OldBramble(Bramble):
     """An earlier version, to show a regression within one run."""
 
