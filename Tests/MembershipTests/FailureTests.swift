@@ -59,11 +59,16 @@ struct FailureTests {
         var network = TestNetwork(3)
         network.run(for: .seconds(3))
         network.setLatency(150_000...250_000, of: 2)
-        network.run(for: .seconds(60))
+        // The score falls again once the timeouts have adapted.
+        var peakScore = 0
+        for _ in 0..<600 {
+            network.run(for: .milliseconds(100))
+            peakScore = max(peakScore, network.hosts[2].swim?.localHealthScore ?? 0)
+        }
         #expect(network.changes.contains { $0.member.state == .suspect })
         #expect(network.deaths.isEmpty)
         #expect((network.member(2, seenBy: 0)?.incarnation.counter ?? 0) > 0)
-        #expect((network.hosts[2].swim?.localHealthScore ?? 0) > 0)
+        #expect(peakScore > 0)
         network.setLatency(200...2000, of: 2)
         network.run(for: .seconds(30))
         #expect(network.isWhole())
