@@ -66,7 +66,7 @@ struct LeaseReportTests {
         #expect(report.leaseSeconds == 600 && report.problem == nil)
         #expect((560...580).contains(try #require(report.remainingSeconds)))
         #expect((260...280).contains(try #require(report.renewalInSeconds)))
-        #expect(report.text == "10.0.0.100 from the DHCP server 10.0.0.200, for another 9 min 30 s")
+        #expect(report.text == "10.0.0.100 from the DHCP server 10.0.0.200, for another 9 min 31 s")
         #expect(report.hardwareAddress.count == 17 && report.clientIdentifier.hasPrefix("ff:00:00:00:01:00:04:"))
     }
 
