@@ -189,7 +189,7 @@ let tests: [Target] = [
     .testTarget(name: "UpdatesTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: standard),
     .testTarget(
         name: "UpdateSimulationTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: simulated),
-    .testTarget(name: "DNSSimulationTests", dependencies: ["Homes", "Wire"], swiftSettings: simulated),
+    .testTarget(name: "DNSSimulationTests", dependencies: ["Alerting", "Homes", "Wire"], swiftSettings: simulated),
     .testTarget(
         name: "HomeLinkTests",
         dependencies: ["TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "Releases", "Wire"],
