@@ -117,6 +117,22 @@ struct FailoverTests {
         #expect(writes >= 2 && world.provider.writeCount == writes && warnings(world, 0) == "")
     }
 
+    @Test("a record that only seems foreign to a new worker is read again before its alert is due")
+    func foreignAtStart() throws {
+        let (world, www) = (settled(), "www." + name)
+        let records = world.provider.names[www]
+        var record = try #require(records?.owner)
+        record.owner = HomeID(99)
+        world.provider.names[www]?.texts = [record.text]
+        world.homes[1].workers = []
+        world.startWorker(in: 1)
+        world.run(seconds: 5)
+        #expect(warnings(world, 1, .dnsName).contains("another Bramble"))
+        world.provider.names[www] = records
+        world.run(seconds: 15)
+        #expect(warnings(world, 1, .dnsName) == "")
+    }
+
     @Test("a failed lookup removes nothing, but a takeover removes the old home's AAAA record")
     func ipv6() {
         let world = settled { $0.homes[0].hasIPv6 = true }

@@ -40,7 +40,11 @@ struct FailoverPlan {
     /// Adds the reads that are due for a name. What may have changed is urgent if `isNeeded`.
     mutating func addReads(of state: NameState, every interval: Duration, isNeeded: Bool, in view: HomeView) {
         let conflict = state.conflict(view.settings)
-        let interval = conflict == nil && !state.usesRoute53 ? interval : FailoverTiming.conflictInterval
+        var interval = conflict == nil && !state.usesRoute53 ? interval : FailoverTiming.conflictInterval
+        // A joining home may read a record before the first home has written its new ID into it.
+        if conflict == .otherBramble, !view.hasElapsed(interval, since: view.startedAt) {
+            interval = FailoverTiming.catchUpInterval
+        }
         if state.textReading.isDue(after: interval, at: view.now) {
             add(.readTexts(name: state.name), isUrgent: isNeeded && state.textReading.isStale)
         }
