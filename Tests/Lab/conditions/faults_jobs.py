@@ -103,6 +103,8 @@ def an_update_cannot_be_installed(scene: Scene) -> Steps:
 def a_pi_takes_long_to_install_an_update(scene: Scene) -> Steps:
     for card in start_cards(scene):
         card.install_time = 45
+    # The leader is updated last. On the drained node, `status` exits with 1.
+    scene.observer = scene.home.wait_formed()
     yield
     order(scene.observer, "2.0")
     yield
