@@ -154,7 +154,7 @@ def test_after_a_split_the_higher_release_wins_and_the_other_is_on_the_list(form
     all_serve(lab, "other side again", *rest)
     lab.unblackhole(alone)
     all_serve(lab, "other side again")
-    lab.wait_until(lambda: numbers(rest[1]) == [2, 1, 1, None], "the list has both sides")
+    lab.wait_until(lambda: numbers(rest[1]) in ([2, 1, 1, None], [3, 2, 2, 1]), "the list has both sides")
 
 
 @pytest.mark.short
@@ -164,14 +164,16 @@ def test_going_back_and_removing(formed):
     for text in ("first", "secret", "third"):
         publish(leader, text)
         all_serve(lab, text)
-    assert numbers(one) == [3, 2, 1, None], "the last is the site that the nodes had before anybody published"
-    assert run(one, "rollback", "1") == 0
+    # The last is the nodes' initial site. It has a number if it was published for a node that was slow to read its own.
+    assert numbers(one) in ([3, 2, 1, None], [4, 3, 2, 1])
+    third, secret, first, _ = numbers(one)
+    assert run(one, "rollback", str(first)) == 0
     all_serve(lab, "first")
-    assert numbers(two)[0] == 4
-    assert run(two, "releases", "remove", "4") == 1, "the current one stays"
-    assert run(two, "releases", "remove", "2") == 0
+    assert numbers(two)[0] == third + 1
+    assert run(two, "releases", "remove", str(third + 1)) == 1, "the current one stays"
+    assert run(two, "releases", "remove", str(secret)) == 0
     lab.wait_until(lambda: all("secret" not in contents(node) for node in lab.nodes), "its file is gone everywhere")
-    assert run(one, "rollback", "2") == 1
+    assert run(one, "rollback", str(secret)) == 1
 
 
 def test_a_folder_that_is_older_than_the_site_undoes_nothing(formed):
