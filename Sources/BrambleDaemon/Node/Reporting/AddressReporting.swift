@@ -19,6 +19,8 @@ enum AddressReporting {
             let isExplained = node.floatingAddresses.contains {
                 problem == .notHeld($0.address.ip, rival: nil) && ($0.conflictingMAC != nil || $0.fault == .starting)
             }
+            // The holder answers ARP, and only its advertisements don't arrive.
+            if isExplained, hasOneWayPath(node) { continue }
             found.append(
                 Condition(.addressDown, "\(ip)", message: message).with(\.warnings, isExplained ? [] : [message]))
         }
@@ -29,6 +31,16 @@ enum AddressReporting {
             found.append(Condition(.nameTaken, mdns.name, message: StatusBuilder.sentence(problem)))
         }
         return found
+    }
+
+    private static func hasOneWayPath(_ node: NodeSnapshot) -> Bool {
+        node.problems.contains {
+            switch $0.problem {
+            case .pathFault(_, let fault): fault != .mtuTooSmall
+            case .unanswered, .udpBlocked: true
+            default: false
+            }
+        }
     }
 
     /// Why this node can't hold an address.
@@ -42,14 +54,7 @@ enum AddressReporting {
                 ? "this node doesn't take it. If that device is one of your nodes, let this node join its cluster. "
                     + "Otherwise, give" : "no node takes it. Give"
             // Nodes that don't hear each other take each other for strangers.
-            let isOneWay = node.problems.contains {
-                switch $0.problem {
-                case .pathFault(_, let fault): fault != .mtuTooSmall
-                case .unanswered, .udpBlocked: true
-                default: false
-                }
-            }
-            if isOneWay {
+            if hasOneWayPath(node) {
                 return Condition(.networkFault, message: "Two devices claim \(ip). The other one is \(owner).")
             }
             return Condition(
