@@ -11,7 +11,7 @@ public struct OutageMeter: Sendable {
     private let before: [Member]
     private var deadline: Instant
     private var lastResponseAt: Instant
-    private var longestGap = Duration.zero
+    private var maxGap = Duration.zero
     private var loss: (names: [String], at: Instant)?
 
     /// Starts to wait for the loss of a present member.
@@ -26,7 +26,7 @@ public struct OutageMeter: Sendable {
     /// Records an HTTP response. Server errors belong to the outage.
     public mutating func recordResponse(status: Int, at now: Instant) {
         guard status < 500 else { return }
-        (lastResponseAt, longestGap) = (now, max(longestGap, lastResponseAt.duration(to: now)))
+        (lastResponseAt, maxGap) = (now, max(maxGap, lastResponseAt.duration(to: now)))
     }
 
     /// Takes the current members. Returns how the drill ends, or nil while the measurement goes on.
@@ -42,7 +42,7 @@ public struct OutageMeter: Sendable {
         guard hasRecovered || deadline <= now else { return nil }
         // To a node that is cut off, the others seem to be unplugged.
         if before.count > 2, members.count(where: { $0.state == .alive }) == 1 { return (.interrupted, nil) }
-        let milliseconds = hasRecovered ? UInt32(clamping: Int(longestGap / .milliseconds(1))) : nil
+        let milliseconds = hasRecovered ? UInt32(clamping: Int(maxGap / .milliseconds(1))) : nil
         return (.done, loss.map { .init(unplugged: $0.names, milliseconds: milliseconds) })
     }
 }
