@@ -8,6 +8,9 @@ public struct LiveSettings: Hashable, Sendable {
         case standard
     }
 
+    /// The default of `interval`.
+    public static let defaultInterval: UInt16 = 2
+
     /// The port of this node's web server.
     public var httpPort: UInt16
     /// The fixed floating addresses of the cluster.
@@ -19,7 +22,7 @@ public struct LiveSettings: Hashable, Sendable {
     /// The time between advertisements in centiseconds, 1 to 4095 (RFC 9568 §5.2.7).
     public var interval: UInt16
     /// Whether slow and lossy links extend the timeouts that follow from `interval`: only at its default.
-    public var adaptsTimeouts: Bool { interval == 2 }
+    public var adaptsTimeouts: Bool { interval == Self.defaultInterval }
     /// Whether a node of a higher priority takes over from a healthy Active node.
     public var preempt: Bool
     /// How long after startup a higher-priority node waits before it preempts a healthy Active node.
@@ -33,8 +36,8 @@ public struct LiveSettings: Hashable, Sendable {
 
     /// Creates settings for sealed mode, without DHCP.
     public init(
-        httpPort: UInt16, floatingAddresses: [FloatingAddress], priority: UInt8 = 100, interval: UInt16 = 2,
-        preempt: Bool = false
+        httpPort: UInt16, floatingAddresses: [FloatingAddress], priority: UInt8 = 100,
+        interval: UInt16 = defaultInterval, preempt: Bool = false
     ) {
         self.httpPort = httpPort
         self.floatingAddresses = floatingAddresses

@@ -79,7 +79,7 @@ public struct Configuration: Hashable, Sendable {
         /// The VRRP priority, 1 to 254 (RFC 9568 §5.2.4).
         public var priority: UInt8 = 100
         /// The time between advertisements, in centiseconds, 1 to 4095 (RFC 9568 §5.2.7).
-        public var interval: UInt16 = 2
+        public var interval: UInt16 = LiveSettings.defaultInterval
         /// Whether a higher-priority node takes over from a healthy Active node.
         public var preempt = false
         /// How long a higher-priority node waits after startup or a fault before it preempts.

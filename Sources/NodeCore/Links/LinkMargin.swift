@@ -3,7 +3,7 @@ internal import Membership
 /// Computes a link's *margin*: how much longer than on a healthy cable a peer may be silent.
 enum LinkMargin {
     /// The default advertisement interval, whose timeouts fit a healthy cable.
-    private static let baseInterval = Duration.milliseconds(20)
+    private static let baseInterval = Duration.milliseconds(10 * Int(LiveSettings.defaultInterval))
     /// A radio pauses to scan or to retransmit, too rarely for the pings to show it.
     private static let minWiFiDelay = Duration.milliseconds(100)
     /// Keeps takeovers within `FloatingRouter.holderTimeout`.
