@@ -56,7 +56,7 @@ extension VirtualRouter {
         phase = .backup(
             Backup(
                 waitingFrom: now, interval: interval, priority: priority, rank: rank, resigned: resigned,
-                activeNode: sender, canProbe: isProbingEnabled, isSteady: jitter.isSteady, margin: margin))
+                activeNode: sender, canProbe: isProbingEnabled, isSteady: jitter.isSteady, margin: linkMargin))
         return []
     }
 
@@ -86,7 +86,7 @@ extension VirtualRouter {
         phase = .backup(
             Backup(
                 waitingFrom: now, interval: interval, priority: priority, rank: rank, activeNode: node,
-                canProbe: isProbingEnabled, margin: margin))
+                canProbe: isProbingEnabled, margin: linkMargin))
     }
 
     mutating func becomeActive(

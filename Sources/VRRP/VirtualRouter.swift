@@ -79,7 +79,7 @@ public struct VirtualRouter: Sendable {
     /// This node's position among the Backups of equal priority: 0 takes over first.
     public internal(set) var rank = 0
     /// How much longer the Active node may be silent, because the link to it is slow or loses packets. It applies from
-    /// the next advertisement, and only with liveness probes: plain VRRP keeps the RFC's timers.
+    /// the next advertisement.
     public var linkMargin = Duration.zero
     private(set) var tieBreaker: TieBreaker
     var phase = Phase.initialize
@@ -143,7 +143,8 @@ public struct VirtualRouter: Sendable {
         preemptionStartsAt = now.advanced(by: configuration.preemptDelay)
         if priority == 255 { return becomeActive(from: .initialize, because: .ownsAddresses, at: now) }
         phase = .backup(
-            Backup(waitingFrom: now, interval: configuration.interval, priority: priority, rank: rank, margin: margin))
+            Backup(
+                waitingFrom: now, interval: configuration.interval, priority: priority, rank: rank, margin: linkMargin))
         return [.release, .transition(from: .initialize, to: .backup, reason: reason)]
     }
 
@@ -252,14 +253,13 @@ public struct VirtualRouter: Sendable {
     }
 
     var isProbingEnabled: Bool { configuration.gracePeriod > .zero }
-    var margin: Duration { isProbingEnabled ? linkMargin : .zero }
 
     /// Takes over the addresses at once, at the request of the Active node `predecessor`.
     public mutating func acceptHandover(_ predecessor: TieBreaker, at now: Instant) -> [Action] {
         guard case .backup = phase else { return [] }
         let actions = becomeActive(from: .backup, because: .tookOver, at: now)
         guard case .active(var active) = phase else { return actions }
-        active.predecessor = (predecessor, now.advanced(by: ownTimers.activeDownInterval + margin))
+        active.predecessor = (predecessor, now.advanced(by: ownTimers.activeDownInterval + linkMargin))
         phase = .active(active)
         return actions
     }

@@ -24,7 +24,7 @@ extension Node {
     mutating func advertise(
         _ advertisement: Advertisement, of index: Int, at now: Instant, into actions: inout [Action]
     ) {
-        if mode == .standard { actions.append(.advertise(advertisement)) }
+        if mode == .standard { actions.append(.advertise(addingMargin(to: advertisement))) }
         guard mode == .sealed || now < reconfiguration.sealedCopiesUntil else { return }
         // Unicast covers networks that drop multicast. Multicast reaches unknown nodes: it is used every time if some
         // may exist, otherwise periodically. The payload is sealed only once, which is most of the cost; receivers drop
@@ -50,7 +50,7 @@ extension Node {
         let sealed = Advertisement(
             virtualRouterID: sealedRouterID(index), priority: advertisement.priority, interval: advertisement.interval,
             addresses: advertisement.addresses)
-        return [MessageKind.advertisement] + sealed.encoded(checksum: .none)
+        return [MessageKind.advertisement] + addingMargin(to: sealed).encoded(checksum: .none)
     }
 
     /// The VRID in a router's sealed messages. Earlier versions go by the VRID alone, and a rival among them would give
@@ -126,7 +126,7 @@ extension Node {
         let local = Advertisement(
             virtualRouterID: routers[index].vrrp.configuration.virtualRouterID, priority: advertisement.priority,
             interval: advertisement.interval, addresses: advertisement.addresses)
-        routers[index].vrrp.linkMargin = linkMargin(to: sender)
+        routers[index].vrrp.linkMargin = linkMargin(for: advertisement, from: sender)
         var routerActions = routers[index].vrrp.receive(local, from: TieBreaker(sender), at: now)
         routerActions.removeAll { if case .mismatchDetected = $0 { true } else { false } }
         perform(routerActions, of: index, at: now, into: &actions)
@@ -137,6 +137,7 @@ extension Node {
         ofMember advertisement: Advertisement, _ index: Int, at now: Instant, into actions: inout [Action]
     ) {
         for mismatch in routers[index].vrrp.mismatches(in: advertisement) {
+            if mismatch == .interval(LinkMargin.wifiInterval), !membershipView.wifiPeers.isEmpty { continue }
             let until = now.advanced(by: FloatingRouter.holderTimeout(advertisement.interval))
             guard let address = routers[index].addresses.first,
                 memberMismatches.record(mismatch, for: address.ip, until: until, at: now)

@@ -95,6 +95,7 @@ extension Node {
         into actions: inout [Action]
     ) {
         let member = membershipView.nodesByIP[source]
+        routers[index].vrrp.linkMargin = linkMargin(for: advertisement, from: member)
         let routerActions = routers[index].vrrp.receive(advertisement, from: TieBreaker(source), at: now).filter {
             guard case .mismatchDetected(let mismatch) = $0 else { return true }
             return member == nil

@@ -7,7 +7,9 @@ enum LinkMargin {
     /// A radio pauses to scan or to retransmit, too rarely for the pings to show it.
     private static let minWiFiDelay = Duration.milliseconds(100)
     /// Keeps takeovers within `FloatingRouter.holderTimeout`.
-    private static let maximum = Duration.milliseconds(400)
+    static let maximum = Duration.milliseconds(400)
+    /// An interval whose plain VRRP timeouts allow for Wi-Fi, in centiseconds.
+    static let wifiInterval: UInt16 = 20
     /// The accepted probability that all messages within the margin are lost.
     private static let falsePositiveRate = 1e-7
 

@@ -1,4 +1,5 @@
 internal import Membership
+internal import VRRP
 internal import Wire
 
 /// Adapts to the quality of each link: see `LinkMargin` and `BadLinkDetector`.
@@ -9,6 +10,29 @@ extension Node {
         var quality = membership.linkQuality(to: node)
         quality.delay = max(quality.delay, pauses.delay(to: node, at: lastTickAt))
         return LinkMargin.margin(for: quality, isWiFi: usesWiFi(to: node))
+    }
+
+    /// The margin for the sender of an advertisement; `node` is nil for a foreign router.
+    func linkMargin(for advertisement: Advertisement, from node: NodeID?) -> Duration {
+        guard configuration.live.adaptsTimeouts, advertisement.interval < LinkMargin.wifiInterval else { return .zero }
+        // Access points buffer multicast for a few beacons, which unicast pings don't show.
+        if mode == .standard, isOnWiFi { return LinkMargin.maximum }
+        return node.map { linkMargin(to: $0) } ?? .zero
+    }
+
+    /// Whether this node is on Wi-Fi, and may have peers that add no margin: foreign routers or earlier versions.
+    var lacksMarginAtPeers: Bool {
+        isOnWiFi && configuration.live.adaptsTimeouts
+            && (mode == .standard || membershipView.presentPeers.contains { $0.isOnWiFi == nil })
+    }
+
+    /// Raises an advertisement's Max Advertise Interval for such peers, which derive their timeout from it (RFC 9568
+    /// §6.4.2). The sending rate stays, because a starting Backup goes by its own interval.
+    func addingMargin(to advertisement: Advertisement) -> Advertisement {
+        guard lacksMarginAtPeers else { return advertisement }
+        return Advertisement(
+            virtualRouterID: advertisement.virtualRouterID, priority: advertisement.priority,
+            interval: LinkMargin.wifiInterval, addresses: advertisement.addresses)
     }
 
     /// Whether either end of the link to a peer is wireless.

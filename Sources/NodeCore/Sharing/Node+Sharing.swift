@@ -195,9 +195,9 @@ extension Node {
         (announcement.isBusy, announcement.distributesConnections, announcement.endpointHash) = (
             capability.isBusy, capability.weight != nil, capability.endpointHash
         )
-        (announcement.needsForwarding, announcement.acknowledgesAdvertisements) = (
-            capability.needsForwarding, isSharing
-        )
+        announcement.needsForwarding = capability.needsForwarding
+        // A holder without a margin would reset this node's connections after a late heartbeat.
+        announcement.acknowledgesAdvertisements = isSharing && !lacksMarginAtPeers
         let failures = peerMonitor.failedPeers
         (announcement.lostPeers, announcement.hungPeers) = (failures.lost, failures.hung)
         let own = session.node

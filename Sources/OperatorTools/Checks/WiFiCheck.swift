@@ -6,15 +6,13 @@ internal import Settings
 enum WiFiCheck {
     /// Warns a node on Wi-Fi of short timeouts that don't adapt. Access points delay multicast by 100 ms or more.
     static func checkInterval(_ floating: Configuration.Floating) -> [Finding] {
-        let adapts = floating.mode == .sealed && floating.interval == Configuration(nodeName: "").floating.interval
+        let adapts = floating.interval == Configuration(nodeName: "").floating.interval
         guard floating.hasAddresses, floating.interval < 20, !adapts else { return [] }
         return [
             .warning(
                 "Wi-Fi", "floating.interval is too short for Wi-Fi, so a node may take over from a healthy leader",
                 unaffected: "the site, apart from the connections that break each time",
-                advice: floating.mode == .standard
-                    ? "Run `sudo bramble config set floating.interval 200ms`, and give other VRRP routers the same."
-                    : "Run `sudo bramble config unset floating.interval`.")
+                advice: "Run `sudo bramble config unset floating.interval`.")
         ]
     }
 

@@ -84,6 +84,22 @@ def test_pis_on_wifi_with_jitter_keep_their_leader_until_it_resigns():
         assert lab.successor(leader) and sum(transitions(*lab.nodes)) == sum(before) + 2
 
 
+@pytest.mark.parametrize("leads", [False, True])
+def test_pauses_of_wifi_move_no_address_in_standard_mode(leads: bool):
+    with Lab(2, {"floating": {"mode": "standard"}}) as lab, Radio(lab.nodes[0 if leads else 1]) as radio:
+        lab.start(lab.nodes[0])
+        lab.wait_formed(lab.nodes[0])
+        lab.start(lab.nodes[1])
+        lab.wait_settled()
+        before = transitions(*lab.nodes)
+        for _ in range(3):
+            radio.set_quality(0, 0, loss=1)
+            time.sleep(0.15)
+            radio.set_quality(0, 0)
+            time.sleep(1)
+        assert transitions(*lab.nodes) == before
+
+
 @pytest.mark.slow
 def test_a_node_with_loss_is_named_and_held_back_until_its_link_is_good():
     with Lab(3) as lab, Radio(lab.nodes[2], looks_wired=True) as radio:

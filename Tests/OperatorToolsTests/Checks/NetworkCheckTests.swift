@@ -125,7 +125,7 @@ struct NetworkCheckTests {
     func wifiInterval(_ isStandard: Bool) {
         var floating = Configuration(nodeName: "pi").floating
         floating.mode = isStandard ? .standard : .sealed
-        for (interval, warns) in [(2, isStandard), (10, true), (20, false)] as [(UInt16, Bool)] {
+        for (interval, warns) in [(2, false), (10, true), (20, false)] as [(UInt16, Bool)] {
             floating.interval = interval
             #expect(WiFiCheck.checkInterval(floating).isEmpty != warns)
         }
