@@ -71,11 +71,11 @@ extension Node {
     /// Whether this node should lead only if no other node can.
     var isLastResort: Bool { health.isLastResort || isImpaired }
 
-    /// Whether this node is on Wi-Fi and ranks behind wired ones. With preemption, each flap of a cable would move the
-    /// addresses, and standard mode has foreign routers.
+    /// Whether this node is on Wi-Fi and ranks behind wired ones. Not in standard mode, where that would change its
+    /// rank among foreign routers.
     var defersToCables: Bool {
         isOnWiFi && configuration.live.priority == CablePreference.defaultPriority
-            && configuration.live.mode == .sealed && !configuration.live.preempt
+            && configuration.live.mode == .sealed
     }
 
     /// The effective VRRP priority, without the isolation penalty.

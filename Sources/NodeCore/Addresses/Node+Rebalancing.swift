@@ -53,7 +53,9 @@ extension Node {
     /// The next address that is due to leave Wi-Fi, and its successor. Advertisement timers poll this, and unlike other
     /// moves it doesn't wait for unrelated members to be stable.
     private mutating func nextMoveToCable(at now: Instant) -> (router: Int, successor: NodeID)? {
-        let isWanted = defersToCables && priority == CablePreference.wifiPriority && isHolder
+        // With preemption, wired nodes take over by themselves after their delay.
+        let isWanted =
+            defersToCables && priority == CablePreference.wifiPriority && isHolder && !configuration.live.preempt
         var due = cablePreference.update(
             isWanted ? membershipView.candidates : [],
             spreadsAddresses: configuration.live.rebalancesAddresses && routers.count > 1, at: now)

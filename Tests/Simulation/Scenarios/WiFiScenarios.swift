@@ -48,6 +48,20 @@ struct WiFiScenarios {
         network.expectNoViolation()
     }
 
+    @Test("with preemption and default priorities, a cable leads too")
+    func preemption() {
+        var network = network(priorities: [100, 100])
+        for id in network.hosts {
+            network.withHost(id) { host, now in
+                var settings = host.node.liveSettings
+                settings.preempt = true
+                return host.reconfigure(settings, at: now)
+            }
+        }
+        network.run(for: .seconds(10))
+        #expect(network.activeHosts == [HostID(1)], network.report)
+    }
+
     @Test("a leader on Wi-Fi keeps the address while a drill wants it there")
     func drill() {
         var network = network(priorities: [100, 100])
