@@ -112,6 +112,24 @@ struct LeaseManager: Sendable {
         replica.apply(record, runsClient: client != nil, into: &actions)
     }
 
+    /// Merges a peer's record and search, and returns whether the peer needs the local record.
+    mutating func merge(_ message: LeaseMessage, from peer: NodeID, at now: Instant, into actions: inout [Action])
+        -> Bool
+    {
+        var other = message.record
+        if !message.hasPreference { other.inheritPreference(from: record) }
+        let didDisagree = replica.mergePreference(with: &other, into: &actions)
+        if let search = message.search {
+            peerSearch = PeerSearch(node: peer, search: search, expiresAt: now.advanced(by: Self.peerSearchTimeout))
+        } else if peerSearch?.node == peer {
+            peerSearch = nil
+        }
+        if other.supersedes(record) { apply(other, into: &actions) }
+        guard record.supersedes(other) else { return didDisagree }
+        replica.advanceVersion(past: other)
+        return true
+    }
+
     /// Whether `other` would replace a lease that fits this node's link with one that doesn't.
     func isFromOtherNetwork(_ other: LeaseRecord) -> Bool {
         guard let link, let own = record.liveLease, let theirs = other.liveLease else { return false }

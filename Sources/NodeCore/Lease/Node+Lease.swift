@@ -63,22 +63,9 @@ extension Node {
         }
         if let lease = message.record.lease, lease.expiresAt <= now { message.record.isLive = false }
         if leaseManager.isFromOtherNetwork(message.record) { return ignored.increment("a lease of another network") }
-        if !message.hasPreference { message.record.inheritPreference(from: leaseManager.record) }
-        let didDisagree = leaseManager.replica.mergePreference(with: &message.record, into: &actions)
+        let needsReply = leaseManager.merge(message, from: sender.node, at: now, into: &actions)
         self.leaseManager = leaseManager
-        if didDisagree { sendLease(to: [source], at: now, into: &actions) }
-        if let search = message.search {
-            self.leaseManager?.peerSearch = LeaseManager.PeerSearch(
-                node: sender.node, search: search, expiresAt: now.advanced(by: LeaseManager.peerSearchTimeout))
-        } else if leaseManager.peerSearch?.node == sender.node {
-            self.leaseManager?.peerSearch = nil
-        }
-        if message.record.supersedes(leaseManager.record) {
-            self.leaseManager?.apply(message.record, into: &actions)
-        } else if leaseManager.record.supersedes(message.record) {
-            self.leaseManager?.replica.advanceVersion(past: message.record)
-            sendLease(to: [source], at: now, into: &actions)
-        }
+        if needsReply { sendLease(to: [source], at: now, into: &actions) }
     }
 
     /// Sends the lease record to a member that has just joined.
