@@ -109,7 +109,12 @@ struct LeaseManager: Sendable {
     mutating func apply(_ record: LeaseRecord, into actions: inout [Action]) {
         if record.liveLease != nil { (hasLoggedNoResponse, offerProblem, peerSearch) = (false, nil, nil) }
         needsConfirmation = false
+        let before = self.record
         replica.apply(record, runsClient: client != nil, into: &actions)
+        // A running client would keep its identity, and the address that it asks for.
+        if record.identity != before.identity || (!record.isLive && record.lease?.address != before.lease?.address) {
+            client = nil
+        }
     }
 
     /// Merges a peer's record and search, and returns whether the peer needs the local record.

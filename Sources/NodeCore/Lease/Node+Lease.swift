@@ -41,7 +41,6 @@ extension Node {
         record.identity = identity
         var actions: [Action] = []
         leaseManager?.apply(record, into: &actions)
-        leaseManager?.client = nil
         sendLeaseToAll(at: now, into: &actions)
         reconcile(at: now, into: &actions)
         return actions

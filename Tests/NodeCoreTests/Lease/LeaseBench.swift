@@ -86,6 +86,8 @@ struct LeaseBench {
     var places: [Place]
     var server = TestServer()
     private var key: ClusterKey
+    /// The key ring of the nodes that have a stored lease.
+    private var ring: KeyRing?
     private var mail: [(from: Int, to: Destination, bytes: [UInt8])] = []
 
     /// Nodes that have just started; the last one has the highest ID.
@@ -112,6 +114,7 @@ struct LeaseBench {
             seeds: places.map(\.address).filter { $0 != places[index].address })
         configuration.live.leasedRouterID = 51
         configuration.storedLease = places[index].stored
+        if places[index].stored != nil { configuration.keyRing = ring }
         // No two runs have one session.
         let session = Session(
             node: places[index].session.node, bootCounter: boot, salt: UInt64(now.nanoseconds) ^ UInt64(index))
@@ -137,6 +140,18 @@ struct LeaseBench {
         }
         run(for: .seconds(1))
         for index in places.indices { start(index) }
+    }
+
+    /// Ends all nodes, and starts a blank one. With `rotatesKey`, it has only the key of a rotation before that.
+    mutating func startBlankAlone(_ index: Int, rotatesKey: Bool = true) {
+        for index in places.indices { kill(index) }
+        if rotatesKey {
+            var random = SeededGenerator(seed: 99)
+            key = ClusterKey(using: &random)
+            ring = KeyRing([.init(key, generation: 1)], dropGeneration: 0)
+        }
+        places[index].stored = nil
+        start(index)
     }
 
     mutating func call(_ index: Int, _ body: (inout Node, Instant) -> [Action]) {

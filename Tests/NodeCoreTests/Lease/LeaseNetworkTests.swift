@@ -112,6 +112,20 @@ struct LeaseNetworkTests {
         #expect(bench.known == [Self.old, Self.old, Self.old])
     }
 
+    @Test("a blank node that is still searching asks for its cluster's address", arguments: [false, true])
+    mutating func blankNodeSearching(rotatesKey: Bool) {
+        let client = bench.server.heard.last?.options.clientIdentifier
+        bench.server = TestServer(pool: [Self.old + 1, Self.old], isSilent: true)
+        bench.startBlankAlone(2, rotatesKey: rotatesKey)
+        bench.run(for: .seconds(7))
+        for index in 0..<2 { bench.start(index) }
+        bench.run(for: .seconds(3))
+        bench.server.isSilent = false
+        bench.run(for: .seconds(20))
+        #expect(bench.known == [Self.old, Self.old, Self.old])
+        #expect(bench.server.heard.allSatisfy { $0.options.clientIdentifier == client })
+    }
+
     @Test("a takeover on Wi-Fi that the server refuses keeps the lease until its renewal")
     mutating func refusedTakeover() throws {
         bench = LeaseBench(2)
