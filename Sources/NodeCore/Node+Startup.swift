@@ -80,6 +80,7 @@ extension Node {
                 virtualRouterID: $0, stored: configuration.storedLease, key: keys.ring.newest.key,
                 random: random)
         }
+        leaseManager?.replica.protectIdentity(storedWith: keys.ring)
     }
 }
 

@@ -122,6 +122,11 @@ struct LeaseManager: Sendable {
         -> Bool
     {
         var other = message.record
+        if replica.isFromBlankNode(other) {
+            // Only a live record can supersede it, so wait for the server. That also works on earlier versions.
+            if record.isLive { replica.advanceVersion(past: other) }
+            return record.isLive
+        }
         if !message.hasPreference { other.inheritPreference(from: record) }
         let didDisagree = replica.mergePreference(with: &other, into: &actions)
         if let search = message.search {

@@ -7,12 +7,27 @@ struct LeaseReplica: Sendable {
     private(set) var record: LeaseRecord
     /// The record last written to disk.
     private var storedRecord: LeaseRecord?
+    /// The identity that a blank node derives from the rotated key, if the stored lease has another one.
+    private var blankIdentity: LANIdentity?
 
     /// Starts from the stored record, whose lease counts only once a server has confirmed it.
     init(stored: LeaseRecord?, key: ClusterKey) {
         record = stored ?? LeaseRecord(identity: LANIdentity(of: key))
         record.isLive = false
         storedRecord = stored
+    }
+
+    /// Protects the stored lease from blank nodes that have only the newest key. Call it only with the stored ring: a
+    /// key that arrives later may be that of a joined cluster, whose identity is valid.
+    mutating func protectIdentity(storedWith ring: KeyRing) {
+        let derived = LANIdentity(of: ring.newest.key)
+        if ring.isRotated, record.lease != nil, derived != record.identity { blankIdentity = derived }
+    }
+
+    /// Whether a blank node got this lease before it met its cluster. `advanceVersion` may have put it one version
+    /// ahead. More means that the cluster has been renewing it, and this node is the outdated one.
+    func isFromBlankNode(_ other: LeaseRecord) -> Bool {
+        other.identity == blankIdentity && other.lease != nil && other.version <= record.version + 1
     }
 
     /// Returns the next version of the record, for a server's response. `lease` is nil if the lease is lost.
@@ -27,6 +42,7 @@ struct LeaseReplica: Sendable {
     /// case the DHCP client has reported the reason.
     mutating func apply(_ new: LeaseRecord, runsClient: Bool, into actions: inout [Action]) {
         let before = record.liveLease
+        if new.identity != record.identity { blankIdentity = nil }
         record = new
         if let lease = new.liveLease {
             if before?.address != lease.address || before?.server != lease.server {

@@ -215,3 +215,18 @@ def test_a_card_with_a_dropped_key_leaves_the_address_to_the_cluster():
         assert wait_leased(lab, outdated) == address
         lab.start(*healthy)
         expect_no_move()
+
+
+def test_a_blank_card_with_a_rotated_key_that_starts_first_does_not_move_the_cluster():
+    with unconfigured(2) as lab, Dnsmasq(lab, POOL, "--no-ping", lifetime="24h"):
+        member, blank = lab.nodes
+        member.start()
+        address = wait_leased(lab, member)
+        assert ask(member, "key", "rotate").returncode == 0
+        shown = member.run_command("key", "show", "--raw", "--config", member.config_path)
+        blank.configuration["cluster"]["key"] = shown.stdout.strip()
+        assert member.stop() == 0
+        blank.start()
+        assert wait_leased(lab, blank) != address
+        member.start()
+        assert wait_leased(lab) == address

@@ -126,6 +126,19 @@ struct LeaseNetworkTests {
         #expect(bench.server.heard.allSatisfy { $0.options.clientIdentifier == client })
     }
 
+    @Test(
+        "a blank node with a rotated key gives up its lease, unless it has long had it", arguments: [0, 2], [7, 200])
+    mutating func blankNodeWithRotatedKey(blank: Int, seconds: Int) {
+        bench.startBlankAlone(blank)
+        bench.run(for: .seconds(seconds))
+        #expect(bench.known == [Self.old + 1])
+        for index in 0..<3 where index != blank { bench.start(index) }
+        bench.run(for: .seconds(20))
+        let address = seconds == 7 ? Self.old : Self.old + 1
+        #expect(bench.known == [address, address, address])
+        #expect(bench.places.flatMap(\.held) == [.v4(address)])
+    }
+
     @Test("a takeover on Wi-Fi that the server refuses keeps the lease until its renewal")
     mutating func refusedTakeover() throws {
         bench = LeaseBench(2)
