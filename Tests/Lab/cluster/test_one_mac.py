@@ -20,6 +20,7 @@ from lab import FLOATING, Lab, new_key
 from listener import Listener
 from namespace import ip, socket_in, within
 from node import toml
+from strangers import Stranger
 from wire import ETH_P_ALL
 
 
@@ -121,6 +122,7 @@ def test_a_move_breaks_no_request_and_the_former_holder_stops_using_the_mac(addr
         time.sleep(1)
         with Senders(leader) as former:
             assert resolve(lab, address) == mac
+            assert resolve(lab, leader.address) != mac
             assert all(download.finish() == content for download in downloads)
             lab.wait_until(lambda: lab.holders(address) == [successor], "the former holder has let go")
             lab.stays_true(lambda: mac not in former.macs, "the former holder is silent", 2)
@@ -239,3 +241,16 @@ def test_two_clusters_with_one_router_id_both_serve(addresses):
         lab.stays_true(both_serve, "both keep serving", 12)
         assert ask(second, "config", "set", "floating.router_id", "60").returncode == 0
         lab.wait_until(lambda: not any("mac_conflict" in conditions(node) for node in lab.nodes), "the report ends")
+
+
+def test_a_router_with_the_same_virtual_mac_is_reported_after_one_broadcast():
+    with Lab(1, {"floating": {"virtual_mac": True}}) as lab:
+        lab.start()
+        lab.wait_until(lambda: resolve(lab, FLOATING) == VIRTUAL_MAC, "the node uses the virtual MAC address")
+        other = Stranger(lab)
+        other.take("10.77.0.2")
+        # The kernel then announces a new MAC address once.
+        set_sysctl(other, "ipv4/conf/eth0/arp_notify", "1")
+        ip("link", "set", "eth0", "address", VIRTUAL_MAC, inside=other.namespace)
+        lab.wait_until(lambda: "mac_conflict" in conditions(lab.nodes[0]), "the collision is reported", 30)
+        lab.wait_until(lambda: resolve(lab, FLOATING) != VIRTUAL_MAC, "the node gives way")

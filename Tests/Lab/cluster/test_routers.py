@@ -14,7 +14,8 @@ from harness.leases import lease, leased, unconfigured, wait_leased
 from harness.radio import Radio
 from lab import FLOATING, Lab, new_key
 from multicast import Avahi, Names
-from namespace import ip_batch
+from namespace import ip, ip_batch
+from strangers import Announcements, Stranger
 
 RENEW_SOON = "--dhcp-option=option:T1,4"
 
@@ -162,17 +163,21 @@ def test_a_node_on_wifi_keeps_an_address_that_is_bound_and_reserved_to_its_own_m
         assert wait_leased(lab) == address
 
 
-@pytest.mark.parametrize("habit", ["snoops", "reserves"])
-def test_check_gets_an_offer_on_wifi(habit):
-    with unconfigured(1) as lab, Radio(lab.nodes[0]) as radio, Dnsmasq(lab, POOL, "--no-ping") as server:
+@pytest.mark.parametrize(("medium", "habit"), [("wifi", "snoops"), ("wifi", "reserves"), ("cable", "snoops")])
+def test_check_gets_an_offer(medium, habit):
+    with unconfigured(1) as lab, ExitStack() as stack, Dnsmasq(lab, POOL, "--no-ping") as server:
         (node,) = lab.nodes
+        if medium == "wifi":
+            mac = stack.enter_context(Radio(node)).mac
+        else:
+            mac = ip("-brief", "link", "show", "eth0", inside=node.namespace).split()[2]
         node.write_configuration()
         if habit == "snoops":
             # `chaddr` starts 36 bytes into the datagram.
-            rule = f"udp dport 67 @th,288,48 != 0x{radio.mac.replace(':', '')} drop"
+            rule = f"udp dport 67 @th,288,48 != 0x{mac.replace(':', '')} drop"
             nft(lab.client, f"table ip snoop {{ chain snoop {{ type filter hook input priority 0; {rule}; }}; }}")
         else:
-            server.reserve(node.address, radio.mac)
+            server.reserve(node.address, mac)
         lab.wait_until(lambda: re.search(r"offers\s+10.77.0.1\d\d", check(node).stdout), "it names an offer", 15)
 
 
@@ -215,6 +220,17 @@ def test_a_card_with_a_dropped_key_leaves_the_address_to_the_cluster():
         assert wait_leased(lab, outdated) == address
         lab.start(*healthy)
         expect_no_move()
+        # The outdated card may take periodic announcements for echoes, so each claim needs an answer.
+        claimant = Stranger(lab)
+
+        def answers_claims():
+            with Announcements(lab, address) as announcements:
+                for _ in range(8):
+                    claimant.announce(address)
+                    time.sleep(0.5)
+            return announcements.count >= 7
+
+        lab.wait_until(answers_claims, "the leader answers claims", 20)
 
 
 def test_a_blank_card_with_a_rotated_key_that_starts_first_does_not_move_the_cluster():
