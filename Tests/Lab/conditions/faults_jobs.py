@@ -101,12 +101,16 @@ def an_update_cannot_be_installed(scene: Scene) -> Steps:
 
 @Fault("updating", "advice", "updates")
 def a_pi_takes_long_to_install_an_update(scene: Scene) -> Steps:
+    def in_service() -> list:
+        return [node for node in scene.home.nodes if not node.status().report["node"]["draining"]]
+
     for card in start_cards(scene):
         card.install_time = 45
-    # The leader is updated last. On the drained node, `status` exits with 1.
-    scene.observer = scene.home.wait_formed()
     yield
     order(scene.observer, "2.0")
+    # Either node may go first. On the drained one, `status` exits with 1.
+    scene.home.wait_until(lambda: len(in_service()) == 1, "one node is drained", 90)
+    (scene.observer,) = in_service()
     yield
     scene.home.bramble("update", "cancel")
 
