@@ -183,7 +183,10 @@ public struct StatusRenderer: Sendable {
         if let forwarding = report.forwarding { rows.insert(("router", forwarding.text), at: 1) }
         if let mdns = report.mdns { rows.insert(("name", mdns.text), at: 1) }
         if let sharing = report.sharing { rows.insert(("answering", sharing.text), at: 1) }
-        if let lease = report.lease { rows.insert(("address", lease.text), at: 1) }
+        if let lease = report.lease {
+            let mac = "\(lease.hardwareAddress), to reserve the address in your router"
+            rows.insert(contentsOf: [("address", lease.text), ("MAC address", mac)], at: 1)
+        }
         if let services = report.services, let httpRow = rows.firstIndex(where: { $0.0 == "http" }) {
             let descriptions = services.map { service in
                 "port \(service.port) on \(service.nodes.isEmpty ? "no node" : HumanFormat.list(service.nodes))"

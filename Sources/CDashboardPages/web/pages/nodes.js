@@ -83,6 +83,11 @@ function view(status, vitals) {
   return [
     session.isAdmin && joinRequests(status),
     card({ title: format.count(members.length, "node"), text, key: "members" }, h("ul", { class: "plain-list" }, rows)),
+    status.lease?.state === "leased" &&
+      card(
+        { title: "In your router", key: "lease" },
+        h("p", null, `To keep the address ${status.lease.address}, reserve it for the MAC address `, h("code", null, status.lease.hardware_address), "."),
+      ),
   ];
 }
 
