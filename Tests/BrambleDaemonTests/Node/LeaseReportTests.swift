@@ -70,6 +70,14 @@ struct LeaseReportTests {
         #expect(report.hardwareAddress.count == 17 && report.clientIdentifier.hasPrefix("ff:00:00:00:01:00:04:"))
     }
 
+    @Test("only a change of the address is an event, and only once")
+    func addressChange() {
+        let (node, _) = Self.node(Self.link, answers: true)
+        var (blank, moved) = (LeaseChangeDetector(), LeaseChangeDetector(last: .v4(0x0A01_0064)))
+        let texts = [blank.update(node), moved.update(node), moved.update(node)]
+        #expect(texts.map { $0?.contains("from 10.1.0.100 to 10.0.0.100") } == [nil, true, nil])
+    }
+
     @Test("silence: who asks, what is unaffected, and what to do")
     func silence() throws {
         let (node, now) = Self.node(Self.link, answers: false)
@@ -108,6 +116,7 @@ struct LeaseReportTests {
         report.floating = []
         let before = StatusRenderer(report, terminal: TerminalInfo()).lines
         #expect(before.first == "no floating address yet, 3 nodes alive")
+        #expect(before.contains("MAC address  02:00:00:00:00:01, to reserve the address in your router"))
         #expect(before.contains("address      none yet; pi-oak is asking the network's DHCP server"))
         report = SampleReports.healthy
         report.lease = LeaseReport(state: .leased, hardwareAddress: "02:00:00:00:00:01", clientIdentifier: "ff")

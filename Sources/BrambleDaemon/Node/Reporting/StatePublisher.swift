@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -15,6 +16,7 @@ final class StatePublisher {
     private let gossipTransport: GossipTransport
     private let lifelines: Lifelines
     private let daemonState: DaemonState
+    private var leaseChanges = LeaseChangeDetector()
     private let mdns: MDNSService
     private(set) var publishedAt = Instant.zero
     private var publishedMembershipRevision: UInt32 = 0
@@ -65,6 +67,7 @@ final class StatePublisher {
         daemonState.telemetry.nodeDidPublish()
         for event in events { daemonState.events.submit(.node(event), at: now) }
         events.removeAll(keepingCapacity: true)
+        if let text = leaseChanges.update(snapshot) { daemonState.events.record(.takeover, text, level: .warning) }
     }
 
     /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives
