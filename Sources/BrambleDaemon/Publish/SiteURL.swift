@@ -19,8 +19,9 @@ enum SiteURL {
         default: break
         }
         let node = state.node
+        let usable = node?.floatingAddresses.first { if case .cannotClaim? = $0.fault { $0.isHeld } else { true } }
         guard
-            let ip = node?.floatingAddresses.first?.address.ip
+            let ip = usable?.address.ip
                 ?? node?.members.first(where: { $0.id == node?.session.node })?.address?.ip
         else {
             return ConfigurationFile.hostName

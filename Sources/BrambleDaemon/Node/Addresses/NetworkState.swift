@@ -97,8 +97,8 @@ final class NetworkState {
         let list = networks.isEmpty ? "this node has none yet" : networks.joined(separator: ", ")
         let advice =
             ip == driver.node.leasedAddress
-            ? "If your router is new, restart the nodes that still have an address from the old one"
-            : "In [floating] addresses, set an address from the nodes' network"
+            ? "If your router is new and a node still has its own address from the old one, restart that node"
+            : "In [floating] addresses, set an address from the nodes' network, or \"auto\" to get one from the router"
         return "\(ip) isn't in any network of this node (\(list)). \(advice)"
     }
 }

@@ -73,7 +73,9 @@ final class VirtualMACMonitor {
                 let yields = collision.other.bytes.lexicographicallyPrecedes(address.ip.bytes)
                 conflicts["\(address.ip)"] =
                     "The device at \(collision.other) also uses \(mac), the MAC address of \(address.ip). "
-                    + (yields ? "The leader answers with its own MAC address for now. " : "Visitors may get nothing. ")
+                    + (yields
+                        ? "The leader answers with its own MAC address for now. "
+                        : "An up-to-date cluster gives way by itself. With any other device, visitors may get nothing. ")
                     + "Give this cluster another number, from 1 to 255: `sudo bramble config set floating.router_id NUMBER`."
                 if yields { continue }
             } else if isFiltered, !mac.isVirtualRouter {

@@ -2,13 +2,18 @@ internal import Alerting
 internal import ControlAPI
 internal import Membership
 internal import NodeCore
+internal import Settings
 internal import Wire
 
 /// The conditions of the floating addresses, and of the cluster's mDNS name.
 enum AddressReporting {
     static func conditions(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, at now: Instant) -> [Condition] {
         let names = node.memberNames
-        var found = node.floatingAddresses.compactMap { obstacle(to: $0, node) }
+        // The lease of a former subnet keeps its virtual router until it is replaced. `noLease` covers it.
+        func isObsolete(_ ip: IPAddress) -> Bool {
+            ip == node.lease?.previousAddress && !snapshot.configuration.floating.addresses.contains(ip)
+        }
+        var found = node.floatingAddresses.filter { !isObsolete($0.address.ip) }.compactMap { obstacle(to: $0, node) }
         for problem in node.addressProblems {
             let message = problem.text(names: names)
             guard let ip = problem.address else {
@@ -16,6 +21,7 @@ enum AddressReporting {
                     Condition(.noLease, message: LeaseReporting.report(node, names, at: now)?.problem ?? message))
                 continue
             }
+            if isObsolete(ip) { continue }
             let isExplained = node.floatingAddresses.contains {
                 problem == .notHeld($0.address.ip, rival: nil) && ($0.conflictingMAC != nil || $0.fault == .starting)
             }
