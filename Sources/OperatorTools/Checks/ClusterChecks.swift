@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ControlAPI
 internal import Membership
 internal import Settings
@@ -5,12 +6,11 @@ internal import Wire
 
 /// Checks that involve this node's peers, based on the daemon's report or on the peers saved to disk.
 enum ClusterChecks {
-    /// A warning for each problem that the daemon reports between this node and its peers.
+    /// A warning for each problem that the daemon reports between this node and its peers, or another cluster.
     static func findings(_ report: StatusReport?) -> [Finding] {
-        (report?.problems ?? []).map { problem in
-            let text = problem.text.prefix(1).uppercased() + problem.text.dropFirst()
-            return Finding(severity: .warning, subject: "cluster", message: text)
-        }
+        let problems: [String] = (report?.problems ?? []).map { $0.text.prefix(1).uppercased() + $0.text.dropFirst() }
+        let conflicts = (report?.problemList ?? []).filter { $0.code == .macConflict }.map(\.details)
+        return (problems + conflicts).map { Finding(severity: .warning, subject: "cluster", message: $0) }
     }
 
     /// The peers' names by their own IP addresses. Without a report, uses the last known addresses from disk.

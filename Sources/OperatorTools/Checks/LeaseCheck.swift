@@ -28,12 +28,12 @@ enum LeaseCheck {
 
     /// How long to wait for an offer. Servers first probe whether the address is free, for up to 3 s.
     static let timeout = Duration.seconds(4)
+    private static let unaffected = "each node serves the site at its own address"
 
     /// The finding for a probe's outcome. `configured` lists the static floating addresses, if any.
     static func finding(_ outcome: Outcome, staticAddresses configured: [IPAddress] = []) -> Finding {
         let subject = "floating address"
         let context = configured.isEmpty ? "none is set" : "one more should come from a DHCP server"
-        let unaffected = "each node serves the site at its own address"
         switch outcome {
         case .leased(let address):
             let reason = configured.isEmpty ? "because none is set" : "besides the ones that you set"
@@ -67,6 +67,14 @@ enum LeaseCheck {
 
     /// The problem that the daemon has with its leased address, if any.
     static func obstacle(in report: StatusReport) -> Finding? {
+        if let lease = report.lease, lease.state != .leased,
+            let old = report.floating.first(where: { $0.address == lease.address && !$0.isHeld })
+        {
+            return .problem(
+                "floating address",
+                "\(old.address) no longer fits this network, and no DHCP server has given a new one yet",
+                unaffected: unaffected, advice: "\(LeaseAdvice.checkServer), \(LeaseAdvice.useStaticAddress)")
+        }
         let codes: [Condition.Code] = [.addressConflict, .addressUnusable, .addressDown]
         let found = report.problemList.first { codes.contains($0.code) && $0.subject == report.lease?.address }
         return found.map { Finding(severity: .problem, subject: "floating address", message: $0.details) }

@@ -4,11 +4,12 @@ internal import Settings
 /// Checks whether this node serves clients at floating addresses that another node holds. Needs a running daemon.
 enum LoadSharingCheck {
     static func finding(_ report: StatusReport?, _ configuration: Configuration) -> Finding? {
-        guard let sharing = report?.sharing else { return nil }
+        guard let report, let sharing = report.sharing else { return nil }
         let subject = "visitors"
-        // No warning if the configuration rules out load sharing.
-        guard let problem = sharing.problem, configuration.floating.sharesLoad, configuration.floating.mode == .sealed
-        else { return .good(subject, "answered by \(sharing.text)") }
+        // No warning if the configuration or the medium rules out load sharing.
+        guard let problem = sharing.problem, configuration.floating.sharesLoad, configuration.floating.mode == .sealed,
+            !problem.contains("Wi-Fi")
+        else { return report.floating.contains(where: \.isHeld) ? .good(subject, "answered by \(sharing.text)") : nil }
         return .warning(
             subject, "this node answers them only while it leads: \(problem)", unaffected: "the site",
             advice:

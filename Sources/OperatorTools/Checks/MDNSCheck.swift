@@ -15,7 +15,8 @@ enum MDNSCheck {
     /// The finding for a running daemon's mDNS status.
     static func finding(_ report: MDNSReport) -> Finding {
         switch report.state {
-        case .taken, .unavailable: finding(report.name, problem: report.problem ?? report.text)
+        case .taken: Finding(severity: .warning, subject: "name", message: report.problem ?? report.text)
+        case .unavailable: finding(report.name, problem: report.problem ?? report.text)
         case .starting, .published, .watching: .good("name", report.text)
         }
     }

@@ -105,7 +105,8 @@ enum NetworkChecks {
     private static func reservedAddressProblem(_ subject: String, _ interface: Interface) -> Finding {
         .problem(
             subject, "it's the network address or the broadcast address on \(interface.name)",
-            unaffected: "the other addresses and the cluster", advice: "Choose an address that a device can have.")
+            unaffected: "the cluster, and the site at each node's own address",
+            advice: "Choose an address that a device can have.")
     }
 
     /// Checks that a floating address is in an interface's subnet and doesn't belong to this machine, a gateway or a
@@ -143,11 +144,13 @@ enum NetworkChecks {
                     .map { "\($0.ip)/\($0.prefix) on \(interface.name)" }
             }
             return .problem(
-                subject, "it isn't in the network of any interface", unaffected: "the other addresses and the cluster",
+                subject, "it isn't in the network of any interface",
+                unaffected: "the cluster, and the site at each node's own address",
                 advice: networks.isEmpty
                     ? "This machine has no \(address.isIPv4 ? "IPv4" : "IPv6") network yet. Check its network cable "
                         + "and DHCP."
-                    : "Choose a free address in one of this machine's networks: \(networks.joined(separator: ", ")).")
+                    : "Choose a free address in one of this machine's networks: \(networks.joined(separator: ", ")). "
+                        + "Or get one from your router: `sudo bramble config set floating.addresses auto`.")
         }
         let isPermanent = match.addresses.contains { $0.ip == address && $0.validSeconds == nil }
         if isPermanent { return ownAddressProblem(subject, match) }

@@ -59,6 +59,7 @@ def test_the_address_and_the_name_follow_into_a_new_subnet():
             lab.wait_until(lambda: names.addresses() == {new}, "the name has the new address")
             assert not lab.holders(old)
             assert f"{new} from a DHCP server" in check(lab.nodes[0]).stdout
+            lab.wait_until(lambda: f"from {old} to {new}" in ask(lab.nodes[0], "events").stdout, "an event says so")
 
 
 def test_a_card_behind_a_switch_follows_a_new_router_but_not_one_that_is_off():
@@ -116,9 +117,14 @@ def test_an_address_outside_the_new_subnet_is_reported_and_can_be_replaced(kind)
             lab.wait_until(lambda: lab.holders(old), "a node has the address")
         move_to_new_subnet(lab)
         node = lab.nodes[0]
-        lab.wait_until(lambda: outages(node) & {"address_down", "address_unusable", "no_lease"}, "an outage", 30)
+        codes = {"address_down", "address_unusable"} if kind == "fixed" else {"no_lease"}
+        lab.wait_until(lambda: outages(node) & codes, "an outage", 30)
         checked = check(node)
-        assert checked.returncode == 1 and "isn't in" in " ".join(checked.stdout.split()), checked.stdout
+        advice = "floating.addresses auto" if kind == "fixed" else "DHCP server is on"
+        assert checked.returncode == 1 and advice in " ".join(checked.stdout.split()), checked.stdout
+        assert "answered by" not in checked.stdout
+        assert old not in node.status().report["dashboard"]["url"]
+        assert kind == "fixed" or "is left to other nodes" not in str(node.status().report["conditions"])
         lab.wait_until(lambda: len(node.status().alive) == 2, "the nodes have found each other")
         assert ask(node, "config", "set", "floating.addresses", "10.78.0.250").returncode == 0
         lab.wait_until(lambda: lab.http(address="10.78.0.250").status == 200, "the page is back")

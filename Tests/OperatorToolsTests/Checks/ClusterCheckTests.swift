@@ -1,3 +1,4 @@
+import Alerting
 import LinuxPlatform
 import Membership
 import Testing
@@ -20,6 +21,24 @@ struct ClusterCheckTests {
             ClusterChecks.peerNamesByAddress(report, configuration) == [address: "pi-oak", .v4(0xC0A8_0117): "pi-ash"])
         report.cluster.members[0].state = .dead
         #expect(ClusterChecks.peerNamesByAddress(report, configuration) == [.v4(0xC0A8_0117): "pi-ash"])
+    }
+
+    @Test("a MAC address or a name that another cluster has is reported with the daemon's advice")
+    func secondCluster() {
+        var report = SampleReports.healthy
+        report.conditions = [Condition(.macConflict, "192.168.1.250", message: "Set router_id.")]
+        #expect(ClusterChecks.findings(report).map(\.message) == ["Set router_id."])
+        let name = MDNSCheck.finding(MDNSReport(name: "bramble.local", state: .taken, problem: "rename it"))
+        #expect(name == Finding(severity: .warning, subject: "name", message: "rename it"))
+    }
+
+    @Test(
+        "Wi-Fi is no fault of load sharing", arguments: [("wlan0 is a Wi-Fi interface", true), ("a firewall", false)])
+    func sharing(problem: String, isGood: Bool) {
+        var report = SampleReports.healthy
+        report.sharing = SharingStatus(nodes: [], problem: problem)
+        let finding = LoadSharingCheck.finding(report, Configuration(nodeName: "pi"))
+        #expect(finding?.severity == (isGood ? .good : .warning))
     }
 
     @Test("without a daemon, the disk knows where they were heard last")
