@@ -15,8 +15,8 @@ public enum MachineDescription {
         let medium = link.medium == .wired ? "cable" : link.medium == .wireless ? "Wi-Fi" : "virtual"
         let speed = PseudoFile.firstLine(of: "/sys/class/net/\(link.name)/speed").flatMap { UInt32($0) }
         let state = link.isRunning ? speed.map { "\($0) Mbit/s" } ?? "up" : "down"
-        // udev names USB adapters after their MAC address.
-        let name = ["enx", "wlx", "wwx"].first { link.name.hasPrefix($0) } ?? link.name
+        // USB adapters and our macvlans are named after their MAC address.
+        let name = ["enx", "wlx", "wwx", MacvlanLinks.namePrefix].first { link.name.hasPrefix($0) } ?? link.name
         return "\(name) (\(medium), \(state))"
     }
 }
