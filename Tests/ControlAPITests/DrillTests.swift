@@ -36,6 +36,13 @@ struct DrillTests {
         #expect(text.lines[1].hasPrefix("oak") && !text.lines[1].contains("\u{1B}"))
     }
 
+    @Test("a result has its date and the network's conditions")
+    func context() {
+        let text = DrillText(report { ($0.phase, $0.started, $0.conditions) = (.done, 1_800_000_000, ["Bad link"]) })
+        #expect(text.lines[0].contains("2027") && text.lines.last == "Network: Bad link.")
+        #expect(text.summary.contains("a network problem"))
+    }
+
     @Test("all addresses go to the tested node, and each goes back to its own holder after a stop")
     func targets() {
         var drill = report { ($0.steps[0].otherAddresses, $0.steps[1].state) = (["fd00::1"], .checking) }

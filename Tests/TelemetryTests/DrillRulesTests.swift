@@ -18,6 +18,11 @@ struct DrillRulesTests {
         return .init(member: members[index], message: reason == nil ? "yes" : nil, failure: failure)
     }
 
+    private func makeRules(count: Int) throws -> DrillRules {
+        let nodes = (0..<count).map { response($0) }
+        return try #require(DrillRules(nodes: nodes, leader: members[0].id, isStandardMode: false))
+    }
+
     private func time(_ milliseconds: Int) -> Instant { Instant.zero.advanced(by: .milliseconds(milliseconds)) }
 
     @Test(
@@ -33,14 +38,32 @@ struct DrillRulesTests {
     }
 
     @Test("a turn fails if its second address fails, stays unchecked or is lost")
-    func verdicts() {
+    func verdicts() throws {
+        let rules = try makeRules(count: 2)
         func findings(_ second: DrillRules.Response, lost: [String] = []) -> [String] {
-            DrillRules.verdict(on: members[0].id, inside: [[response(1)], [second]], outside: nil, lost: lost).findings
+            rules.verdict(on: members[0].id, inside: [[response(1)], [second]], outside: nil, lost: lost).findings
         }
         #expect(findings(response(1)) == ["The site works from n1."])
         #expect(findings(response(1, .failed)) == ["Seen from n1: no"])
-        #expect(findings(response(1, .unreachable)) == ["No Pi could check the site in time."])
+        #expect(findings(response(1, .unreachable)).first == "n1 couldn't check the site in time.")
         #expect(findings(response(1), lost: ["fd00::1"]) == ["It lost fd00::1 during the test."])
+    }
+
+    @Test("a node's own check only counts if it is alone, and missing checks are named")
+    func peerChecks() throws {
+        let (id, lingering) = (members[0].id, DrillRules.Response(member: members[1], message: nil, failure: nil))
+        func verdict(of count: Int, _ peers: DrillRules.Response...) throws -> DrillRules.Verdict {
+            try makeRules(count: count).verdict(on: id, inside: [peers + [response(0)]], outside: nil, lost: [])
+        }
+        #expect(try verdict(of: 1).state == .passed)
+        #expect(try verdict(of: 2).state == .skipped)
+        #expect(try verdict(of: 2, lingering).state == .failed)
+        #expect(try verdict(of: 3, lingering, response(2)).findings[0].contains("from n2. n1 couldn't try"))
+        #expect(try verdict(of: 3, response(2), response(1)).findings == ["The site works from n1 and n2."])
+        #expect(DrillRules.needsRetry(on: id, inside: [[lingering, response(0)]]))
+        for settled in [[response(0)], [lingering, response(2)], [lingering, response(0, .failed)]] {
+            #expect(!DrillRules.needsRetry(on: id, inside: [settled]))
+        }
     }
 
     @Test("the outage is the longest time without a good response", arguments: [200, 503])

@@ -44,7 +44,11 @@ final class DrillJob: Job {
         case .stop:
             reply.drill = await latest()
             guard var ended = reply.drill, ended.isRunning else { break }
-            ended.phase = ended.phase == .plug ? .done : .interrupted
+            if ended.phase == .plug {
+                ended.phase = .done
+            } else {
+                ended.interrupt("The drill was stopped on request.")
+            }
             await announce(ended)
             reply.drill = ended
         case .sync(let offered):
@@ -67,7 +71,8 @@ final class DrillJob: Job {
                 repeat {
                     guard await sleepUnlessCancelled(.seconds(1)) else { return }
                 } while lastSync.withLock({ $0.duration(to: .now) }) < Self.lease
-                report.update { if $0?.phase == .moving { $0?.phase = .interrupted } }
+                let cause = DrillTour.lostContact(with: current.steps.filter { $0.id == current.runner })
+                report.update { if $0?.phase == .moving { $0?.interrupt(cause) } }
             case .plug:
                 await OutageProber(daemonState: daemonState).complete(&current)
                 if !Task.isCancelled { merge(current) }
@@ -88,9 +93,11 @@ final class DrillJob: Job {
         else { return nil }
         let others = node.knownMembers.filter { $0.id != holder.id }
             .sorted { NameOrder.isBefore($0.info.name, $1.info.name) }
-        return DrillReport(
+        var new = DrillReport(
             number: (previous?.number ?? 0) &+ 1, runner: "\(node.session.node)", address: "\(floating.address.ip)",
             plug: plug, steps: (others + [holder]).map { .init(id: "\($0.id)", name: $0.info.name) })
+        new.started = UInt32(clamping: WallClock.uncheckedMilliseconds / 1000)
+        return new
     }
 
     private func lead(_ first: DrillReport) async {

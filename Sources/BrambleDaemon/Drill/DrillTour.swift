@@ -1,4 +1,6 @@
+internal import Alerting
 internal import ControlAPI
+internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Settings
@@ -16,6 +18,12 @@ struct DrillTour {
     private static let checkTimeout = Duration.seconds(11)
     /// The min time for the checks, so that the owner sees the lights and a browser can send its request.
     private static let dwellTime = Duration.seconds(3)
+    /// Longer than an address lingers with the default `drain_timeout`.
+    private static let releaseTimeout = Duration.seconds(12)
+    /// The report only gets their titles, because the details can have MAC addresses.
+    private static let networkCodes: Set<Condition.Code> = [
+        .networkFault, .badLink, .interfaceDown, .noLease, .addressConflict, .macConflict, .addressUnusable, .nameTaken,
+    ]
 
     private var members: [Member] { daemonState.snapshot.node?.members ?? [] }
 
@@ -27,7 +35,10 @@ struct DrillTour {
             nodes: nodes, leader: report.steps.last.flatMap { NodeID($0.id) },
             isStandardMode: snapshot.configuration.floating.mode == .standard)
         let turns = report.steps.compactMap { step in nodes.first { "\($0.member.id)" == step.id } }
-        guard let rules, let own = snapshot.node, turns.count == report.steps.count else { return ended(.interrupted) }
+        guard let rules, let own = snapshot.node, turns.count == report.steps.count else {
+            report.interrupt("The list of Pis changed while the drill started. Start it again.")
+            return report
+        }
         for (index, node) in turns.enumerated() where rules.obstacle(for: node.member) == nil {
             let held = LANVisitPlan.webAddresses(snapshot, own).filter { $0.holder == node.member.id }
             let others = held.map { "\($0.address.ip)" }.filter { $0 != report.address }
@@ -45,19 +56,35 @@ struct DrillTour {
                 }
                 verdict = obstacle
             } else {
-                verdict = await test(index, member.id, from: rules.visitors(of: member.id))
+                verdict = await test(index, member.id, rules: rules)
             }
             await Self.blink("\(member.id)", seconds: 0, daemonState)
             let present = members.filter(\.state.isPresent).map(\.id)
-            guard !Task.isCancelled, rules.participants.allSatisfy(present.contains) else { return ended(.interrupted) }
+            let gone = rules.participants.filter { !present.contains($0) }.map { "\($0)" }
+            guard !Task.isCancelled, gone.isEmpty else {
+                report.interrupt(Self.lostContact(with: report.steps.filter { gone.contains($0.id) }))
+                return report
+            }
             (report.steps[index].state, report.steps[index].findings) = verdict
             // Back to the first holders. After a failure, the next node may not take the addresses either.
             if verdict.state == .failed || index == turns.count - 1 { _ = await moveAddresses() }
         }
-        return ended(rules.phase(after: report))
+        (report.phase, report.conditions) = (rules.phase(after: report), networkConditions)
+        return report
     }
 
-    private mutating func test(_ index: Int, _ id: NodeID, from visitors: [NodeID]) async -> DrillRules.Verdict {
+    static func lostContact(with steps: [DrillReport.Step]) -> String {
+        "The drill ended early, because it lost contact with \(HumanFormat.list(steps.map(\.name))). "
+            + "Check the power and the cables, and start it again."
+    }
+
+    private var networkConditions: [String] {
+        let snapshot = daemonState.snapshot
+        let all = snapshot.node.map { ConditionCollector(snapshot, $0, at: MonotonicClock.now()).list.shown } ?? []
+        return all.filter { Self.networkCodes.contains($0.code) && !$0.isDismissed }.prefix(16).map(\.title)
+    }
+
+    private mutating func test(_ index: Int, _ id: NodeID, rules: DrillRules) async -> DrillRules.Verdict {
         report.steps[index].state = .moving
         let missing = await moveAddresses()
         guard missing.isEmpty else {
@@ -71,11 +98,16 @@ struct DrillTour {
         let isPublic = snapshot.node.map { !VisitorNames(snapshot, $0).publicNames.isEmpty } == true
         async let dwell = sleepUnlessCancelled(Self.dwellTime)
         async let remote = isPublic ? Self.ask(.visitOutside, state) : nil
-        let inside = await report.targets.map(\.address).concurrentMap {
-            await Self.ask(.visit(address: $0, holder: "\(id)"), state, only: visitors)
-        }
+        let deadline = ContinuousClock.now + Self.releaseTimeout
+        var inside: [[DrillRules.Response]]
+        repeat {
+            inside = await report.targets.map(\.address).concurrentMap {
+                await Self.ask(.visit(address: $0, holder: "\(id)"), state, only: rules.visitors(of: id))
+            }
+            guard DrillRules.needsRetry(on: id, inside: inside), ContinuousClock.now < deadline else { break }
+        } while await sleepUnlessCancelled(.milliseconds(500))
         let (outside, _) = await (remote, dwell)
-        return DrillRules.verdict(on: id, inside: inside, outside: outside, lost: misplacedAddresses)
+        return rules.verdict(on: id, inside: inside, outside: outside, lost: misplacedAddresses)
     }
 
     private static func ask(
@@ -108,10 +140,5 @@ struct DrillTour {
     private mutating func commit() {
         report.revision &+= 1
         publish(report)
-    }
-
-    private mutating func ended(_ phase: DrillReport.Phase) -> DrillReport {
-        report.phase = phase
-        return report
     }
 }

@@ -61,7 +61,8 @@ struct DrillVisitor {
         return .success(verdicts.values.contains(.works) ? "It works from outside." : nil)
     }
 
-    /// While the address lingers on a former holder, that node would answer its own requests.
+    /// While the address lingers on a former holder, that node would answer its own requests. Binding the socket
+    /// to the device doesn't help.
     private func waitForRelease(of ip: IPAddress) async -> Bool {
         for _ in 0..<12 {
             let local = ((try? InterfaceList.current()) ?? []).flatMap(\.addresses)

@@ -41,6 +41,12 @@ final class OutageProber: Sendable {
                 }
                 guard let end else { continue }
                 (report.phase, report.outage) = end
+                if end.phase == .interrupted {
+                    let name = report.steps.first { NodeID($0.id) == node.session.node }?.name ?? "This Pi"
+                    report.interrupt(
+                        "\(name) is cut off from the other Pis, which measure the takeover. "
+                            + "For their result, put its cable back and run `bramble drill --last`.")
+                }
                 break
             }
         }

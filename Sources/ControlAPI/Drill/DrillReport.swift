@@ -65,11 +65,20 @@ public struct DrillReport: Codable, Hashable, Sendable {
     public var steps: [Step]
     /// Nil unless a plug was pulled.
     public var outage: Outage?
+    /// The start in Unix seconds, by the runner's clock.
+    public var started: UInt32?
+    /// Why it was interrupted, in full sentences.
+    public var interruption: String?
+    /// The titles of the cluster's network conditions after the last turn.
+    public var conditions: [String]?
 
     /// Creates the report of a drill that is starting.
     public init(number: UInt32, runner: String, address: String, plug: Bool, steps: [Step]) {
         (self.number, self.runner, self.address, self.plug, self.steps) = (number, runner, address, plug, steps)
     }
+
+    /// Ends it without a result.
+    public mutating func interrupt(_ cause: String) { (phase, interruption) = (.interrupted, cause) }
 
     /// Whether it has yet to end.
     public var isRunning: Bool { phase == .moving || phase == .plug }

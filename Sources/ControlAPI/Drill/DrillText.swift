@@ -9,17 +9,18 @@ public struct DrillText: Codable, Hashable, Sendable {
 
     /// Describes a report.
     public init(_ report: DrillReport) {
-        var lines = ["Bramble drill with \(HumanFormat.count(report.steps.count, "Pi"))"]
+        let date = report.started.map { ", started \(DateText.format(UInt64($0)))" } ?? ""
+        var lines = ["Bramble drill with \(HumanFormat.count(report.steps.count, "Pi"))\(date)"]
         for step in report.steps.prefix(while: { [.passed, .failed, .skipped].contains($0.state) }) {
             lines.append("\(step.name): \(step.state.rawValue)")
             lines += ([step.machine].compactMap { $0 } + step.findings).map { "  " + $0 }
         }
+        lines += (report.conditions ?? []).map { "Network: \($0)." }
         if let outage = report.outage {
             lines.append("Unplugged: \(HumanFormat.list(outage.unplugged))")
-            lines.append(
-                outage.milliseconds.map { "  Visitors waited up to \($0) ms." } ?? "  The site didn't come back.")
+            if outage.milliseconds == nil { lines.append("  The site didn't come back.") }
             if let leader = report.steps.last?.name, !outage.unplugged.contains(leader) {
-                lines.append("  That only counts the visitors of \(leader). Unplug that one to test a takeover.")
+                lines.append("  Only the visitors of \(leader) were measured. Unplug that one to test a takeover.")
             }
         }
         self.lines = lines.map(TerminalText.escape)
@@ -32,13 +33,17 @@ public struct DrillText: Codable, Hashable, Sendable {
         case .plug:
             return "Now pull the power plug of \(report.steps.last?.name ?? "the leader"), the Pi that blinks. "
                 + "You have two minutes."
-        case .interrupted: return "The drill was stopped, or lost contact with a Pi. It has left nothing drained."
+        case .interrupted: return report.interruption ?? "The drill was interrupted."
         case .done where report.hasFailed: return "The drill has found a problem."
         case .done:
-            if report.steps.count == 1 { return "Your Pi works. With a second one, your site stays up when one fails." }
+            let isClean = report.conditions?.isEmpty ?? true
+            if report.steps.count == 1, isClean {
+                return "Your Pi works. With a second one, your site stays up when one fails."
+            }
             let passed = report.steps.count { $0.state == .passed }
-            return "\(passed) of \(report.steps.count) Pis were tested, and no problem was found. "
-                + (report.outage == nil ? "No plug was pulled." : "You can put the plug back.")
+            let verdict = isClean ? "and no problem was found" : "but `bramble status` shows a network problem"
+            let wait = report.outage?.milliseconds.map { "Visitors waited up to \($0) ms." } ?? "No plug was pulled."
+            return "\(passed) of \(HumanFormat.count(report.steps.count, "Pi")) passed, \(verdict). \(wait)"
         }
     }
 }

@@ -1,5 +1,6 @@
 public import ControlAPI
 public import Membership
+internal import NodeCore
 internal import Settings
 public import Wire
 
@@ -55,22 +56,44 @@ public struct DrillRules: Sendable {
         return leader.failure.map { (.skipped, ["\($0.message), and keeps the address. Run `bramble resign` there."]) }
     }
 
+    /// Whether nothing has failed, but an address still lacks a peer's check. A former holder can't check an address
+    /// while that lingers there.
+    public static func needsRetry(on id: NodeID, inside: [[Response]]) -> Bool {
+        inside.joined().allSatisfy { $0.failure?.reason != .failed }
+            && inside.contains { responses in
+                let peers = responses.filter { $0.member.id != id }
+                return !peers.isEmpty && peers.allSatisfy { $0.message == nil }
+            }
+    }
+
+    private static func names(_ responses: [Response]) -> String {
+        HumanFormat.list(Set(responses.map(\.member.info.name)).sorted(by: NameOrder.isBefore))
+    }
+
     /// Judges a node's turn.
     /// - Parameters:
     ///   - inside: The visitors' responses, for each address.
     ///   - outside: The responses to the check of the public names; nil if there are no such names.
     ///   - lost: The addresses that the node no longer has.
-    public static func verdict(on id: NodeID, inside: [[Response]], outside: [Response]?, lost: [String]) -> Verdict {
+    public func verdict(on id: NodeID, inside: [[Response]], outside: [Response]?, lost: [String]) -> Verdict {
         var problems = (inside + [outside ?? []]).compactMap { responses -> String? in
-            let failures = responses.compactMap(\.failure).filter { $0.reason == .failed }
-            return failures.first.map { "Seen from \(HumanFormat.list(failures.map(\.name))): \($0.message)" }
+            let failed = responses.filter { $0.failure?.reason == .failed }
+            return failed.first?.failure.map { "Seen from \(Self.names(failed)): \($0.message)" }
         }
         if !lost.isEmpty { problems.append("It lost \(HumanFormat.list(lost)) during the test.") }
-        let reached = inside.map { $0.filter { $0.message != nil }.map(\.member) }
-        if reached.contains(where: \.isEmpty), problems.isEmpty { problems = ["No Pi could check the site in time."] }
         guard problems.isEmpty else { return (.failed, problems) }
-        let others = (reached.first ?? []).filter { $0.id != id }.map(\.info.name)
-        let local = "The site works from \(others.isEmpty ? "this Pi. No other could try" : HumanFormat.list(others))."
+        // A node's requests to itself don't cross its link or its firewall.
+        let checks = inside.map { $0.filter { $0.member.id != id || nodes.count == 1 } }
+        guard let first = checks.first, !first.isEmpty else { return (.skipped, ["No other Pi can check it."]) }
+        guard checks.allSatisfy({ $0.contains { $0.message != nil } }) else {
+            let advice = "Is the floating address in the Pis' network? If so, close connections to it and try again."
+            return (.failed, ["\(Self.names(first)) couldn't check the site in time.", advice])
+        }
+        var local = "The site works from \(Self.names(first.filter { $0.message != nil }))."
+        let missing = first.filter { $0.message == nil }
+        if !missing.isEmpty {
+            local += " \(Self.names(missing)) couldn't try, which is normal just after having the address."
+        }
         guard let outside else { return (.passed, [local]) }
         let unknown = "It couldn't be checked from outside. Try it on a phone without Wi-Fi."
         return (.passed, [local, outside.compactMap(\.message).first ?? unknown])

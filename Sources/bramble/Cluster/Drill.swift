@@ -14,7 +14,7 @@ struct Drill: ParsableCommand {
 
             Ctrl-C ends the drill. If you only lose your connection, it goes on, and --last shows it on any Pi.
 
-            Exit status: 0 if no problem was found, 1 if one was or there is no drill, 2 if the daemon on this \
+            Exit status: 0 if no test failed, 1 if one did or there is no drill, 2 if the daemon on this \
             machine can't be reached, 3 if the drill was interrupted.
 
             EXAMPLES
@@ -59,7 +59,7 @@ struct Drill: ParsableCommand {
         if json {
             try Output.writeJSON(report, failure: code == 0 ? nil : summary)
         } else {
-            Output.writeMessage(summary)
+            Output.writeMessage(summary + (last || report.outage == nil ? "" : " You can put the plug back."))
         }
         if code != 0 { throw ExitCode(code) }
     }

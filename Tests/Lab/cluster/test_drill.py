@@ -6,6 +6,7 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 
 import pytest
@@ -14,7 +15,7 @@ from harness.commands import command
 from harness.internet_lines import nft
 from harness.radio import Radio
 from lab import FLOATING, Lab
-from namespace import ip_batch
+from namespace import ip_batch, socket_in
 from node import toml
 from prober import Prober
 from terminal import Terminal
@@ -123,6 +124,48 @@ def test_a_broken_pi_is_found_and_a_drained_one_stays_drained(lab):
     assert leader in lab.holders() and drained.status().report["node"]["draining"]
 
 
+@pytest.mark.parametrize("is_broken", [True, False])
+def test_the_only_other_pi_checks_despite_an_open_connection(is_broken):
+    with Lab(2, {"floating": {"share": False}}) as lab:
+        lab.start()
+        leader = lab.wait_settled()
+        (other,) = lab.backups(leader)
+        if is_broken:
+            chain = f"type filter hook input priority 0; iifname != lo ip daddr {FLOATING} tcp dport 80 drop;"
+            nft(other.namespace, f"table inet wall {{ chain wall {{ {chain} }}; }}")
+        with (
+            socket_in(leader.namespace, socket.AF_INET, socket.SOCK_STREAM) as server,
+            socket_in(lab.client, socket.AF_INET, socket.SOCK_STREAM) as client,
+        ):
+            server.bind((FLOATING, 22))
+            server.listen()
+            client.connect((FLOATING, 22))
+            with drill(leader) as process:
+                report = result(process, int(is_broken))
+        assert f"from {leader.name}" in report["steps"][0]["findings"][0]
+
+
+def test_a_pi_without_its_cable_says_where_the_result_is(lab):
+    lab.start()
+    leader = lab.wait_settled()
+    with Terminal(leader.command("drill", "--socket", leader.socket_path)) as terminal:
+        lab.wait_until(lambda: terminal.read() or f"plug of {leader.name}" in terminal.output, "it invites")
+        lab.pull(leader)
+        lab.wait_until(lambda: terminal.read() or f"{leader.name} is cut off" in terminal.output, "it explains")
+
+
+def test_the_result_lists_a_bad_link():
+    with Lab(3) as lab, Radio(lab.nodes[2], looks_wired=True) as radio:
+        radio.set_quality(0, 0)
+        lab.start()
+        lab.wait_settled()
+        radio.set_quality(0, 0, loss=0.1)
+        title = f"The network link of {lab.nodes[2].name} is unreliable"
+        lab.wait_until(lambda: title in str(lab.nodes[0].status().report), "the link is reported")
+        with drill(lab.nodes[0]) as process:
+            assert title in json.loads(process.communicate(timeout=120)[0])["conditions"]
+
+
 @pytest.mark.parametrize("how", ["ctrl-c", "power cut"])
 def test_an_interrupted_drill_gives_the_address_back(lab, how):
     lab.start()
@@ -136,7 +179,9 @@ def test_an_interrupted_drill_gives_the_address_back(lab, how):
         else:
             lab.pull(runner)
             runner.kill()
-    assert command(tested, "drill", "--last").returncode == 3
+    done = command(tested, "drill", "--last")
+    cause = "stopped on request" if how == "ctrl-c" else f"lost contact with {runner.name}"
+    assert done.returncode == 3 and cause in done.stdout, done
     lab.wait_until(lambda: lab.holders() == [leader], "the address is back")
     assert not any(member["draining"] for member in leader.status().report["cluster"]["members"])
 
@@ -150,7 +195,8 @@ def test_the_result_outlives_the_pi_that_ran_the_drill(lab):
         leader.kill()
     done = command(lab.backups(leader)[0], "drill", "--last")
     assert done.returncode == 0, done
-    assert re.search(rf"Unplugged: {leader.name}\n  Visitors waited up to \d\d+ ms", done.stdout), done
+    text = " ".join(done.stdout.split())
+    assert re.search(rf"started .* Unplugged: {leader.name} .* Visitors waited up to \d\d+ ms\.$", text), done
     lab.replug(leader)
     leader.start()
     lab.wait_settled()
@@ -158,7 +204,7 @@ def test_the_result_outlives_the_pi_that_ran_the_drill(lab):
 
 
 def test_one_pi_with_a_private_site_passes_and_shows_no_secret():
-    with Lab(1) as lab:
+    with Lab(1, {"floating": {"virtual_mac": True}}) as lab:
         (node,) = lab.nodes
         node.write_configuration(toml(node.configuration) + protection("/"))
         node.start(write=False)
@@ -170,5 +216,5 @@ def test_one_pi_with_a_private_site_passes_and_shows_no_secret():
         assert done.returncode == 0 and "With a second one" in done.stdout, done
         assert f"Linux {os.uname().release}" in done.stdout and "eth0 (" in done.stdout
         output = done.stdout + command(node, "drill", "--last", "--json").stdout
-        assert "enx (" in output and usb not in output
+        assert "enx (" in output and usb not in output and "bramble-v (" in output
         assert lab.key not in output and PLUM not in output and not re.search(r"(\w\w:){5}", output)

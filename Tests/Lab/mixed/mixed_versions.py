@@ -80,7 +80,10 @@ def test_a_drill_leaves_the_address_on_no_old_node(mixed):
     lab.start()
     leader = lab.wait_settled()
     done = command(first if first.program == BRAMBLE else second, "drill")
-    assert done.returncode == 0 and "older version" in done.stdout and f"{leader.name}: passed" in done.stdout, done
+    # An old node checks no other.
+    is_checked = any(node.program == BRAMBLE for node in lab.backups(leader))
+    assert done.returncode == 0 and "older version" in done.stdout, done
+    assert (f"{leader.name}: passed" in done.stdout) == is_checked, done
     assert lab.holders() == [leader]
 
 
