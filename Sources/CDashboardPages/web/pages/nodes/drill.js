@@ -16,15 +16,12 @@ class Visitor {
   longestWait = 0;
   /** A page from HTTPS can't request HTTP, and the page's policy names the address that the cluster had when it loaded. */
   isBlocked = location.protocol === "https:";
-  /** Browsers slow down hidden tabs, which then miss turns. */
-  wasHidden = false;
   /** @type {Set<string>} */
   reached = new Set();
-
-  /** @param {Drill | undefined} drill */
-  constructor(drill) {
-    this.expected = drill?.steps.filter((step) => ["waiting", "moving"].includes(step.state)).map((step) => step.id) ?? [];
-  }
+  /** @type {number[]} When each failed request was sent. */
+  failures = [];
+  /** @type {Map<string, {since: number, until: number}>} When each node is known to have had the address. */
+  turns = new Map();
 
   /** @param {string | undefined} url @param {AbortSignal} signal */
   async run(url, signal) {
@@ -34,11 +31,12 @@ class Visitor {
     while (url && !this.isBlocked && !signal.aborted) {
       const sentAt = performance.now();
       waitingSince ||= sentAt;
-      this.wasHidden ||= document.hidden;
       if (await fetch(url, { mode: "no-cors", cache: "no-store", signal: /** @type {any} */ (AbortSignal).timeout(2000) }).catch(() => null)) {
         this.longestWait = Math.max(this.longestWait, performance.now() - waitingSince);
         this.answeredAt = sentAt;
         waitingSince = 0;
+      } else {
+        this.failures.push(sentAt);
       }
       await sleep(100);
     }
@@ -46,14 +44,17 @@ class Visitor {
 
   /** @param {Drill} drill */
   missed(drill) {
-    if (this.isBlocked || this.wasHidden) return [];
-    return drill.steps.filter(({ id, state }) => state === "passed" && this.expected.includes(id) && !this.reached.has(id));
+    if (this.isBlocked) return [];
+    return drill.steps.filter(({ id, state }) => {
+      const turn = this.turns.get(id);
+      return state === "passed" && turn && !this.reached.has(id) && this.failures.some((at) => turn.since < at && at < turn.until);
+    });
   }
 
   /** @param {Drill} drill */
   lines(drill) {
     if (this.isBlocked) return ["This browser couldn't take part. That needs IPv4, and a freshly loaded dashboard over HTTP."];
-    const names = (/** @type {Step[]} */ steps) => steps.map((step) => step.name).join(", ");
+    const names = (/** @type {Step[]} */ steps) => steps.map((step) => step.name).sort(new Intl.Collator("en", { numeric: true }).compare).join(", ");
     const [reached, missed] = [names(drill.steps.filter((step) => this.reached.has(step.id))), names(this.missed(drill))];
     return [
       reached && `This browser reached the site through ${reached}.`,
@@ -70,7 +71,8 @@ function result(status, visitor) {
   const isMissed = drill.phase === "done" && visitor?.missed(drill).length;
   const summary = isMissed ? "The drill has found a problem." : text.summary;
   const lines = [...text.lines, ...(visitor?.lines(drill) ?? []), ...(isRunning(status) ? [] : [summary])];
-  return [h("p", { role: "status" }, h("strong", null, summary)), h("div", { class: "drill-result" }, copyable(lines.join("\n"), "the result"))];
+  const headline = visitor ? summary + (drill.outage ? " You can put the plug back." : "") : `The last test: ${summary}`;
+  return [h("p", { role: "status" }, h("strong", null, headline.replace("`bramble status`", "the Overview"))), h("div", { class: "drill-result" }, copyable(lines.join("\n"), "the result"))];
 }
 
 /** @param {HTMLElement} root @param {AbortSignal} signal */
@@ -86,8 +88,8 @@ function show(root, signal) {
     const action = isRunning(status)
       ? button(status.drill?.phase === "plug" ? "Skip this" : "Stop", { onclick: () => api.delete("/api/drill", options) })
       : button("Start the test", { kind: "primary", onclick: async () => void follow(await api.post("/api/drill?plug=true", undefined, options)) });
-    const intro = "Each Pi gets the address in turn and blinks, while the others and this browser open your site. If a Pi is broken, visitors notice that for some seconds.";
-    update(root, h("p", { class: "quiet" }, intro), h("div", { class: "stack" }, result(status, visitor), problem && notice("warn", problem)), row(action));
+    const intro = "Each Pi gets the address in turn and blinks, while the others and this browser open your site. If a Pi is broken, visitors notice that for some seconds. At the end, you're asked to pull one Pi's power plug. You can skip that.";
+    update(root, h("p", { class: "quiet" }, intro), row(action), h("div", { class: "stack" }, result(status, visitor), problem && notice("warn", problem)));
   }
 
   /** @param {Status} first */
@@ -95,14 +97,14 @@ function show(root, signal) {
     status = first;
     if (!isRunning(status)) return render();
     const visits = new AbortController();
-    visitor = new Visitor(status.drill);
+    visitor = new Visitor();
     void visitor.run(status.probe, visits.signal);
-    let turn = { id: "", since: 0 };
     while (isRunning(status) && !signal.aborted) {
       render();
       await sleep(250);
       // A response counts for a node if that had the address both before and after it.
       const { answeredAt } = visitor;
+      const polledAt = performance.now();
       if (status.drill?.phase === "moving") visitor.longestWait = 0;
       try {
         status = await api.get("/api/drill", { signal, timeout: 3000 });
@@ -112,8 +114,9 @@ function show(root, signal) {
         continue;
       }
       const id = status.drill?.steps.find((step) => step.state === "checking")?.id ?? "";
-      if (id !== turn.id) turn = { id, since: performance.now() };
-      else if (answeredAt > turn.since) visitor.reached.add(id);
+      const since = visitor.turns.get(id)?.since ?? performance.now();
+      visitor.turns.set(id, { since, until: polledAt });
+      if (answeredAt > since) visitor.reached.add(id);
     }
     visits.abort();
     render();
@@ -123,4 +126,4 @@ function show(root, signal) {
   return root;
 }
 
-export const testCluster = () => dialog({ title: "Test my cluster", wide: true }, (_, signal) => show(h("div", { class: "stack" }), signal));
+export const testCluster = () => dialog({ title: "Test my cluster", wide: true }, (_, signal) => show(h("div", { class: "stack drill" }), signal));
