@@ -17,6 +17,8 @@ extension Node {
             if eligible { cancelDeparture(index) }
             if eligible && !isRunning {
                 let reason: TransitionReason = lifecycle.wasJustResumed ? .resumed : .started
+                // No advertisement has set the margin yet.
+                if mode == .standard, lacksMarginAtPeers { routers[index].vrrp.linkMargin = LinkMargin.maximum }
                 perform(
                     routers[index].vrrp.startup(because: reason, at: now), of: index, at: now, into: &actions)
             } else if !eligible && isRunning {

@@ -21,7 +21,8 @@ extension Node {
     private mutating func expectMessage(
         from node: NodeID, address: SocketAddress, _ timing: PeerMonitor.Timing, at now: Instant
     ) {
-        let margin = linkMargin(to: node)
+        // With the raised interval, peers answer only every third advertisement.
+        let margin = linkMargin(to: node) + .milliseconds(lacksMarginAtPeers ? 60 : 0)
         peerMonitor.expectMessage(from: LifelinePeer(node: node, address: address), margin: margin, timing, at: now)
     }
 
