@@ -40,7 +40,11 @@ struct DrillTour {
             return report
         }
         for (index, node) in turns.enumerated() where rules.obstacle(for: node.member) == nil {
-            let held = LANVisitPlan.webAddresses(snapshot, own).filter { $0.holder == node.member.id }
+            // Peers can't check an off-link address.
+            let held = LANVisitPlan.webAddresses(snapshot, own).filter { each in
+                each.holder == node.member.id
+                    && snapshot.trustedClients.networks.contains { $0.contains(each.address.ip) }
+            }
             let others = held.map { "\($0.address.ip)" }.filter { $0 != report.address }
             report.steps[index].otherAddresses = others
         }
