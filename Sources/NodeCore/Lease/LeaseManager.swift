@@ -122,7 +122,7 @@ struct LeaseManager: Sendable {
         -> Bool
     {
         var other = message.record
-        if replica.isFromBlankNode(other) {
+        if replica.isFromBlankNode(other, sender: peer) {
             // Only a live record can supersede it, so wait for the server. That also works on earlier versions.
             if record.isLive { replica.advanceVersion(past: other) }
             return record.isLive

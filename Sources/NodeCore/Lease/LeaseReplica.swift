@@ -9,6 +9,8 @@ struct LeaseReplica: Sendable {
     private var storedRecord: LeaseRecord?
     /// The identity that a blank node derives from the rotated key, if the stored lease has another one.
     private var blankIdentity: LANIdentity?
+    /// The peers that have sent a lease with that identity.
+    private var blankPeers: Set<NodeID> = []
 
     /// Starts from the stored record, whose lease counts only once a server has confirmed it.
     init(stored: LeaseRecord?, key: ClusterKey) {
@@ -25,9 +27,11 @@ struct LeaseReplica: Sendable {
     }
 
     /// Whether a blank node got this lease before it met its cluster. `advanceVersion` may have put it one version
-    /// ahead. More means that the cluster has been renewing it, and this node is the outdated one.
-    func isFromBlankNode(_ other: LeaseRecord) -> Bool {
-        other.identity == blankIdentity && other.lease != nil && other.version <= record.version + 1
+    /// ahead. More, or a second peer with it, means that it is the cluster's, and this node is the outdated one.
+    mutating func isFromBlankNode(_ other: LeaseRecord, sender: NodeID) -> Bool {
+        guard other.identity == blankIdentity, other.lease != nil else { return false }
+        blankPeers.insert(sender)
+        return blankPeers.count == 1 && other.version <= record.version + 1
     }
 
     /// Returns the next version of the record, for a server's response. `lease` is nil if the lease is lost.

@@ -139,6 +139,17 @@ struct LeaseNetworkTests {
         #expect(bench.places.flatMap(\.held) == [.v4(address)])
     }
 
+    @Test("an old card doesn't move a cluster whose cards were flashed with the rotated key")
+    mutating func oldCardWithRotatedKey() {
+        bench.startBlankAlone(0)
+        bench.places[1].stored = nil
+        bench.start(1)
+        bench.run(for: .seconds(12))
+        bench.start(2)
+        bench.run(for: .seconds(20))
+        #expect(bench.known == [Self.old + 1, Self.old + 1, Self.old + 1])
+    }
+
     @Test("a takeover on Wi-Fi that the server refuses keeps the lease until its renewal")
     mutating func refusedTakeover() throws {
         bench = LeaseBench(2)
