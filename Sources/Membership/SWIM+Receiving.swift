@@ -77,6 +77,19 @@ extension SWIM {
         _ message: Message, from origin: Origin, at now: Instant, into actions: inout [Action]
     ) {
         let wasPresent = isPresent(origin.sender)
+        // A link-local address is only a fallback. Another one replaces it once an ack proves both directions.
+        if wasPresent, !origin.source.ip.isLinkLocal, var peer = peerTable[origin.sender.node],
+            peer.record.address?.ip.isLinkLocal == true
+        {
+            switch message.body {
+            case .hello, .ping:
+                send(.ping(sequence: 0, target: peer.node), to: origin.source, node: peer.node, into: &actions)
+            case .ack:
+                peer.lastReceivedAt = nil
+                peerTable.set(peer)
+            default: break
+            }
+        }
         learnAddress(of: origin, isHello: message.body == .hello, at: now, into: &actions)
         for record in message.records {
             merge(record, from: origin, isFromSync: message.body.isSync, at: now, into: &actions)

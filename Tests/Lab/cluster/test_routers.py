@@ -62,6 +62,25 @@ def test_the_address_and_the_name_follow_into_a_new_subnet():
             lab.wait_until(lambda: f"from {old} to {new}" in ask(lab.nodes[0], "events").stdout, "an event says so")
 
 
+def test_nodes_that_met_over_ipv6_between_two_subnets_return_to_ipv4():
+    def addresses():
+        lists = [node.status().report["cluster"]["members"] for node in lab.nodes]
+        return [each["address"] for members in lists for each in members if not each["self"]]
+
+    def is_link_local():
+        return all("fe80" in each for each in addresses()) and all(len(node.status().alive) == 2 for node in lab.nodes)
+
+    with Lab(2) as lab:
+        lab.start()
+        lab.wait_settled()
+        ip_batch(lab.nodes[0].namespace, "address del 10.77.0.11/24 dev eth0")
+        lab.wait_until(is_link_local, "they have met again", 30)
+        ip_batch(lab.nodes[0].namespace, "address add 10.78.0.11/24 broadcast + dev eth0")
+        lab.stays_true(is_link_local, "an unreachable IPv4 address isn't used", 3)
+        renumber(lab.nodes[1].namespace, 12)
+        lab.wait_until(lambda: addresses() == ["10.78.0.12:7373", "10.78.0.11:7373"], "they use IPv4", 30)
+
+
 def test_a_card_behind_a_switch_follows_a_new_router_but_not_one_that_is_off():
     with unconfigured(1) as lab, ExitStack() as stack:
         (node,) = lab.nodes
