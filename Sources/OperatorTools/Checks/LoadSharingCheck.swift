@@ -8,7 +8,7 @@ enum LoadSharingCheck {
         let subject = "visitors"
         // No warning if the configuration or the medium rules out load sharing.
         guard let problem = sharing.problem, configuration.floating.sharesLoad, configuration.floating.mode == .sealed,
-            !problem.contains("Wi-Fi")
+            !problem.contains("is a Wi-Fi interface")
         else { return report.floating.contains(where: \.isHeld) ? .good(subject, "answered by \(sharing.text)") : nil }
         return .warning(
             subject, "this node answers them only while it leads: \(problem)", unaffected: "the site",
