@@ -138,6 +138,7 @@ def test_an_address_outside_the_new_subnet_is_reported_and_can_be_replaced(kind)
         node = lab.nodes[0]
         codes = {"address_down", "address_unusable"} if kind == "fixed" else {"no_lease"}
         lab.wait_until(lambda: outages(node) & codes, "an outage", 30)
+        lab.wait_until(lambda: not node.status().report["floating"][0].get("holder_id"), "the holder has resigned")
         checked = check(node)
         advice = "floating.addresses auto" if kind == "fixed" else "DHCP server is on"
         assert checked.returncode == 1 and advice in " ".join(checked.stdout.split()), checked.stdout
