@@ -82,7 +82,12 @@ extension Node {
             case .divert(let node, let isSilent):
                 divertConnections(from: node, replaysSYNs: isSilent, into: &actions)
                 if isSilent, let peer = membership.members.first(where: { $0.id == node }) {
-                    badLinks.recordOutage(of: peer.session, at: now)
+                    // A Backup that is cut off can only probe the former holder, and would blame it alone.
+                    let peers = membershipView.presentPeers.map(\.node)
+                    let mayBeCutOff =
+                        peers.count > 1 && peers.allSatisfy { peerMonitor.waitingSince($0) != nil }
+                        && routers.compactMap(\.lastPeerAdvertisementAt).contains { $0.duration(to: now) < .seconds(1) }
+                    if !mayBeCutOff { badLinks.recordOutage(of: peer.session, at: now) }
                     let since = peerMonitor.waitingSince(node) ?? now
                     pauses.recordSilence(of: peer.session, since: since, isWiFi: usesWiFi(to: node))
                 }
