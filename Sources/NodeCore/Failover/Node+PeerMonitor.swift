@@ -86,7 +86,9 @@ extension Node {
                     let peers = membershipView.presentPeers.map(\.node)
                     let mayBeCutOff =
                         peers.count > 1 && peers.allSatisfy { peerMonitor.waitingSince($0) != nil }
-                        && routers.compactMap(\.lastPeerAdvertisementAt).contains { $0.duration(to: now) < .seconds(1) }
+                        && routers.filter { $0.vrrp.state == .active }.compactMap(\.lastPeerAdvertisementAt).contains {
+                            $0.duration(to: now) < .seconds(1)
+                        }
                     if !mayBeCutOff { badLinks.recordOutage(of: peer.session, at: now) }
                     let since = peerMonitor.waitingSince(node) ?? now
                     pauses.recordSilence(of: peer.session, since: since, isWiFi: usesWiFi(to: node))
