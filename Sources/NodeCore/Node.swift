@@ -135,6 +135,10 @@ public struct Node: Sendable {
         case .verified(let sender, let reply):
             if let reply { actions.append(.send(reply, to: .address(source))) }
             perform(membership.handleVerifiedPeer(sender, from: source, at: now), at: now, into: &actions)
+            // A member that gossip introduced has dropped the first copy.
+            if let member = membership.members.first(where: { $0.session == sender }) {
+                sendLeaseToNewMember(member, at: now, into: &actions)
+            }
         case .duplicateIdentity(let other, let reply):
             if let reply { actions.append(.send(reply, to: .address(source))) }
             handleDuplicateNodeID(other, from: source.ip, at: now, into: &actions)
