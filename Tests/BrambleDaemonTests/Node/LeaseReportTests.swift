@@ -32,6 +32,8 @@ struct LeaseReportTests {
             for case .sendDHCP(let request) in actions where answers {
                 guard let answer = answer(to: request.message) else { continue }
                 carryOut(node.receiveDHCP(answer, from: [2, 0, 0, 0, 0, 200], at: now))
+                // Ends the conflict probe of a new address.
+                carryOut(node.update(health: .healthy, release: 1, at: now))
             }
         }
         carryOut(node.update(health: .healthy, release: 1, at: now))
