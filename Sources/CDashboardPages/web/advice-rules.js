@@ -40,6 +40,7 @@ export const rules = [
   ["pair close", "nodes", "Stop now"],
   ["pair join", "nodes", "Join another cluster"],
   ["identify", "nodes", "Identify"],
+  ["drill", "nodes", "Test my cluster"],
   ["resume --app", "apps", "Resume"],
   ["drain", "nodes", "Drain"],
   ["resume", "nodes", "Resume"],

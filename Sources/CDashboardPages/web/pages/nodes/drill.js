@@ -1,4 +1,5 @@
 // "Test my cluster": follows the daemon's drill, and adds what this browser gets from the site.
+import { advice } from "../../advice.js";
 import { api, sleep } from "../../api.js";
 import { button, copyable, dialog, errorMessage, h, notice, row, update } from "../../ui/index.js";
 
@@ -72,7 +73,7 @@ function result(status, visitor) {
   const summary = isMissed ? "The drill has found a problem." : text.summary;
   const lines = [...text.lines, ...(visitor?.lines(drill) ?? []), ...(isRunning(status) ? [] : [summary])];
   const headline = visitor ? summary + (drill.outage ? " You can put the plug back." : "") : `The last test: ${summary}`;
-  return [h("p", { role: "status" }, h("strong", null, headline.replace("`bramble status`", "the Overview"))), h("div", { class: "drill-result" }, copyable(lines.join("\n"), "the result"))];
+  return [h("p", { role: "status" }, h("strong", null, advice(headline))), h("div", { class: "drill-result" }, copyable(lines.join("\n"), "the result"))];
 }
 
 /** @param {HTMLElement} root @param {AbortSignal} signal */
