@@ -80,8 +80,12 @@ def test_a_takeover_is_shown_live_and_the_buttons_fix_what_is_wrong(formed):
         assert page.evaluate("window.notReloaded")
         dashboard.check("overview-takeover")
 
-        dashboard.button(f"Forget {leader.name}").click()
+        expect(page.get_by_role("button", name="Forget")).to_have_count(0)
+        page.get_by_role("link", name="Show the Pis").click()
+        page.get_by_role("button", name="Forget").click()
         dashboard.button("Forget").click()
+        expect(dashboard.dialog).to_have_count(0)
+        dashboard.go("overview")
         expect(verdict).to_have_text("All is well.")
 
 

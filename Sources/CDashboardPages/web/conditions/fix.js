@@ -2,7 +2,7 @@
 import { places } from "../advice-rules.js";
 import { api } from "../api.js";
 import { showKey } from "../pages/backups/key.js";
-import { drain, forget, identify, resume } from "../pages/nodes/actions.js";
+import { drain, identify, resume } from "../pages/nodes/actions.js";
 import { admitAll } from "../pages/nodes/joining.js";
 import { dashboardOf } from "../pages/nodes/members.js";
 import { button, confirmDialog, toast } from "../ui/index.js";
@@ -37,7 +37,8 @@ export function fixButton(condition, status, style, current) {
     case "admit":
       return run(() => admitAll(targets, status));
     case "forget":
-      return run(() => forget(node));
+      // Most Pis that are gone come back. The page Nodes has the button for those that don't.
+      return current !== places.nodes[0] && button("Show the Pis", { ...style, href: places.nodes[0] });
     case "resume":
       return run(() => resume(node));
     case "identify":
