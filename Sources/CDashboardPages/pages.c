@@ -16,6 +16,8 @@ static const dashboard_file files[] = {
 #embed "web/advice.js"
     NEXT("api.js")
 #embed "web/api.js"
+    NEXT("bookmark.js")
+#embed "web/bookmark.js"
     NEXT("bramble.svg")
 #embed "web/bramble.svg"
     NEXT("conditions/fix.js")

@@ -108,6 +108,8 @@ def test_the_welcome_page_and_the_overview_lead_to_the_dashboard():
         with browser(lab) as dashboard:
             for name, path, link in (("welcome", "/", "Make it yours"), ("plain", "/.bramble/", "Open the dashboard")):
                 dashboard.page.goto(f"http://{FLOATING}{path}")
+                if name == "welcome":
+                    expect(dashboard.page.locator("header")).to_contain_text("bookmark the dashboard")
                 dashboard.check(name)
                 dashboard.page.get_by_role("link", name=link).click()
                 dashboard.page.wait_for_url(f"{dashboard.origin}/**")

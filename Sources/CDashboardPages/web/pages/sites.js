@@ -1,5 +1,6 @@
 // Sites: a tab for the main site, one for each host that has its own, and the visits.
 import { api } from "../api.js";
+import { bookmarkHint } from "../bookmark.js";
 import { href, navigate } from "../router.js";
 import { session } from "../session.js";
 import { subscribe } from "../stream.js";
@@ -58,7 +59,7 @@ export function show({ root, path, signal }) {
       ...[...hosts].sort().map((name) => ({ label: name, href: href("sites", "site", name), current: name === site })),
       { label: "Visits", href: href("sites", "visits"), current: isVisits },
     ];
-    update(root, header(), tabs("Sites and visits", items), content);
+    update(root, header(), tabs("Sites and visits", items), !isVisits && !site && status.site.number === undefined && bookmarkHint(), content);
   }
 
   update(root, header(), loadingState());

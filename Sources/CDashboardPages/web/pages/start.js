@@ -1,4 +1,5 @@
 // The first five minutes after the password: publish a site, see it, and choose what comes next.
+import { bookmarkHint } from "../bookmark.js";
 import { latest } from "../stream.js";
 import { button, card, h, icon, keep, pageHeader, update } from "../ui/index.js";
 import { publisher } from "../upload.js";
@@ -43,6 +44,7 @@ export function show({ root, path, signal }) {
       root,
       pageHeader(isPublished ? "It's yours" : "Make it yours", { text }),
       steps(isPublished ? 3 : 1),
+      bookmarkHint(),
       upload,
       isPublished ? nextSteps() : card({ icon: "archive", title: "Had a cluster before?", text: "A backup brings back your sites, apps and settings.", actions: button("Restore a backup", { href: "#/start/restore" }) }),
       button(isPublished ? "Go to the overview" : "Not now", { href: "#/", kind: isPublished ? undefined : "quiet" }),

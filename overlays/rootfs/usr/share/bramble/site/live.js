@@ -12,6 +12,11 @@ const names = [];
 let isInside = true;
 let requests = 0, failed = 0, moves = 0, longest = 0, lastAnswer = performance.now(), lastNode = null;
 
+// Not in index.html: nodes of all versions recognize the welcome page by that file's hash.
+document.querySelector("header div").appendChild(document.createElement("p")).append(
+  "Your own site will replace this page, so bookmark ",
+  Object.assign(document.createElement("a"), { href: "/.bramble/dashboard", textContent: "the dashboard" }), ".");
+
 function colour(name) {
   if (!names.includes(name)) { names.push(name); names.sort(); }
   return colours[names.indexOf(name) % colours.length];
