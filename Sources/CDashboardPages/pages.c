@@ -130,6 +130,8 @@ static const dashboard_file files[] = {
 #embed "web/pages/settings/dns.js"
     NEXT("pages/settings/entries.js")
 #embed "web/pages/settings/entries.js"
+    NEXT("pages/settings/entry-forms.js")
+#embed "web/pages/settings/entry-forms.js"
     NEXT("pages/settings/form.js")
 #embed "web/pages/settings/form.js"
     NEXT("pages/settings/general.js")
@@ -146,6 +148,10 @@ static const dashboard_file files[] = {
 #embed "web/pages/settings/passwords.js"
     NEXT("pages/settings/private.js")
 #embed "web/pages/settings/private.js"
+    NEXT("pages/settings/problems.js")
+#embed "web/pages/settings/problems.js"
+    NEXT("pages/settings/questions.js")
+#embed "web/pages/settings/questions.js"
     NEXT("pages/settings/save.js")
 #embed "web/pages/settings/save.js"
     NEXT("pages/settings/ssh.js")

@@ -108,7 +108,7 @@ def test_a_backup_is_downloaded_made_every_night_restored_and_undone(single, tmp
             dashboard.button("Look again").click()
             expect(main.locator(".state")).to_contain_text("stick")
             dashboard.button("Bucket").click()
-            expect(main.get_by_label("Key ID")).to_be_visible()
+            expect(main.get_by_label("What is the access key's ID?")).to_be_visible()
             dashboard.wait_loaded()
             dashboard.check("restore-places")
 

@@ -114,8 +114,7 @@ def test_an_app_is_added_and_edited(single):
         expect(main).to_contain_text("The settings have no such app")
         main.get_by_role("link", name="Apps", exact=True).click()
         dashboard.button("Add an app").click()
-        for name, text in {"name": "shop", "path": "/shop", "port": "8000"}.items():
-            dialog.locator(f"[name={name}]").fill(text)
+        dialog.get_by_label("Where should visitors find it?").fill("/shop")
         dashboard.button("Save").click()
         expect(main).to_contain_text("Drop your program here")
         dashboard.button("Edit").click()

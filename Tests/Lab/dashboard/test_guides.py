@@ -20,6 +20,7 @@ def test_an_alert_is_added_tested_edited_and_removed(single):
         dashboard.go("settings/alerts")
         expect(dashboard.main).to_contain_text("Nobody is told yet")
         dashboard.button("Add alert").click()
+        dashboard.dialog.get_by_text("More", exact=True).click()
         dashboard.dialog.locator("[name=name]").fill("team")
         expect(dashboard.dialog.locator("[name=kind]")).to_have_value("ntfy")
         dashboard.dialog.locator("[name=kind]").select_option("slack")
@@ -36,7 +37,7 @@ def test_an_alert_is_added_tested_edited_and_removed(single):
         expect(dashboard.toasts).to_contain_text("The test for team failed. It answers with the status 403.")
 
         dashboard.main.locator("[name='alerts.heartbeat']").fill(services.heartbeat)
-        dashboard.main.get_by_text("Timing").click()
+        dashboard.main.get_by_text("More", exact=True).click()
         dashboard.main.locator("[name='alerts.heartbeat_interval']").fill("1s")
         dashboard.button("Save").click()
         expect(dashboard.condition("heartbeat")).to_contain_text("It answers with the status 404.")

@@ -65,13 +65,14 @@ def test_forms_entries_toml_and_history(formed):
         submit(dashboard, "Cancel")
         dashboard.button("Add site").click()
         fill(dashboard, {"host": "blog.example.org"})
+        dashboard.dialog.get_by_text("More", exact=True).click()
         dashboard.dialog.locator("[name=listings]").check()
         submit(dashboard, "Save")
         assert get(node, 'sites."blog.example.org"') == {"listings": True}
 
         dashboard.go("settings/general?search=apps")
         dashboard.button("Add app").click()
-        fill(dashboard, {"name": "book", "path": "/book", "port": "70000"})
+        fill(dashboard, {"path": "/book", "port": "70000"})
         dashboard.dialog.get_by_text("More", exact=True).click()
         fill(dashboard, {"env": "KEY = hunter2"})
         dashboard.button("Save").click()

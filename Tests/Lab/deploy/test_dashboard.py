@@ -200,7 +200,7 @@ def test_a_site_follows_a_bucket_and_is_mirrored(single, node):
         submit(dashboard, "Save")
         single.wait_until(lambda: server.get("other/index.html").status == 200, "the secret has been kept")
         dashboard.button("Add another mirror").click()
-        expect(dashboard.dialog.locator("[name=name]")).to_have_value("spare-2")
+        expect(dashboard.dialog.locator("[name=name]")).to_have_attribute("placeholder", "spare-2")
         submit(dashboard, "Cancel")
 
         dashboard.go("sites/site/blog.example.org")

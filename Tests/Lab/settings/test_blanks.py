@@ -12,8 +12,8 @@ def test_a_form_protects_the_path_and_keeps_the_blanks_of_passwords():
         node = lab.nodes[0]
         dashboard.go("settings/private")
         dashboard.button("Protect a path").click()
-        for label, text in (("Path", "/private "), ("User name", "\u200bAnn "), ("Password", " plum pie ")):
-            dashboard.dialog.get_by_label(label, exact=True).fill(text)
+        for label, text in (("Which pages", "/private "), ("Who may", "\u200bAnn "), ("password", " plum pie ")):
+            dashboard.dialog.get_by_label(label).fill(text)
         dashboard.button("Save").click()
         expect(dashboard.toasts).to_contain_text("Saved")
         logins = ("", "Ann: plum pie ", "Ann : plum pie ", "Ann:plum pie")

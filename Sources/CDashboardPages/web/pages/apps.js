@@ -9,12 +9,13 @@ import { statistics } from "./apps/statistics.js";
 import { findSource, sourceCard } from "./deploy/source.js";
 import { logViewer } from "./logs/viewer.js";
 import { editEntry } from "./settings/entries.js";
+import { entryForms } from "./settings/entry-forms.js";
 
 /** @typedef {import("./apps/state.js").App} App */
 /** @typedef {import("../types.js").Status} Status */
 
 /** @type {import("./settings/entries.js").Options} */
-const entry = { section: "app", noun: "app", onsaved: (name) => navigate(href("apps", name)) };
+const entry = { ...entryForms.app, onsaved: (name) => navigate(href("apps", name)) };
 
 /** @param {App} app */
 const places = (app) => `At ${format.list(app.places)}, port ${app.port}`;
@@ -37,7 +38,7 @@ const appCard = (app) =>
 /** @param {{port: number, nodes: string[]}[]} services */
 const serviceCard = (services) =>
   card(
-    { title: "Services", text: "Other programs on your Pis, such as a mail server, that answer at the cluster's address.", key: "services" },
+    { title: "Services", text: "Other programs on your Pis, such as a mail server, that answer at the cluster's address.", key: "services", actions: session.isAdmin && button("Change", { small: true, href: "#/settings/general?search=service" }) },
     table({
       label: "Services",
       rows: services,
@@ -54,9 +55,10 @@ const serviceCard = (services) =>
 function overview(status) {
   const [apps, services] = [status?.apps ?? [], status?.services ?? []];
   const add = session.isAdmin && button("Add an app", { icon: "plus", onclick: () => editEntry(entry) });
+  const addService = session.isAdmin && button("Add a service", { kind: "quiet", onclick: () => editEntry(entryForms.service) });
   const text = "An app is a program of yours, such as a guestbook. Bramble runs it on each Pi, and sends visitors to those that answer.";
   return [
-    pageHeader("Apps and services", { text: "Your own programs, behind the cluster's address.", actions: apps.length > 0 && add }),
+    pageHeader("Apps and services", { text: "Your own programs, behind the cluster's address.", actions: [apps.length > 0 && add, addService] }),
     !status && loadingState(),
     status && apps.length === 0 && card({ key: "none" }, emptyState({ icon: "box", title: "No apps yet", text, actions: add })),
     apps.length > 0 && h("div", { class: "apps", key: "apps" }, grid(apps.map(appCard))),

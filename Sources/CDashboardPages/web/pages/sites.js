@@ -22,7 +22,7 @@ function addSite() {
   const hint = "Visitors who come with this name get the new site. All others still get the main site.";
   return formDialog(
     { title: "Add a site", submit: "Continue", onsubmit },
-    field("Host name", { name: "site", required: true, maxlength: 253, placeholder: "blog.example.org", inputmode: "url", hint }),
+    field("Where should visitors find it?", { name: "site", required: true, maxlength: 253, placeholder: "blog.example.org", inputmode: "url", hint }),
   );
 }
 

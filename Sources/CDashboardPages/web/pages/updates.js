@@ -115,7 +115,7 @@ const withoutSlots = () => advice("A Pi with the package gets its updates from a
 /** @param {import("../router.js").Page} page */
 export function show({ root, signal }) {
   const header = pageHeader("Updates", { text: "The Pis update one after the other, and check each other. A Pi that fails goes back by itself." });
-  const editor = session.isAdmin && settingsEditor({ signal, layout: (settings, controls) => controls(select(settings, ["update.*"])) });
+  const editor = session.isAdmin && settingsEditor({ signal, layout: (settings, controls) => controls(select(settings, ["update.from", "update.install"]), select(settings, ["update.*"])) });
   const settings = editor && keep(card({ key: "settings", icon: "clock", title: "Every day", text: "The Pis can look for a new version, and tell you or install it." }, editor.element));
   let title = "";
   function render() {

@@ -12,6 +12,15 @@ import { errorMessage, isAbort } from "./toast.js";
  * @typedef {Record<string, any>} Values
  */
 
+/** @type {WeakSet<Element>} */
+const edited = new WeakSet();
+
+/**
+ * Opens the `details` around a control.
+ * @param {Element} control
+ */
+export const unfold = (control) => control.closest("details")?.setAttribute("open", "");
+
 /**
  * A form with a submit button, which is busy while `onsubmit` runs. An error that it throws is shown above the button.
  * @param {object} options
@@ -32,12 +41,15 @@ export function form({ submit, onsubmit, danger, actions, key }, ...children) {
     try {
       await whileBusy(element.querySelector("[type=submit]") ?? element, () => onsubmit(valuesOf(element), element));
     } catch (error) {
-      if (!isAbort(error)) errors?.replaceChildren(notice("bad", advice(errorMessage(error))));
+      if (isAbort(error)) return;
+      errors?.replaceChildren(notice("bad", advice(errorMessage(error))));
+      // The error names no control, so it may be about any that was edited.
+      for (const control of element.elements) if (edited.has(control)) unfold(control);
     }
   }
   return h(
     "form",
-    { class: "stack", key, onsubmit: handle },
+    { class: "stack", key, onsubmit: handle, oninput: (/** @type {any} */ event) => edited.add(event.target) },
     children,
     h("div", { class: "form-error", role: "alert", key: "error", "data-unmanaged": true }),
     h("div", { class: "row form-actions", key: "actions" }, button(submit, { submit: true, kind: danger ? "danger" : "primary" }), actions),
@@ -60,7 +72,7 @@ export function valuesOf(element) {
  */
 export function field(label, { hint, options, ...rest }) {
   const [id, hintID] = [uniqueID(), uniqueID()];
-  const props = { ...rest, id, key: "control", "aria-describedby": hint ? hintID : null };
+  const props = { ...rest, id, key: "control", "aria-describedby": hint ? hintID : null, oninvalid: (/** @type {any} */ event) => unfold(event.currentTarget) };
   const text = { spellcheck: "false", autocapitalize: "off", autocomplete: "off" };
   const choices = options
     ?.map((option) => (typeof option === "string" ? [option, option] : option))

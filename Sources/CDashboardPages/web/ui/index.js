@@ -2,7 +2,7 @@
 export { button, copyable, whileBusy } from "./button.js";
 export { confirmDialog, dialog, formDialog } from "./dialog.js";
 export { h, keep, svg, uniqueID, update } from "./dom.js";
-export { field, form, valuesOf } from "./form.js";
+export { field, form, unfold, valuesOf } from "./form.js";
 export * as format from "./format.js";
 export { icon } from "./icons.js";
 export * from "./layout.js";

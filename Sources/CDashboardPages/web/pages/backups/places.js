@@ -2,7 +2,7 @@
 import { advice } from "../../advice.js";
 import { APIError, api } from "../../api.js";
 import { navigate } from "../../router.js";
-import { button, card, details, emptyState, format, h, load, segmented, table, update } from "../../ui/index.js";
+import { button, card, emptyState, format, h, load, segmented, table, update } from "../../ui/index.js";
 import { bucketKeys, message } from "../deploy/parts.js";
 import { select, settingsEditor } from "../settings/form.js";
 import { stageKept } from "./staging.js";
@@ -25,10 +25,9 @@ export const placeEditor = (signal, place, onsaved) =>
     onsaved,
     layout(table, controls, textOf) {
       const [open, folded] = placeKeys[place ?? textOf("backup.to")] ?? [undefined, []];
-      const keys = place ? open : ["to", ...(open ? [...open, "time", "daily", "weekly"] : [])];
       /** @param {string[]} names */
-      const list = (names) => controls(select(table, names.map((name) => `backup.${name}`)));
-      return [list(keys), folded.length > 0 && details("More", list(folded))];
+      const named = (names) => select(table, names.map((name) => `backup.${name}`));
+      return place ? controls(named(open), named(folded)) : controls(named(["to", ...(open ?? [])]), open && named(["time", "daily", "weekly", ...folded]));
     },
   }).element;
 

@@ -5,9 +5,10 @@ import { isReported } from "../../conditions/state.js";
 import { session } from "../../session.js";
 import { button, card, details, facts, format, h, meter, toast } from "../../ui/index.js";
 import { releasesOf } from "../../upload/progress.js";
-import { editEntry, removeEntryButton, unusedName } from "../settings/entries.js";
+import { editEntry, removeEntryButton } from "../settings/entries.js";
+import { entryForms } from "../settings/entry-forms.js";
 import { releaseName } from "../sites/releases.js";
-import { bucketKeys, liveBadge, message } from "./parts.js";
+import { liveBadge, message } from "./parts.js";
 
 /** @typedef {{files: number, bytes: number}} Amount */
 /**
@@ -19,13 +20,7 @@ import { bucketKeys, liveBadge, message } from "./parts.js";
 
 /** @type {Record<Mirror["state"], [string, import("./parts.js").Tone]>} */
 const states = { current: ["Up to date", "good"], syncing: ["Copying", "accent"], waiting: ["Waiting", "neutral"], failing: ["Failing", "bad"] };
-/** @type {import("../settings/entries.js").Options} */
-const entry = {
-  section: "mirror",
-  noun: "mirror",
-  text: "Private pages never go there. Bramble deletes only what it has written itself.",
-  keys: [bucketKeys[0], [...bucketKeys[1], "interval", "name"]],
-};
+const entry = entryForms.mirror;
 
 /** @param {string} name */
 async function sync(name) {
@@ -69,7 +64,7 @@ function mirrorCard({ name, bucket, state, release, content, progress, last_chan
 export function mirrorCards(status, site) {
   /** @type {Mirror[]} */
   const mirrors = (status.mirrors ?? []).filter((/** @type {Mirror} */ mirror) => mirror.site === site);
-  const onclick = () => editEntry({ ...entry, initial: { site, name: unusedName("spare", status.mirrors) } });
+  const onclick = () => editEntry({ ...entry, initial: { site } });
   const text = "A last resort behind a CDN or DNS failover: an S3 bucket that always has the live release.";
   return [
     mirrors.map((mirror) => mirrorCard(mirror, releasesOf(status, { site }))),

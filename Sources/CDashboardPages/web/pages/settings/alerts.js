@@ -1,17 +1,16 @@
 // The services that get alerts, and the heartbeat.
 import { api } from "../../api.js";
 import { subscribe } from "../../stream.js";
-import { badge, button, card, details, emptyState, row, toast, update } from "../../ui/index.js";
-import { serviceNames } from "./control.js";
+import { badge, button, card, emptyState, row, toast, update } from "../../ui/index.js";
+import { choiceLabels } from "./control.js";
 import { editEntry, entryItems } from "./entries.js";
+import { entryForms } from "./entry-forms.js";
 import { select, settingsEditor } from "./form.js";
 import { settingsView } from "./store.js";
 
 /** @typedef {{name: string, kind: string, problem?: string, elsewhere?: boolean}} Target */
 
-/** @param {string} key @param {Record<string, any>} values */
-const shows = (key, { kind }) => (key === "chat" ? kind === "telegram" : key !== "token" || !["slack", "discord"].includes(kind));
-const entry = { section: "alert", noun: "alert", shows, initial: { kind: "ntfy" } };
+const entry = entryForms.alert;
 
 /** @param {string} name */
 async function sendTest(name) {
@@ -35,14 +34,14 @@ export function show({ root, signal }) {
   const list = settingsView(signal, (table) =>
     entryItems(table, {
       ...entry,
-      summary: ({ kind = "json" }, name) => row(serviceNames[kind] ?? kind, find(name)?.elsewhere && badge("Used by another home")),
+      summary: ({ kind = "json" }, name) => row(choiceLabels[kind] ?? kind, find(name)?.elsewhere && badge("Used by another home")),
       actions: (name) => testButton(find(name)),
       empty: emptyState({ icon: "bell", title: "Nobody is told yet", text: "The easiest is ntfy: subscribe to a topic in its app, and add the topic's URL here." }),
     }),
   );
   const heartbeat = settingsEditor({
     signal,
-    layout: (table, controls) => [controls(select(table, ["alerts.heartbeat"])), details("Timing", controls(select(table, ["alerts.heartbeat_interval", "alerts.delay"])))],
+    layout: (table, controls) => controls(select(table, ["alerts.heartbeat"]), select(table, ["alerts.*"])),
   });
 
   function render() {

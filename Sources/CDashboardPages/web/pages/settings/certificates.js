@@ -2,9 +2,10 @@
 import { advice } from "../../advice.js";
 import { APIError, api, download, every } from "../../api.js";
 import { isReported } from "../../conditions/state.js";
-import { badge, button, card, confirmDialog, details, emptyState, facts, field, format, formDialog, h, load, notice, row, update } from "../../ui/index.js";
+import { badge, button, card, confirmDialog, emptyState, facts, field, format, formDialog, h, load, notice, row, update } from "../../ui/index.js";
 import { select, settingsEditor } from "./form.js";
 import { reportSaved } from "./save.js";
+import { settingAt } from "./store.js";
 
 /**
  * @typedef {object} Report
@@ -30,8 +31,8 @@ function readPEM(file) {
 const upload = () =>
   formDialog(
     { title: "Use your own certificate", submit: "Upload", onsubmit: async ({ chain, key }) => reportSaved(await api.put("/api/certificate", { chain: await readPEM(chain), key: await readPEM(key) })) },
-    field("Certificate with its chain", { name: "chain", type: "file", required: true, hint: "A PEM file, such as fullchain.pem." }),
-    field("Private key", { name: "key", type: "file", hint: "Leave it out if it's in the same file." }),
+    field("Which file has the certificate?", { name: "chain", type: "file", required: true, hint: "A PEM file with the whole chain, such as fullchain.pem." }),
+    field("Which file has its private key?", { name: "key", type: "file", hint: "Leave it out if it's in the same file." }),
     location.protocol === "http:" && notice("warn", "This page isn't encrypted, so others on your network could read the key."),
   );
 
@@ -87,10 +88,10 @@ export function show({ root, signal }) {
   every(2000, signal, load(content, fetchReport, view));
   const https = settingsEditor({
     signal,
-    layout: (table, controls) => [
-      controls(select(table, ["https.names", "https.enabled", "https.redirect", "https.strict"])),
-      details("Another issuer", controls(select(table, ["https.issuer", "https.email", "https.eab_*"]))),
-    ],
+    layout(table, controls) {
+      const main = select(table, [...(settingAt(table, "https.enabled")?.value ? [] : ["https.enabled"]), "https.names", "https.redirect"]);
+      return controls(main, select(table, ["https.enabled", "https.strict", "https.issuer", "https.email", "https.eab_*"]));
+    },
   });
   const authority = button("Download", { icon: "download", label: "Download the authority", onclick: () => download("/api/certificate/authority", "bramble-authority.crt") });
   update(

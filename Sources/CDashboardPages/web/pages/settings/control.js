@@ -1,6 +1,5 @@
 // The form control for one setting, and the conversion between its text and the setting's value.
 import { advice } from "../../advice.js";
-import { APIError } from "../../api.js";
 import { field, format, h } from "../../ui/index.js";
 
 /** @typedef {import("./store.js").Field} Field */
@@ -10,10 +9,10 @@ import { field, format, h } from "../../ui/index.js";
 export const mask = "<secret>";
 
 /**
- * The choices that are names of services or devices.
+ * The labels of choices.
  * @type {Record<string, string>}
  */
-export const serviceNames = {
+export const choiceLabels = {
   json: "JSON to a URL",
   gotify: "Gotify",
   slack: "Slack",
@@ -22,9 +21,16 @@ export const serviceNames = {
   "home-assistant": "Home Assistant",
   cloudflare: "Cloudflare",
   route53: "Route 53",
-  rfc2136: "RFC 2136",
+  rfc2136: "My own name server (RFC 2136)",
+  dyndns2: "deSEC, OVH or another (dyndns2)",
   duckdns: "DuckDNS",
-  stick: "USB stick",
+  off: "Off",
+  stick: "A USB stick",
+  folder: "A folder",
+  bucket: "An S3 bucket",
+  nearest: "The one that got the request",
+  "round-robin": "Each in turn",
+  sticky: "The same one for each visitor",
 };
 
 /** @param {string} key */
@@ -89,15 +95,15 @@ export function toValue(schema, text) {
 function controlProps(schema, text) {
   const { type, choices } = schema;
   if (type === "boolean") return { type: "checkbox", checked: text === "true" };
-  if (choices) return { value: text, options: (choices.includes(text) ? choices : [text, ...choices]).map((choice) => [choice, serviceNames[choice] ?? choice]) };
-  const placeholder = (schema.default_text?.replaceAll("`", "") ?? toText(schema, schema.default)) || null;
+  if (choices) return { value: text, options: (choices.includes(text) ? choices : [text, ...choices]).map((choice) => [choice, choiceLabels[choice] ?? choice]) };
+  const placeholder = (schema.placeholder ?? schema.default_text?.replaceAll("`", "") ?? toText(schema, schema.default)) || null;
   if (type === "table") return { value: text, rows: Math.min(6, lines(text).length + 1), placeholder: "name = value" };
   if (type.endsWith("list")) return { value: text, rows: Math.min(6, Math.max(2, lines(text).length)), placeholder };
   if (!schema.secret) return { value: text, placeholder, inputmode: type === "integer" && "numeric" };
   // Typing replaces the mask, and deleting it removes the secret.
   const onfocus = (/** @type {any} */ event) => event.currentTarget.value === mask && event.currentTarget.select();
   // A URL is often typed by hand, so it's shown until it is saved.
-  if (["url", "heartbeat"].includes(schema.key)) return { value: text, inputmode: "url", onfocus };
+  if (["url", "heartbeat"].includes(schema.key)) return { value: text, placeholder: schema.placeholder, inputmode: "url", onfocus };
   return { value: text, type: "password", autocomplete: "new-password", onfocus };
 }
 
@@ -110,7 +116,7 @@ export function control(schema, { name, text, key = name, edited, disabled, mark
   const { type, min, max } = schema;
   const hint = [
     helpText(schema.help),
-    min && !/\d to \d/.test(schema.help) && ` From ${min} to ${max}.`,
+    min && max !== "65535" && !/\d to \d/.test(schema.help) && ` From ${min} to ${max}.`,
     !disabled && (type === "table" || type.endsWith("list")) && " One on each line.",
   ];
   /** @param {any} event */
@@ -118,31 +124,8 @@ export function control(schema, { name, text, key = name, edited, disabled, mark
   return h(
     "div",
     { class: ["setting", edited && "edited"], key },
-    field(labelOf(schema.key), { name, hint, disabled, required: schema.required, oninput, ...controlProps(schema, text) }),
+    field(schema.label ?? labelOf(schema.key), { name, hint, disabled, required: schema.required, oninput, ...controlProps(schema, text) }),
     h("p", { class: "problem", role: "alert", "data-unmanaged": true }),
     marks && h("div", { class: "row marks" }, marks),
   );
-}
-
-/**
- * Shows the problems of an API error at their controls, and focuses the first. Throws what belongs to no control.
- * Without an error, it clears the old problems.
- * @param {Element} form @param {unknown} [error] @param {(path: string) => string} [nameOf] the control's name for a setting's path
- */
-export function showProblems(form, error, nameOf = (path) => path) {
-  /** @type {{path?: string, message: string}[]} */
-  let rest = (error instanceof APIError && error.body?.error?.fields) || [];
-  const count = rest.length;
-  for (const input of form.querySelectorAll(".setting [name]")) {
-    const own = rest.filter(({ path = "" }) => nameOf(path.replace(/\[\d+\]$/, "")) === input.getAttribute("name"));
-    const texts = own.map(({ message }) => [advice(format.sentence(message)), " "]);
-    input.closest(".setting")?.querySelector(".problem")?.replaceChildren(...h("p", null, texts).childNodes);
-    input.setAttribute("aria-invalid", String(own.length > 0));
-    if (own.length > 0 && rest.length === count && input instanceof HTMLElement) {
-      input.closest("details")?.setAttribute("open", "");
-      input.focus();
-    }
-    rest = rest.filter((problem) => !own.includes(problem));
-  }
-  if (error && (count === 0 || rest.length > 0)) throw error;
 }

@@ -2,7 +2,7 @@
 import { advice } from "../../advice.js";
 import { api } from "../../api.js";
 import { subscribe } from "../../stream.js";
-import { button, card, confirmDialog, details, emptyState, format, h, loadingState, row, table, toast, update } from "../../ui/index.js";
+import { button, card, confirmDialog, emptyState, format, h, loadingState, row, table, toast, update } from "../../ui/index.js";
 import { select, settingsEditor } from "./form.js";
 
 /** @typedef {{name: string, home?: string, addresses: string[], why: string, route53?: string[], problem?: string}} Name */
@@ -14,7 +14,7 @@ import { select, settingsEditor } from "./form.js";
  */
 const credentials = {
   route53: ["dns.key_id"],
-  rfc2136: ["dns.server", "dns.key_id", "dns.key_algorithm"],
+  rfc2136: ["dns.server", "dns.key_id"],
   dyndns2: ["dns.server", "dns.key_id"],
 };
 
@@ -55,8 +55,9 @@ export function show({ root, signal }) {
   const editor = settingsEditor({
     signal,
     layout(settings, controls, textOf) {
-      const main = select(settings, ["dns.provider", ...(credentials[textOf("dns.provider")] ?? []), "dns.secret", "dns.names"]);
-      return [controls(main), details("More", controls(select(settings, ["dns.*"]).filter((setting) => !main.includes(setting))))];
+      const provider = textOf("dns.provider");
+      const needed = provider === "off" ? [] : [...(credentials[provider] ?? []), "dns.secret", "dns.names"];
+      return controls(select(settings, ["dns.provider", ...needed]), select(settings, ["dns.*"]));
     },
   });
   update(

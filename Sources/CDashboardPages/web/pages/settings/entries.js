@@ -1,13 +1,17 @@
 // The entries of a repeated section, such as [[app]], with dialogs that add, edit and remove them.
 import { APIError } from "../../api.js";
-import { button, confirmDialog, details, dialog, form, h, keep, row, segmented, update } from "../../ui/index.js";
-import { control, showProblems, toText, toValue } from "./control.js";
+import { hostOf, slug } from "../../pasted.js";
+import { button, confirmDialog, details, dialog, form, h, keep, row, segmented, unfold, update } from "../../ui/index.js";
+import { control, toText, toValue } from "./control.js";
+import { showProblems } from "./problems.js";
+import { withQuestion } from "./questions.js";
 import { saveSettings } from "./save.js";
 import { loadSettings, settingAt } from "./store.js";
 
 /** @typedef {import("./store.js").Field} Field */
 /** @typedef {import("../../ui/dom.js").Child} Child */
 /** @typedef {Record<string, any>} Entry */
+/** @typedef {[open: string[], folded?: string[]]} Keys by default, all others are folded; a field in neither list keeps its value */
 /**
  * @typedef {object} Options
  * @property {string} section
@@ -17,7 +21,11 @@ import { loadSettings, settingAt } from "./store.js";
  * @property {(name: string, entry: Entry) => Child} [actions] more buttons
  * @property {Child} [empty]
  * @property {Entry} [initial] what a new entry starts with, instead of the defaults
- * @property {[string[], string[]]} [keys] the open and the folded fields, of which the first is required; the others keep their values
+ * @property {(table: import("./store.js").Settings) => Entry} [choose] initial values that depend on the other settings
+ * @property {Keys | ((texts: Record<string, string>) => Keys)} keys the first field is required
+ * @property {import("./questions.js").Questions} [questions] in place of the section's
+ * @property {(texts: Record<string, string>) => string} [suggestName] for a new entry whose name is left empty
+ * @property {{keys: string[], join: (entry: Entry) => string, split: (text: string) => Entry}} [combined] fields that share the control of the first
  * @property {[Entry, string][]} [presets] values that one click fills in, with their labels
  * @property {string} [title] of the dialog for a new entry
  * @property {string} [text] above the fields
@@ -26,8 +34,8 @@ import { loadSettings, settingAt } from "./store.js";
 
 /** A site has its name in its header instead of a field. */
 const hostField = /** @type {Field} */ ({ key: "host", type: "string", required: true, help: "the site's name: `blog.example.org`" });
-/** More fields than this are folded. */
-const maxOpenFields = 7;
+/** Leaves room for a number in the shortest limit, which is 24. */
+const maxSuggestedName = 21;
 
 /** @param {string} section @param {string} name */
 export const entryPath = (section, name) => `${section}.${JSON.stringify(name)}`;
@@ -45,30 +53,42 @@ function emptyValue(field, old) {
  * Opens the dialog for an entry, or for a new one without `name`.
  * @param {Options} options @param {string} [name]
  */
-export async function editEntry({ section, noun, shows = () => true, initial = {}, keys, presets, title, text, onsaved }, name) {
+export async function editEntry({ section, noun, shows = () => true, initial = {}, choose, keys, questions, suggestName, combined, presets, title, text, onsaved }, name) {
   const table = await loadSettings();
   const setting = settingAt(table, section);
   const [fields, identity, entries] = [setting?.fields ?? [], setting?.identity ?? hostField.key, setting?.value ?? {}];
-  const all = fields.some((field) => field.key === identity) ? fields : [hostField, ...fields];
-  const entry = name ? { ...entries[name], [identity]: name } : initial;
+  /** @param {string} key */
+  const controlName = (key) => (combined?.keys.includes(key) ? combined.keys[0] : key);
+  const all = (fields.some((field) => field.key === identity) ? fields : [hostField, ...fields]).filter(({ key }) => controlName(key) === key);
+  const entry = name ? { ...entries[name], [identity]: name } : { ...choose?.(table), ...initial };
   /** @type {Record<string, string>} */
   const texts = Object.fromEntries(all.map((field) => [field.key, toText(field, entry[field.key] ?? field.default)]));
+  if (combined) texts[combined.keys[0]] = combined.join(entry);
   /** @type {number | undefined} */
   let revision = table.revision;
   const body = keep(h("div", { class: "stack" }));
   /** A new value replaces the controls, and with them what was typed. */
   let generation = 0;
+  const layout = () => (typeof keys === "function" ? keys(texts) : keys);
+  const suggestion = () => unusedName(slug(suggestName?.(texts) ?? "").slice(0, maxSuggestedName).match(/[a-z0-9]+/g)?.join("-") ?? noun, Object.keys(entries).map((name) => ({ name })));
 
   /** @param {Field} field */
   function controlOf(field) {
     const { key } = field;
     /** @param {string} text */
     function ontext(text) {
+      const answered = layout()[0].filter((other) => texts[other]);
       texts[key] = text;
-      if (field.choices || presets) render();
+      render();
+      // Another kind may fold a field that still has a value.
+      for (const other of answered) body.querySelectorAll(`[name=${other}]`).forEach(unfold);
     }
-    const required = field.required || key === identity || key === keys?.[0][0];
-    return control({ ...field, required }, { name: key, key: `${key} ${generation}`, text: texts[key], disabled: Boolean(name) && key === identity, ontext });
+    const schema = withQuestion(field, section, texts.kind, questions);
+    // A bucket's name may be a part of the endpoint.
+    schema.required = !(key === "bucket" && texts.endpoint) && (field.required || key === identity || key === layout()[0][0]);
+    if (key === combined?.keys[0]) schema.type = "list";
+    if (key === identity && suggestName) Object.assign(schema, { required: false, placeholder: suggestion(), help: "what lists and messages call it. It can't be changed later" });
+    return control(schema, { name: key, key: `${key} ${generation}`, text: texts[key], disabled: Boolean(name) && key === identity, ontext });
   }
 
   /** @param {Entry | undefined} preset */
@@ -80,7 +100,8 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
 
   function render() {
     const shown = all.filter((field) => shows(field.key, texts));
-    const [open, folded] = keys?.map((part) => part.flatMap((key) => shown.filter((field) => field.key === key))) ?? [shown.slice(0, maxOpenFields), shown.slice(maxOpenFields)];
+    const [first, rest = all.map(({ key }) => key).filter((key) => !first.includes(key))] = layout();
+    const [open, folded] = [first, rest].map((part) => part.flatMap((key) => shown.filter((field) => field.key === key)));
     /** @param {Field[]} part */
     const list = (part) => h("div", { class: "setting-list" }, part.map(controlOf));
     const chosen = presets?.find(([values]) => Object.keys(values).every((key) => values[key] === texts[key]))?.[0];
@@ -89,7 +110,8 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
 
   /** @param {HTMLFormElement} element */
   async function save(element) {
-    const target = name ?? texts[identity].trim();
+    const typedName = texts[identity].trim() || (suggestName ? suggestion() : "");
+    const target = name ?? (identity === hostField.key ? hostOf(typedName) : slug(typedName));
     if (!name && Object.keys(entries).includes(target)) throw new Error(`There is already one called ${target}. Edit it, or choose another name.`);
     /** @type {Entry} */
     const value = {};
@@ -98,11 +120,12 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
       value[field.key] = typed ?? emptyValue(field, entry[field.key]);
     }
     showProblems(element);
+    if (combined) Object.assign(value, combined.split(texts[combined.keys[0]]));
     try {
-      return (await saveSettings({ edits: [{ path: entryPath(section, target), value }], revision })) && target;
+      return (await saveSettings({ edits: [{ path: entryPath(section, target), value }], revision }, undefined, element)) && target;
     } catch (error) {
       if (error instanceof APIError && error.code === "conflict") revision = undefined;
-      showProblems(element, error, (path) => path.split(".").at(-1) ?? "");
+      showProblems(element, error, (path) => (path.startsWith(`${section}.`) ? controlName(path.split(".").at(-1) ?? "") : ""));
     }
   }
 

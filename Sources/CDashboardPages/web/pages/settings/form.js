@@ -1,15 +1,17 @@
 // A form for settings of the table. All its edits are saved as one change.
 import { advice } from "../../advice.js";
 import { APIError } from "../../api.js";
-import { badge, button, form, format, h } from "../../ui/index.js";
-import { control, showProblems, toText, toValue } from "./control.js";
+import { badge, button, details, form, format, h } from "../../ui/index.js";
+import { control, toText, toValue } from "./control.js";
+import { showProblems } from "./problems.js";
+import { withQuestion } from "./questions.js";
 import { saveSettings } from "./save.js";
 import { refreshSettings, settingsView } from "./store.js";
 
 /** @typedef {import("./store.js").Setting} Setting */
 /** @typedef {import("./store.js").Settings} Settings */
 /** @typedef {import("../../ui/dom.js").Child} Child */
-/** @typedef {(settings: Setting[]) => Child} Controls */
+/** @typedef {(settings: Setting[], more?: Setting[]) => Child} Controls the rest of `more` is folded */
 
 /**
  * The settings that `paths` name, in that order. A path may be a whole section: "dns.*".
@@ -24,7 +26,7 @@ export const select = (table, paths) =>
  * @param {AbortSignal} options.signal
  * @param {(table: Settings, controls: Controls, textOf: (path: string) => string) => Child} options.layout
  * @param {string} [options.submit]
- * @param {boolean} [options.isLong] the buttons appear with the first edit, and stay on the screen
+ * @param {boolean} [options.isLong] the keys are shown; the buttons appear with the first edit, and stay on the screen
  * @param {(report: import("./differences.js").ChangeReport) => unknown} [options.onsaved]
  */
 export function settingsEditor({ signal, layout, submit = "Save", isLong, onsaved }) {
@@ -57,7 +59,7 @@ export function settingsEditor({ signal, layout, submit = "Save", isLong, onsave
     showProblems(element);
     try {
       const changes = [...edits].map(([path, { setting, text }]) => ({ path, value: toValue(setting, text) }));
-      const report = await saveSettings({ edits: changes, revision });
+      const report = await saveSettings({ edits: changes, revision }, undefined, element);
       if (!report) return;
       discard();
       await onsaved?.(report);
@@ -88,7 +90,7 @@ export function settingsEditor({ signal, layout, submit = "Save", isLong, onsave
       /** @type {HTMLElement | null} */ (view.element.querySelector(`[name="${path}"]`))?.focus();
     }
     const marks = [
-      h("code", null, path),
+      isLong && h("code", null, path),
       setting.per_node && badge(`In bramble.toml on ${table.node}`),
       setting.needs_restart && badge("Needs a restart"),
       setting.can_lock_out && badge("Asks you to keep it", "neutral", "clock"),
@@ -99,10 +101,13 @@ export function settingsEditor({ signal, layout, submit = "Save", isLong, onsave
   }
 
   const view = settingsView(signal, (table) => {
-    /** @type {Controls} */
-    const controls = (settings) => h("div", { class: "setting-list" }, settings.map((setting) => settingControl(table, setting)));
     /** @param {string} path */
     const textOf = (path) => edits.get(path)?.text ?? select(table, [path]).map((setting) => toText(setting, setting.value)).join();
+    const provider = textOf("dns.provider");
+    /** @param {Setting[]} settings */
+    const list = (settings) => h("div", { class: "setting-list" }, settings.map((setting) => settingControl(table, withQuestion(setting, setting.path.split(".")[0], provider))));
+    /** @type {Controls} */
+    const controls = (settings, more = []) => [list(settings), more.length > 0 && details("More", list(more.filter((setting) => !settings.includes(setting))))];
     const actions = edits.size > 0 && [button("Discard", { onclick: discard }), h("span", { class: "quiet" }, `${format.count(edits.size, "setting")} changed`)];
     const element = form({ submit, onsubmit, actions }, layout(table, controls, textOf));
     if (isLong) {

@@ -2,7 +2,9 @@
 import { button, card, emptyState, field, h, update } from "../../ui/index.js";
 import { helpText, labelOf } from "./control.js";
 import { editEntry, entryItems } from "./entries.js";
+import { entryForms } from "./entry-forms.js";
 import { settingsEditor } from "./form.js";
+import { withQuestion } from "./questions.js";
 
 /** @typedef {import("./store.js").Setting} Setting */
 
@@ -26,38 +28,63 @@ const titles = {
  * @type {Record<string, [string, string]>}
  */
 const ownPages = { protect: ["private", "Private pages"], tunnel: ["tunnels", "Tunnels"], alert: ["alerts", "Alerts"] };
+/** What people search for here, although it isn't in the table. */
+const otherPages = [
+  ["passwords", "Passwords", "Change the admin password or the read-only password, with which you sign in."],
+  ["tokens", "Tokens", "Let scripts and CI use the API."],
+  ["ssh", "SSH keys", "Log in to the Pis from a terminal."],
+  ["homes", "Homes", "Link a second home."],
+  ["history", "History", "Undo a change."],
+];
 
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
 const titleOf = (section) => titles[section] ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
 
+/** @param {Setting} setting */
+function searchText(setting) {
+  const section = sectionOf(setting);
+  const fields = [setting, ...(setting.fields ?? [])].flatMap((field) => [field, withQuestion(field, section)]);
+  return [setting.path, titleOf(section), JSON.stringify(setting.value), fields.map(({ key, label, help, choices }) => [key, label, help, choices])].join(" ");
+}
+
 /** @param {import("../../router.js").Page} page */
 export function show({ root, query, signal }) {
   const filter = { text: query.get("search") ?? "", changed: false, perNode: false };
 
+  const words = () => filter.text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];
+  /**
+   * A plural also finds the singular.
+   * @param {string} text
+   */
+  const isFound = (text) => words().every((word) => text.toLowerCase().includes(word.replace(/(?<=...)(?<!http)s$/, "")));
+
   /** @param {Setting} setting */
   function matches(setting) {
-    const words = filter.text.toLowerCase().split(/\s+/).filter(Boolean);
-    const text = [setting.path, labelOf(setting.key), titleOf(sectionOf(setting)), setting.help, setting.fields?.map(({ key }) => key)].join(" ").toLowerCase();
     if (filter.changed && setting.is_default) return false;
-    return words.length > 0 ? words.every((word) => text.includes(word)) : filter.perNode || !setting.per_node;
+    return words().length > 0 ? isFound(searchText(setting)) : filter.perNode || !setting.per_node;
   }
 
   const editor = settingsEditor({
     signal,
     isLong: true,
     layout(table, controls) {
-      const shown = table.settings.filter(matches);
+      const exact = table.settings.filter(({ path }) => path.includes(".") && path === filter.text.trim());
+      const shown = (exact.length > 0 ? exact : table.settings).filter(matches);
       const cards = [...new Set([...Object.keys(titles), ...shown.map(sectionOf)])].map((section) => {
         const settings = shown.filter((setting) => sectionOf(setting) === section);
         const options = { title: titleOf(section), key: section };
         if (settings[0]?.type !== "sections") return settings.length > 0 && card(options, controls(settings));
-        const [page, entry] = [ownPages[section]?.[0], { section, noun: section.replace(/s$/, "") }];
-        const actions = page ? button("Open", { href: `#/settings/${page}`, label: `Open ${options.title}` }) : button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
+        const [page, entry] = [ownPages[section]?.[0], entryForms[section]];
+        const href = page ? `#/settings/${page}` : section === "source" && "#/sites";
+        const actions = href ? button("Open", { href, label: `Open ${options.title}` }) : button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
         return card({ ...options, text: helpText(settings[0].help), actions }, !page && entryItems(table, entry));
       });
-      return shown.length > 0 ? cards : card({}, emptyState({ icon: "search", title: "No setting matches", text: "Try another word." }));
+      const links = otherPages
+        .filter((page) => words().length > 0 && isFound(page.join(" ")))
+        .map(([page, title, text]) => card({ title, text, key: `page ${page}`, actions: button("Open", { href: `#/settings/${page}`, label: `Open ${title}` }) }));
+      return shown.length + links.length > 0 ? [links, cards] : card({}, emptyState({ icon: "search", title: "No setting matches", text: "Try another word." }));
     },
   });
 
@@ -71,7 +98,7 @@ export function show({ root, query, signal }) {
     h(
       "div",
       { class: "row search-row", role: "search" },
-      field("Search", { type: "search", value: filter.text, placeholder: "port, timeout, floating…", oninput: setFilter("text") }),
+      field("Search all settings", { type: "search", value: filter.text, placeholder: "password, backup, port…", oninput: setFilter("text") }),
       field("Only changed", { type: "checkbox", oninput: setFilter("changed") }),
       field("Also this node's own", { type: "checkbox", oninput: setFilter("perNode") }),
     ),

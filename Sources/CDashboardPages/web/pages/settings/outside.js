@@ -1,7 +1,7 @@
 // Checks whether visitors from the Internet reach the site.
 import { advice } from "../../advice.js";
 import { api } from "../../api.js";
-import { card, details, field, form, format, h, icon, keep, notice, toneIcons, update } from "../../ui/index.js";
+import { card, field, form, format, h, icon, keep, notice, toneIcons, update } from "../../ui/index.js";
 import { select, settingsEditor } from "./form.js";
 
 /** @typedef {{mark: "good" | "warning" | "problem", subject: string, found: string, unaffected?: string, advice?: string}} Finding */
@@ -45,16 +45,13 @@ export function show({ root, signal }) {
   }
   const editor = settingsEditor({
     signal,
-    layout(table, controls) {
-      const main = select(table, ["internet.forward_ports", "internet.address"]);
-      return [controls(main), details("More", controls(select(table, ["internet.*"]).filter((setting) => !main.includes(setting))))];
-    },
+    layout: (table, controls) => controls(select(table, ["internet.forward_ports"]), select(table, ["internet.*"])),
   });
   update(
     root,
     card(
       { title: "Can visitors reach you?", icon: "search", text: "This asks your router, public STUN servers and your linked homes. It can take half a minute." },
-      form({ submit: "Check", onsubmit }, field("Name of the site", { name: "name", placeholder: "example.org", hint: "Default: the first public name in the settings." })),
+      form({ submit: "Check", onsubmit }, field("Which name do your visitors type?", { name: "name", placeholder: "example.org", hint: "Leave it empty to check your first public name." })),
       result,
     ),
     card({ title: "Router and public address", icon: "globe" }, editor.element),

@@ -13,9 +13,9 @@ function setPassword(title, known) {
   const onsubmit = async (values) => reportSaved(await api.put("/api/private-pages/users", { ...values, ...known }, { retry: true }));
   return formDialog(
     { title, submit: "Save", onsubmit },
-    !known.path && field("Path", { name: "path", required: true, placeholder: "/family", hint: "This path and everything below it. / is the whole site." }),
-    !known.user && field("User name", { name: "user", required: true }),
-    field("Password", { name: "password", type: "password", required: true, autocomplete: "new-password", hint: "At least 8 characters. Only its hash is stored." }),
+    !known.path && field("Which pages should be private?", { name: "path", required: true, placeholder: "/family", hint: "This path and everything below it. / is the whole site." }),
+    !known.user && field("Who may see them?", { name: "user", required: true, hint: "The user name that they will type." }),
+    field("With which password?", { name: "password", type: "password", required: true, autocomplete: "new-password", hint: "At least 8 characters. Nobody can look it up later." }),
   );
 }
 

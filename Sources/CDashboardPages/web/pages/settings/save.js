@@ -3,6 +3,7 @@ import { api } from "../../api.js";
 import { format, formDialog, notice, toast } from "../../ui/index.js";
 import { changePreview } from "./differences.js";
 import { keepDialog, newAddress } from "./keep.js";
+import { relabelNote } from "./problems.js";
 import { refreshSettings } from "./store.js";
 
 export { loadSettings } from "./store.js";
@@ -30,11 +31,13 @@ export async function reportSaved({ nodes }) {
  * Makes one change. An error of the API has the problems of single settings in `body.error.fields`.
  * @param {{edits?: Edit[], toml?: string, original?: string, undo?: string, revision?: number}} change
  * @param {{title: string, submit: string, danger?: boolean}} [question] makes it ask in any case
+ * @param {Element} [form] whose labels the warnings use
  * @returns {Promise<ChangeReport | null>} null if the user has cancelled
  */
-export async function saveSettings(change, question) {
+export async function saveSettings(change, question, form) {
   /** @type {ChangeReport} */
   const preview = await api.patch("/api/settings", { ...change, dry_run: true }, { retry: true });
+  if (form) preview.notes = preview.notes.map((note) => relabelNote(form, note));
   const seconds = preview.undo_after;
   const address = seconds ? newAddress(preview) : null;
   if (preview.differences.length > 0 && (question || seconds || preview.notes.length > 0)) {

@@ -9,7 +9,7 @@ import { watchSettings } from "./store.js";
 const add = () =>
   formDialog(
     { title: "Add SSH keys", submit: "Add", onsubmit: async (values) => reportSaved(await api.post("/api/ssh-keys", values, { retry: true })) },
-    field("Public keys", { name: "keys", rows: 5, required: true, placeholder: "ssh-ed25519 AAAA… ann@laptop", hint: "The text of a file such as id_ed25519.pub. One key on each line." }),
+    field("What is your public key?", { name: "keys", rows: 5, required: true, placeholder: "ssh-ed25519 AAAA… ann@laptop", hint: "The text of a file such as id_ed25519.pub. One key on each line." }),
   );
 
 /** @param {Key} key @param {boolean} isLast */

@@ -16,6 +16,8 @@ import { errorState, h, loadingState, update } from "../../ui/index.js";
  * @property {string[]} [choices]
  * @property {any} [default]
  * @property {string} [default_text]
+ * @property {string} [label] from questions.js
+ * @property {string} [placeholder]
  */
 /**
  * @typedef {Field & {

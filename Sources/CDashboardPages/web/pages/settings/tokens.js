@@ -2,6 +2,7 @@
 import { api } from "../../api.js";
 import { latest } from "../../stream.js";
 import { button, card, confirmDialog, copyable, dialog, emptyState, field, format, formDialog, h, load, notice, table, toast, update } from "../../ui/index.js";
+import { unusedName } from "./entries.js";
 
 /** @typedef {{name: string, time?: number, scope: string}} Token */
 
@@ -19,13 +20,14 @@ async function create() {
   const scopes = ["site", ...named("site", status?.site?.hosts), "sites", ...named("app", status?.apps), "read", "admin"];
   let [token, message] = ["", ""];
   /** @param {import("../../ui/form.js").Values} values */
-  async function onsubmit(values) {
-    ({ token, message } = await api.post("/api/tokens", values));
+  async function onsubmit({ name, scope }) {
+    const { tokens } = await api.get("/api/tokens");
+    ({ token, message } = await api.post("/api/tokens", { scope, name: name.trim() || unusedName(["read", "admin"].includes(scope) ? scope : "publish", tokens) }));
   }
   await formDialog(
     { title: "New token", submit: "Create", onsubmit },
-    field("Name", { name: "name", required: true, placeholder: "github", hint: "It shows who has published a release." }),
-    field("What it may do", { name: "scope", options: scopes.map((scope) => [scope, describe(scope)]) }),
+    field("What may it do?", { name: "scope", options: scopes.map((scope) => [scope, describe(scope)]) }),
+    field("Who will use it?", { name: "name", placeholder: "github", hint: "Its releases show this name. Leave it empty, and Bramble chooses one." }),
   );
   if (!token) return;
   await dialog({ title: "Your new token" }, (close) => [

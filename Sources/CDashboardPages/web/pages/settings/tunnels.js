@@ -1,8 +1,9 @@
 // Tunnels, and their connectors on each node.
 import { api } from "../../api.js";
-import { subscribe } from "../../stream.js";
-import { badge, button, card, confirmDialog, copyable, details, emptyState, facts, field, formDialog, h, loadingState, row, toast, update } from "../../ui/index.js";
+import { latest, subscribe } from "../../stream.js";
+import { badge, button, card, confirmDialog, copyable, details, emptyState, facts, field, formDialog, h, loadingState, notice, row, toast, update } from "../../ui/index.js";
 import { editEntry } from "./entries.js";
+import { entryForms } from "./entry-forms.js";
 
 /** @typedef {{node: string, name: string, state: string, update?: string, needs_attention: boolean}} Connector */
 /** @typedef {{name: string, kind: string, port: number, connectors: Connector[]}} Tunnel */
@@ -15,16 +16,11 @@ const states = {
   port_in_use: "port in use",
   absent: "none",
 };
-const entry = {
-  section: "tunnel",
-  noun: "tunnel",
-  /** @param {string} key @param {Record<string, any>} values */
-  shows: (key, values) => values.kind !== "cloudflare" || !["command", "files", "trusted_headers"].includes(key),
-};
+const entry = entryForms.tunnel;
 
 /** @param {string} name */
 const pathOf = (name) => `/api/tunnels/${encodeURIComponent(name)}`;
-const mirrorField = () => details("Download from elsewhere", field("Folder with cloudflared", { name: "from", type: "url", hint: "Default: Cloudflare's latest release at GitHub." }));
+const mirrorField = () => field("Download cloudflared from", { name: "from", inputmode: "url", hint: "The URL of a folder. Default: Cloudflare's latest release at GitHub." });
 
 /** Asks for a Cloudflare token, and resolves to whether a tunnel was added. */
 export function addTunnel() {
@@ -33,12 +29,13 @@ export function addTunnel() {
     const { port } = await api.put(pathOf(name), { token, from: from || undefined }, { timeout: 0 });
     toast(`In Cloudflare's dashboard, give the tunnel a public hostname with the service http://localhost:${port}`);
   }
+  const replaces = latest("status")?.tunnels?.some((/** @type {Tunnel} */ { name }) => name === "cloudflare");
   return formDialog(
     { title: "Add a Cloudflare tunnel", submit: "Add", onsubmit },
     h("p", { class: "quiet" }, "Create a tunnel in Cloudflare's dashboard first. This node downloads cloudflared for all nodes, which can take some minutes."),
-    field("Token", { name: "token", type: "password", required: true, hint: "You can paste the whole command that Cloudflare shows." }),
-    field("Name", { name: "name", required: true, value: "cloudflare", pattern: "[\\s\\p{Cf}]*[a-z0-9\\-]{1,24}[\\s\\p{Cf}]*", hint: "Small letters, digits and hyphens. A tunnel with this name is replaced." }),
-    mirrorField(),
+    field("What is the tunnel's token?", { name: "token", type: "password", required: true, hint: "You can paste the whole command that Cloudflare shows." }),
+    replaces && notice("warn", "This replaces your tunnel “cloudflare”. To keep both, choose another name under More."),
+    details("More", field("Name", { name: "name", required: true, value: "cloudflare", hint: "A tunnel with this name is replaced." }), mirrorField()),
   );
 }
 
@@ -47,7 +44,7 @@ const updateProgram = (name) =>
   formDialog(
     { title: "Update cloudflared", submit: "Update", onsubmit: ({ from }) => api.post(`${pathOf(name)}/update`, { from: from || undefined }, { timeout: 0 }) },
     h("p", { class: "quiet" }, "The nodes change to the latest release one after the other. If it doesn't connect on the first, the others keep theirs."),
-    mirrorField(),
+    details("More", mirrorField()),
   );
 
 /** @param {string} name */

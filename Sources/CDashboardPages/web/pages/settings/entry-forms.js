@@ -1,0 +1,89 @@
+// For each repeated section: which fields its dialog asks for, and how the others are chosen.
+import { bucketKeys } from "../deploy/parts.js";
+import { lines } from "./control.js";
+import { settingAt } from "./store.js";
+
+/** @typedef {import("./entries.js").Entry} Entry */
+
+/**
+ * Sorts the addresses of an app into `path`, `names` and `routes`. A first part without a dot or a scheme starts a path.
+ * @param {string} text @returns {Entry}
+ */
+function splitAddresses(text) {
+  /** @type {string[][]} */
+  const [paths, names, routes] = [[], [], []];
+  for (const line of lines(text)) {
+    const [, scheme, host, path] = /^(https?:\/\/)?([^/]*?)(?::\d+)?(\/.*|)$/is.exec(line) ?? [];
+    if (!scheme && !host.includes(".")) paths.push(line.replace(/^\/?/, "/"));
+    else if (path.length > 1) routes.push(host + path);
+    else names.push(host);
+  }
+  if (paths.length > 1) throw new Error(`An app can have only one path without a name. Put a name before the others, such as example.org${paths[1]}.`);
+  return { path: paths[0], names: names.length > 0 ? names : undefined, routes: routes.length > 0 ? routes : undefined };
+}
+
+/**
+ * The inverse of `splitAddresses`.
+ * @param {Entry} app
+ */
+const joinAddresses = ({ path, names = [], routes = [] }) =>
+  [path || [], [names, routes].flat().map((address) => (/^[^/]*\./.test(address) ? address : `http://${address}`))].flat().join("\n");
+
+/**
+ * The first port from `first` that no setting uses. cloudflared also takes the one after its own.
+ * @param {import("./store.js").Settings} table @param {number} first
+ */
+function unusedPort(table, first) {
+  /** @param {string} section @returns {[string, Entry][]} */
+  const entries = (section) => Object.entries(settingAt(table, section)?.value ?? {});
+  const used = [
+    table.settings.filter(({ key }) => key === "port").map(({ value }) => value),
+    entries("app").map(([, { port }]) => port),
+    entries("service").flatMap(([port, { to }]) => [Number(port), to]),
+    entries("tunnel").flatMap(([, { port = tunnelPort(table) }]) => [port, port + 1]),
+  ].flat();
+  let port = first;
+  while (used.includes(port)) port++;
+  return port;
+}
+
+/** @param {import("./store.js").Settings} table @returns {number} the default */
+const tunnelPort = (table) => settingAt(table, "tunnel")?.fields?.find(({ key }) => key === "port")?.default;
+
+/** @type {Record<string, import("./entries.js").Options>} */
+export const entryForms = {
+  app: {
+    section: "app",
+    noun: "app",
+    keys: [["path", "port"]],
+    combined: { keys: ["path", "names", "routes"], join: joinAddresses, split: splitAddresses },
+    choose: (table) => ({ port: unusedPort(table, 8000) }),
+    suggestName: ({ path }) => lines(path)[0]?.split("/").filter(Boolean).at(-1)?.replace(/^www\./i, "").split(".")[0] ?? "",
+  },
+  service: { section: "service", noun: "service", keys: [["port"]], text: "A program that you run on your Pis yourself, such as a database." },
+  sites: { section: "sites", noun: "site", keys: [["host"]] },
+  source: { section: "source", noun: "source", keys: [["name", "repository", "bucket"]] },
+  alert: {
+    section: "alert",
+    noun: "alert",
+    initial: { kind: "ntfy" },
+    keys: ({ kind }) => [["kind", ...({ telegram: ["token", "chat"], gotify: ["url", "token"] }[kind] ?? ["url"])]],
+    shows: (key, { kind }) => (key === "chat" ? kind === "telegram" : key !== "token" || !["slack", "discord"].includes(kind)),
+    suggestName: ({ kind }) => kind,
+  },
+  mirror: {
+    section: "mirror",
+    noun: "mirror",
+    text: "Private pages never go there. Bramble deletes only what it has written itself.",
+    keys: [bucketKeys[0]],
+    suggestName: () => "spare",
+  },
+  tunnel: {
+    section: "tunnel",
+    noun: "tunnel",
+    keys: ({ kind }) => [[kind === "cloudflare" ? "token" : "command"]],
+    shows: (key, { kind }) => kind !== "cloudflare" || !["command", "files", "trusted_headers"].includes(key),
+    choose: (table) => ({ port: unusedPort(table, tunnelPort(table)) }),
+    suggestName: () => "tunnel",
+  },
+};

@@ -1,0 +1,136 @@
+// The labels of settings in forms. A setting that isn't listed gets its key as label, and the table's help.
+
+/** @typedef {[label: string, hint?: string, placeholder?: string]} Question an empty hint stands for the table's help */
+/** @typedef {Record<string, Question>} Questions by key; "key kind" applies to one kind or provider */
+
+/** @type {Questions} */
+const bucket = {
+  bucket: ["Which bucket?", "Its name, or its address from your provider's website", "my-bucket"],
+  endpoint: ["At which provider?", "The address that it calls the S3 endpoint. Leave it empty for AWS, or if you pasted the bucket's address"],
+  key_id: ["What is the access key's ID?", "Create a key for this bucket on your provider's website"],
+  secret: ["What is the key's secret?", "Some providers call it the application key"],
+  prefix: ["Folder in the bucket"],
+  addressing: ["Style of the bucket's URL"],
+};
+
+/** @type {Questions} */
+const site = { fallback: ["Page for unknown addresses"], listings: ["List the files of folders"] };
+
+/** @type {Record<string, Questions>} */
+const sections = {
+  app: {
+    path: ["Where should visitors find it?", "A path such as `/guestbook`, a name such as `book.example.org`, or both: `example.org/book`", "/guestbook"],
+    port: ["Which port does it listen on?", "Keep this number if your program takes its port from the variable `PORT`"],
+    check: ["Page that shows it works", "", "/up"],
+    check_host: ["Host name for that page", "For an app that answers only to its own name"],
+    strip: ["Hide the path from the app"],
+    balance: ["Which Pi answers", "An app that keeps sessions in memory needs the same Pi for each visitor"],
+    limit: ["Most requests at once"],
+    backup: ["Who answers if no Pi can"],
+    memory: ["Most memory"],
+    env: ["Environment variables"],
+    save_state: ["Back up its data"],
+    start_timeout: ["Time to start"],
+    connect_timeout: ["Time to connect"],
+    queue_timeout: ["Time to wait in line"],
+    answer_timeout: ["Time to answer"],
+    idle_timeout: ["Time to stay idle"],
+  },
+  service: {
+    port: ["Which port do people connect to?", "The cluster passes each connection to a Pi on which your program answers", "5432"],
+    to: ["Your program's own port"],
+    check: ["Page that shows it works", "Such as `http://:8008/primary`, without a host. A Pi gets connections only while this page has the status 200"],
+  },
+  site,
+  sites: {
+    host: ["Where should visitors find it?", "The site's own name", "blog.example.org"],
+    names: ["Other names"],
+    ...site,
+  },
+  alert: {
+    kind: ["How do you want to be told?", "The easiest is ntfy, a free app for your phone"],
+    url: ["Where should the messages go?", "The address that receives them"],
+    "url ntfy": ["What is your topic's address?", "Subscribe to the same topic in the app. Whoever knows it can read along", "ntfy.sh/a-name-that-nobody-guesses"],
+    "url gotify": ["What is your Gotify's address?", "The one that you open in a browser"],
+    "url slack": ["What is the webhook's address?", "Slack shows it when you add an incoming webhook"],
+    "url discord": ["What is the webhook's address?", "Discord shows it in the channel's settings, under Integrations"],
+    "url home-assistant": ["What is the webhook's address?", "Home Assistant shows it at an automation's webhook trigger"],
+    "url telegram": ["Your own bot server", "Leave it empty for Telegram's"],
+    token: ["Access token", "Only if the service asks for one"],
+    "token gotify": ["What is the app's token?", "Create an app in Gotify to get one"],
+    "token telegram": ["What is your bot's token?", "BotFather gives it to you"],
+    chat: ["Which chat should get them?", "Its number, or a channel's `@name`"],
+  },
+  alerts: {
+    heartbeat: ["Which address should hear that all is well?", "healthchecks.io calls it the ping URL, and Uptime Kuma the push URL"],
+    heartbeat_interval: ["Time between heartbeats"],
+    delay: ["Time before an alert"],
+  },
+  source: { ...bucket, repository: ["Where is the repository?"] },
+  mirror: { ...bucket, site: ["Site to copy"], interval: ["Time between checks"] },
+  backup: {
+    ...bucket,
+    to: ["Where should the backups go?", "A USB stick can be in any of the Pis"],
+    folder: ["Which folder?", "", "/mnt/nas/bramble"],
+    time: ["Time of day"],
+    daily: ["Daily backups to keep"],
+    weekly: ["Weekly backups to keep"],
+  },
+  dns: {
+    provider: ["Who manages your domain?", "Many providers of dynamic DNS speak dyndns2"],
+    names: ["Which names should lead to your home?", "", "www.example.org"],
+    "secret cloudflare": ["What is your API token?", "It must be allowed to edit your domain's DNS records"],
+    "secret duckdns": ["What is your token?", "DuckDNS shows it when you sign in"],
+    "key_id route53": ["What is the access key's ID?", "The key must be allowed to change your hosted zone"],
+    "secret route53": ["What is the key's secret?", "AWS shows it once, when you create the key"],
+    "server rfc2136": ["Which name server takes the updates?", "Its name or address", "ns1.example.org"],
+    "key_id rfc2136": ["What is the TSIG key called?", "Its name in the server's configuration"],
+    "secret rfc2136": ["What is the key's secret?", "In Base64"],
+    "server dyndns2": ["What is the provider's update address?", "Its instructions for routers have it", "https://update.dedyn.io"],
+    "key_id dyndns2": ["What is your user name there?", "Some providers want your domain here"],
+    "secret dyndns2": ["What is your password or token?", "The one for updates, which may differ from that for the website"],
+    records: ["Kinds of address"],
+    ttl: ["Time in caches (TTL)"],
+    homes: ["Order of the homes"],
+    fail_back: ["Time before names return"],
+    home_names: ["A name for each home"],
+  },
+  https: {
+    names: ["Which names do your visitors type?", "They get a certificate. With a DNS provider, `*.example.org` works too", "www.example.org"],
+    enabled: ["Offer HTTPS"],
+    redirect: ["Send all visitors to HTTPS", "Switch this on once your names have their certificate"],
+    strict: ["Make browsers insist on HTTPS"],
+    issuer: ["Another issuer"],
+    email: ["Your e-mail address"],
+    eab_key_id: ["Key ID of your account (EAB)"],
+    eab_hmac_key: ["HMAC key of your account (EAB)", "The issuer's website shows it with the key ID"],
+  },
+  tunnel: {
+    command: ["Which command opens the tunnel?", "Each Pi runs it. It must stay in the foreground, and send visitors to `localhost:$PORT`", "ssh -N -R 8080:localhost:$PORT tunnel@vps.example.org"],
+    "token cloudflare": ["What is the tunnel's token?", "You can paste the whole command that Cloudflare shows"],
+    files: ["Files that it needs"],
+    port: ["Port on the Pis"],
+  },
+  internet: {
+    forward_ports: ["Ask my router to let visitors in"],
+    address: ["Fixed public address"],
+    echo_servers: ["Pages that show your address"],
+    check_interval: ["Time between checks"],
+  },
+  update: {
+    from: ["Where are new versions announced?"],
+    install: ["Install them without asking"],
+    window: ["Time of day for that"],
+  },
+};
+
+/**
+ * Adds the label, hint and placeholder to a field of the table.
+ * @template {import("./store.js").Field} T
+ * @param {T} field @param {string} section @param {string} [kind] @param {Questions} [overrides] @returns {T}
+ */
+export function withQuestion(field, section, kind, overrides) {
+  const questions = { ...sections[section], ...overrides };
+  const [label, hint, placeholder] = questions[`${field.key} ${kind}`] ?? questions[field.key] ?? [];
+  return { ...field, label, placeholder, help: hint || field.help };
+}
