@@ -1,5 +1,5 @@
 # Builds and publishes a release for each version tag, and rebuilds the newest one monthly with Debian's security fixes.
-# See docs/release.md. Tests/Dist/test_github.py runs these steps against a stand-in for GitHub.
+# See docs/internals/release.md. Tests/Dist/test_github.py runs these steps against a stand-in for GitHub.
 name: Release
 
 on:

@@ -39,7 +39,7 @@ def apt_of(dist: Path, root: Path, architecture: str = "arm64") -> Apt:
 
 def test_the_manual_lists_all_files_and_github_renames_none(built):
     names = {path.name for path in built.dist.iterdir()}
-    manual = (Path(__file__).parents[2] / "docs/release.md").read_text()
+    manual = (Path(__file__).parents[2] / "docs/internals/release.md").read_text()
     table = manual.split("| File |")[1].split("\n\n")[0]
     listed = {name for row in table.splitlines()[2:] for name in re.findall("`(.*?)`", row.split("|")[1])}
     assert names == {name.replace("VERSION", built.version.replace("~", "-")) for name in listed}

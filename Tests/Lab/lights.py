@@ -3,7 +3,7 @@
 import os
 import re
 
-_MANUAL = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "docs", "lights.md")
+_MANUAL = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))), "docs/reference/lights.md")
 # Milliseconds lit, dark, lit, … of one round, by the pattern's name.
 _ROUNDS = {
     "off": [0, 1000], "steady": [1000, 0], "slow blink": [500, 500], "fast blink": [125, 125],

@@ -24,7 +24,7 @@ enum GeneratedFiles {
             .joined(separator: " and ")
     }
 
-    /// The start of the paragraph in `docs/configuration.md` that lists the settings with node scope.
+    /// The start of the paragraph in `docs/reference/configuration.md` that lists the settings with node scope.
     static let perNodeHeader = "**These settings stay on one node,** and you change them in its `bramble.toml`:\n"
 
     /// That paragraph, without the final newline.
@@ -81,7 +81,7 @@ enum GeneratedFiles {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// The table in `docs/configuration.md`, without the final newline.
+    /// The table in `docs/reference/configuration.md`, without the final newline.
     static var table: String {
         let commonKeys = [
             "addresses", "mdns", "interface", "interval", "priority", "preempt", "preempt_delay", "spread",

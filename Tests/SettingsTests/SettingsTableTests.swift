@@ -27,7 +27,7 @@ struct SettingsTableTests {
 
     @Test("the tables in the docs are generated from the table", arguments: GeneratedFiles.tablesByPage.keys.sorted())
     func documentation(page: String) throws {
-        let (path, tables) = (Self.project + "/docs/" + page, GeneratedFiles.tablesByPage[page] ?? [])
+        let (path, tables) = (Self.project + "/docs/reference/" + page, GeneratedFiles.tablesByPage[page] ?? [])
         var paragraphs = try TestFiles.read(path).split(separator: "\n\n", omittingEmptySubsequences: false)
         let indices = paragraphs.indices.filter { paragraphs[$0].hasPrefix(GeneratedFiles.tableHeader) }
         try #require(indices.count == tables.count)

@@ -13,7 +13,7 @@ from pages import Page  # noqa: E402
 
 
 def page(name: str) -> Page:
-    return Page(Path(PROJECT, "docs", name))
+    return Page(next(Path(PROJECT, "docs").rglob(name)))
 
 
 def has(machine: Machine, path: str, words: bytes) -> bool:

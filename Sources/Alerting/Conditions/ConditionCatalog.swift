@@ -1,5 +1,5 @@
 extension Condition.Code {
-    /// What all conditions with this code have in common. A test compares it with `docs/troubleshooting.md`.
+    /// What all conditions with this code have in common. A test compares it with `docs/reference/troubleshooting.md`.
     public var definition: ConditionDefinition {
         switch self {
         case .offline: .init(.risk, .outside, "This home is offline", traits: .local)

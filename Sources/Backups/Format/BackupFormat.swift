@@ -2,7 +2,7 @@ internal import FoundationEssentials
 internal import Publishing
 internal import Wire
 
-/// The names and limits of the backup format, which `docs/backup.md` describes. Every later version must read it.
+/// The names and limits of the backup format, which `backup.md` describes. Every later version must read it.
 public enum BackupFormat {
     /// The value of the index's `format`, and the name of the tar's top folder.
     public static let name = "bramble-backup"

@@ -1,4 +1,4 @@
-/// The light patterns and the meaning of each signal. Tests check that the manual (docs/lights.md) matches this table.
+/// The light patterns and the meaning of each signal. Tests check that the manual (lights.md) matches this table.
 ///
 /// - Green is this node: steady is serving, heartbeat is leading, slow is out of service.
 /// - Yellow is the cluster: steady is complete, slow is incomplete, fast is joining or updating, off is no peers.

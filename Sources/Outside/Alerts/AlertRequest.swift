@@ -126,7 +126,7 @@ private struct Telegram: Encodable {
     }
 }
 
-/// Bramble's own format, which `docs/alerts.md` describes.
+/// Bramble's own format, which `docs/reference/alerts.md` describes.
 private struct Generic: Encodable {
     struct Item: Encodable {
         let kind: String

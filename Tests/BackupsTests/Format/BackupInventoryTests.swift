@@ -7,7 +7,7 @@ import Testing
 /// Reads the sources, so that nobody can add something to a cluster without deciding whether a backup has it.
 @Suite("Everything that a cluster stores is backed up, or left out on purpose")
 struct BackupInventoryTests {
-    private static let advice = "Add it to BackupInventory, and to the table in docs/backup.md."
+    private static let advice = "Add it to BackupInventory, and to the table in docs/reference/backup.md."
 
     /// The lines of all Swift files in Sources that contain one of these words.
     private func lines(with words: String...) throws -> [Substring] {

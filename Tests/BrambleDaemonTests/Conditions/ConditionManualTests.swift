@@ -6,7 +6,7 @@ import Testing
 @Test("the troubleshooting page has the catalog's conditions, and says what to do about each")
 func troubleshootingPageMatchesTheCatalog() throws {
     let root = #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined()
-    let tables = try TestFiles.read(root + "/docs/troubleshooting.md").split(separator: "\n### ").dropFirst()
+    let tables = try TestFiles.read(root + "/docs/reference/troubleshooting.md").split(separator: "\n### ").dropFirst()
     #expect(tables.count == Condition.Severity.allCases.count)
     for (table, severity) in zip(tables, Condition.Severity.allCases) {
         let rows = table.split(separator: "\n").dropFirst(3)

@@ -68,7 +68,7 @@ def assert_reset(lab, wire: socket.socket, place: str) -> None:
     """Sends something, and waits for the reset.
 
     A connection that was opened on the leader has the floating address as its source. If that node stops leading, which
-    a stall of a third of a second is enough for, its kernel can't send, so no reset comes (docs/databases.md).
+    a stall of a third of a second is enough for, its kernel can't send, so no reset comes (databases.md).
     """
     def has_lost_its_source() -> bool:
         return wire.getsockname()[0] == FLOATING and place not in [node.namespace for node in lab.holders()]

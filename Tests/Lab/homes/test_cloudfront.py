@@ -1,4 +1,4 @@
-"""The CloudFront recipe of docs/internet.md. moto takes the commands, and a real node gives the origin's responses."""
+"""The CloudFront recipe of internet.md. moto takes the commands, and a real node gives the origin's responses."""
 
 import json
 import subprocess

@@ -1,4 +1,4 @@
-"""The three set-ups of docs/homes.md, typed as they are printed, with leaders that die in the middle of the steps."""
+"""The three set-ups of homes.md, typed as they are printed, with leaders that die in the middle of the steps."""
 
 import re
 import sys

@@ -52,7 +52,7 @@ struct LightsSignalTests {
 
     @Test("the manual prints the table as the code has it")
     func manual() throws {
-        let manual = try #require(contents(of: packageFile("docs/lights.md")))
+        let manual = try #require(contents(of: packageFile("docs/reference/lights.md")))
         let begin = try #require(manual.range(of: "<!-- signals -->\n"))
         let end = try #require(manual.range(of: "<!-- /signals -->", after: begin.upperBound))
         #expect(manual[begin.upperBound..<end.lowerBound] == SignalTable.markdown)
