@@ -59,7 +59,7 @@ extension Configuration {
         configuration.https.validateCertificateFiles(&reader)
         for section in StatedSetting.shadowedLocations(in: document.root) {
             let problem = SettingProblem(
-                "is also there without blanks, so the users of this section can't sign in",
+                "is the same as another private path apart from its spaces, so the users of this section can't sign in",
                 advice: "Put all users into one [[protect]].")
             reader.report("\(section).path", nil, problem, severity: .warning)
         }

@@ -40,7 +40,7 @@ struct HeaderParser {
                 isInBlock = cause == nil
             } else if !line.text.contains(":"), line.text.first != "!", line.text.contains(where: { "/*".contains($0) })
             {
-                cause = reject(line, "A path must start with /. What follows below it doesn't count.")
+                cause = reject(line, "A path must start with /. The headers below this line are ignored.")
                 isInBlock = false
             } else if isInBlock {
                 parseField(line)

@@ -51,7 +51,8 @@ struct RedirectParser {
         }
         guard isTarget(targetField) else {
             throw ParseError(
-                "\(targetField) is no target: it must start with / or https://. A path can't have spaces: write %20.")
+                "\(targetField) isn't a valid target: it must start with / or https://. A path can't have spaces: write %20."
+            )
         }
         var rule = RedirectRule(
             line: line.number, sourceOrigin: sourceOrigin, source: pattern, parameters: parameters,
@@ -131,7 +132,7 @@ struct RedirectParser {
             RedirectRule.redirectStatuses.union(RedirectRule.rewriteStatuses).contains(status)
         else {
             throw ParseError(
-                "\(field) is no status that works here. Use 301, 302, 303, 307 or 308, or 200, 404, 410 or 451.")
+                "\(field) isn't a supported status. Use 301, 302, 303, 307 or 308, or 200, 404, 410 or 451.")
         }
         return (status, digits.count < field.count)
     }

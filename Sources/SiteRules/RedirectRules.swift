@@ -109,7 +109,7 @@ public struct RedirectRules: Sendable {
             return RuleProblem(
                 file: "_redirects", line: rule.line,
                 reason:
-                    "Visitors are sent on again and again from \(rule.source.examplePath), until their browser gives up."
+                    "Visitors are redirected in a loop from \(rule.source.examplePath), until their browser gives up."
             )
         }
     }

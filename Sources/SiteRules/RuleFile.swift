@@ -23,12 +23,12 @@ struct RuleFile {
     init(_ content: [UInt8], of fileName: String) {
         self.fileName = fileName
         if content.starts(with: [0xFF, 0xFE]) || content.starts(with: [0xFE, 0xFF]) {
-            reject(1, "The file is in UTF-16, so none of it counts. Save it as UTF-8.", discarding: content)
+            reject(1, "The file is in UTF-16, so all of it is ignored. Save it as UTF-8.", discarding: content)
             return
         }
         let text = content.starts(with: [0xEF, 0xBB, 0xBF]) ? content.dropFirst(3) : content[...]
         guard text.count <= Self.maxBytes else {
-            reject(1, "The file has more than 4 MB, so none of it counts. Make it shorter.", discarding: text)
+            reject(1, "The file has more than 4 MB, so all of it is ignored. Make it shorter.", discarding: text)
             return
         }
         // Accept LF, CRLF (Windows) and CR (classic Mac OS).
@@ -39,7 +39,7 @@ struct RuleFile {
             number += 1
             guard number <= Self.maxLines else {
                 reject(
-                    number, "Lines from here on don't count: there are more than \(Self.maxLines).", discarding: rest)
+                    number, "Lines from here on are ignored: there are more than \(Self.maxLines).", discarding: rest)
                 return
             }
             addLine(rest[..<end], number)

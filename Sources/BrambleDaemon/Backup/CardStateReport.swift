@@ -43,7 +43,7 @@ struct CardStateReport {
         let apps = Set(node.records.cardStates.filter { isMember($0.node) }.flatMap(\.state.apps)).sorted()
         guard !hasNightlyBackup, !apps.isEmpty else { return lost.map(loss) }
         let message =
-            "What \(Self.subject(apps)) stored on a Pi is only on that Pi's card. It is lost if the card fails or is "
+            "The data that \(Self.subject(apps)) stored on a Pi is only on that Pi's card. It is lost if the card fails or is "
             + "replaced, even if you replace the cards one by one. Turn on the nightly backup."
         return lost.map(loss) + [Condition(.appStateUnsaved, message: message).withoutWarning]
     }
@@ -55,7 +55,7 @@ struct CardStateReport {
         let cause =
             hasLeft
             ? "The old card of \(name) has left the cluster, with the state that \(apps) stored there."
-            : "What \(apps) stored on \(name) is no longer on its card. The card may be failing."
+            : "The data that \(apps) stored on \(name) is no longer on its card. The card may be failing."
         let source =
             files.isEmpty
             ? "No nightly backup is known to have it. Restore a backup that has it"

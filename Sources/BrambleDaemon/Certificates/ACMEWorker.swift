@@ -230,7 +230,7 @@ struct ACMEWorker: Sendable {
     ) async -> Bool {
         if await writer.update(change, until: { isApplied($0.issuance) }) || Task.isCancelled { return true }
         logger.warning(
-            "the nodes can't share what belongs to the certificate for public names. This node tries again in ten minutes"
+            "the nodes can't share the state of the certificate order. This node tries again in ten minutes"
         )
         return false
     }

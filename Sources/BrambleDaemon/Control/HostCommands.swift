@@ -49,7 +49,8 @@ struct HostCommands {
             })
         if let app = AppSite.app(of: host) {
             return isRemoved
-                ? reach.reply("the program of \(app) is going off \(reach.nodes). What it stored stays on each of them")
+                ? reach.reply(
+                    "the program of \(app) is being removed from \(reach.nodes). Its data stays on each of them")
                 : Self.unknownHostReply(host)
         }
         return isRemoved
@@ -59,7 +60,8 @@ struct HostCommands {
 
     private static func unknownHostReply(_ host: HostName) -> ControlReply {
         if let app = AppSite.app(of: host) {
-            return .failure("nobody has published a program for \(app). `bramble app publish \(app) FOLDER` does")
+            return .failure(
+                "nobody has published a program for \(app). `bramble app publish \(app) FOLDER` publishes one")
         }
         return .failure("\(host) has no site of its own. `bramble sites` lists those that have one")
     }

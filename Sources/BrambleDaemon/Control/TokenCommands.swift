@@ -36,7 +36,7 @@ enum TokenCommands {
 
     static func revoke(_ name: String, in replica: inout RecordReplica) -> ControlReply {
         guard replica.revokeToken(named: name) else {
-            return .failure("there is no token with the name \(name). `bramble token list` shows those that there are")
+            return .failure("there is no token with the name \(name). `bramble token list` lists them all")
         }
         return .success()
     }

@@ -48,7 +48,8 @@ struct RunningHook {
             lines += output.append(bytes)
         }
         lines += output.finish()
-        return output.droppedLineCount > 0 ? lines + ["… and \(output.droppedLineCount) more lines"] : lines
+        return output.droppedLineCount > 0
+            ? lines + ["… and \(output.droppedLineCount) more line\(output.droppedLineCount == 1 ? "" : "s")"] : lines
     }
 
     /// Asks the process to terminate at its deadline, and kills it after the grace period.

@@ -149,7 +149,7 @@ final class NightlyRunner: Sendable {
 
     private func verify(_ name: String, in store: any NightlyStore, against created: CreatedBackup) async throws {
         let mismatch = BackupError.failed(
-            "What was read back isn't what was written. The stick, disk or provider is faulty: use another one.")
+            "The backup was damaged when Bramble read it back. The stick, disk or provider is faulty: use another one.")
         do {
             let decoder = try BackupDecoder(key: created.key)
             var count: UInt64 = 0

@@ -24,7 +24,7 @@ struct ClusterPublisher: Sendable {
     /// longer the target.
     private static let gracePeriod = Duration.seconds(3)
     static let invalidHostMessage = "The site must be the name of a host, such as blog.example.org."
-    static let clientGoneMessage = "Nobody waits for the answer any more."
+    static let clientGoneMessage = "The command or upload ended before the site was published."
 
     /// Offers the contents of this node's site folder, which are served until something is published.
     func offerLocalSite(_ manifest: Manifest) {

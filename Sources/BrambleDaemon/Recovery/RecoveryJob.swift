@@ -100,7 +100,7 @@ final class RecoveryJob: Job {
         guard let orphans, !orphans.isEmpty else { return true }
         let kept = Array(orphans.prefix(ReleaseList.maxUnnumbered))
         note(
-            "The card had \(HumanFormat.count(orphans.count, "release")) that no list names. You find \(kept.count) among the main "
+            "The card had \(HumanFormat.count(orphans.count, "release")) that belonged to no known site. You find \(kept.count) among the main "
                 + "site's releases. Check that no site or app is missing, and that no revoked token is back.")
         return await context.mailbox.updateSite { ((), $0.importReleases(kept, at: $1)) } != nil
     }

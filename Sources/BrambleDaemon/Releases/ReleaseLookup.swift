@@ -41,7 +41,7 @@ enum ReleaseLookup: Hashable, Sendable {
         let found = byNumber.isEmpty ? byID : byNumber
         guard let first = found.first else {
             return .failed(
-                "there is no release \(TerminalText.escape(name)). `\(host.listReleasesCommand)` shows those that there are"
+                "there is no release \(TerminalText.escape(name)). `\(host.listReleasesCommand)` lists them all"
             )
         }
         guard found.allSatisfy({ $0.edition.release == first.edition.release }) else {
@@ -56,7 +56,7 @@ enum ReleaseLookup: Hashable, Sendable {
     /// one.
     private static func noEarlierReleaseMessage(among unnumbered: [PublishedRelease], _ host: HostName?) -> String {
         guard let other = unnumbered.first else {
-            return "there is no earlier release to go back to. `\(host.listReleasesCommand)` shows those that there are"
+            return "there is no earlier release to go back to. `\(host.listReleasesCommand)` lists them all"
         }
         return
             "there is no earlier release with a number. `\(host.listReleasesCommand)` also shows those without one. Choose one "

@@ -35,7 +35,7 @@ struct RestoreFollowUp {
         var notes = additions.losses
         if !notes.isEmpty, keepingAdded ?? !held.removesAdded {
             let kept = edits.filter { !additions.keepingEdits.contains($0) }.map(\.key.description)
-            notes = ["What was added after the backup stays, in \(HumanFormat.list(kept))."]
+            notes = ["Settings added after the backup are kept, in \(HumanFormat.list(kept))."]
             let settings = await context.settings.state
             let editor = SettingsEditor(file: settings.file, oldestFirst: settings.store.orderedValues)
             edits = SettingsRestore.droppingInvalid(additions.keepingEdits, in: editor, notes: &notes)

@@ -62,7 +62,10 @@ struct RestorePreviewBuilder {
 
     /// What the file lacks, and what stays different from it.
     var notes: [String] {
-        saved.notes + saved.damagedSites.map { "The backup lacks files of \($0), so that isn't restored." }
+        saved.notes
+            + saved.damagedSites.map {
+                "The restore skips \($0), because some of its files are missing from the backup."
+            }
             + plan.settings.notes + siteNotes + lossNotes + credentialNotes + stateNotes + nodeNotes
     }
 
@@ -100,7 +103,8 @@ struct RestorePreviewBuilder {
         let others = hosts.filter { !restored.contains($0) && $0 != AppSite.restoredState }
             .map { $0.map(AppSite.displayName) ?? "the main site" }
         var notes =
-            others.isEmpty ? [] : ["What the backup doesn't have keeps its releases: \(HumanFormat.list(others))."]
+            others.isEmpty
+            ? [] : ["The restore doesn't change \(HumanFormat.list(others)), which the backup doesn't contain."]
         notes += plan.closedReleases.map { $0.note + "." }
         if plan.node.settings.isDamaged {
             notes.append(
@@ -111,7 +115,7 @@ struct RestorePreviewBuilder {
             notes.append("This home keeps its links, and the linked homes get the restored sites and settings, too.")
         }
         if plan.values[HeldSettings.key] != nil {
-            notes.append("This replaces what waits for the confirmation of an earlier restore.")
+            notes.append("An earlier restore still waits for your confirmation. This one replaces it.")
         }
         return notes
     }
@@ -131,7 +135,7 @@ struct RestorePreviewBuilder {
                     + "Revoke those that nobody should use.")
         } else if plan.node.hasLostRecords {
             notes.append(
-                "The tokens stay out, because this node no longer knows which you have revoked. Make new ones.")
+                "The tokens aren't restored, because this node no longer knows which you have revoked. Make new ones.")
         }
         return notes
     }
@@ -149,13 +153,13 @@ struct RestorePreviewBuilder {
         {
             notes.append(
                 plan.adminPassword == .kept
-                    ? "The admin password that this cluster has now stays."
+                    ? "Your current admin password stays."
                     : "The admin password is the one in the backup from now on. "
                         + (plan.adminPassword == .replacedKeepingSessions ? "You stay signed in. " : "")
                         + "If you have forgotten it, `sudo bramble password --admin` sets a new one.")
         }
         if !plan.isBlank {
-            notes.append("Tokens, dashboard passwords and certificates that come back are no part of the undo.")
+            notes.append("Tokens, dashboard passwords and certificates stay restored, even if you undo the restore.")
         }
         return notes
     }

@@ -43,7 +43,7 @@ struct SettingsWarnings {
         isProposing: Bool = false
     ) {
         conflicts = resolved.skipped.map {
-            "The setting \($0.key) isn't in force, because it doesn't go with the others: \($0.reason). "
+            "The setting \($0.key) isn't in force, because it conflicts with other settings: \($0.reason). "
                 + "Change it or them with `bramble config`."
         }
         // Nodes may have different certificate files, as they could before the upgrade.

@@ -11,7 +11,7 @@ enum SourceRoutes {
         ) { call in try await send(.deploy, call) },
         Route(
             .get, "/api/sources/{name}/log", scope: .admin, summary: "Returns the end of the last build's log.",
-            query: [.init("preview", .boolean, "Whether to return that of the last preview that failed.")],
+            query: [.init("preview", .boolean, "Whether to return the log of the last preview that failed.")],
             returns: SourceReply.self
         ) { call in try await send(call.flag("preview") ? .previewLog : .log, call) },
         Route(

@@ -44,7 +44,7 @@ public struct EffectiveSettings: Sendable {
         }
         return preview.errors.map {
             .problem(
-                subject, "an edit of the file doesn't go with them: \($0)", unaffected: "the settings in force",
+                subject, "an edit of the file conflicts with them: \($0)", unaffected: "the settings in force",
                 advice: "Correct the file. `bramble config show` lists the cluster's settings.")
         }
             + preview.outOfDateLines.map {

@@ -75,7 +75,7 @@ public enum SettingsText {
             case "command": "command on \(entry.node)"
             case "file": "bramble.toml on \(entry.node)"
             case "first_file": "first bramble.toml of \(entry.node)"
-            case "conflict": "a change by \(entry.node) won over one that it didn't know of"
+            case "conflict": "a change by \(entry.node) replaced one that was made elsewhere at the same time"
             case "join": "\(entry.node) joined, and took the cluster's values for its own"
             default: "\(entry.source) on \(entry.node)"
             }

@@ -68,7 +68,8 @@ public struct UpdateFeed: Codable, Hashable, Sendable {
         return try UpdateFeed(bytes, url: url)
     }
 
-    private static let tooLarge = OutsideHTTPError("the file has more than \(maxSize >> 10) KB, so it's no update.json")
+    private static let tooLarge = OutsideHTTPError(
+        "the file has more than \(maxSize >> 10) KB, so it can't be an update.json")
 
     private static func invalid(_ key: String) -> OutsideHTTPError {
         OutsideHTTPError("a \"\(key)\" in the file is invalid")

@@ -31,7 +31,8 @@ public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
         case .noIndexPage(let directory):
             "\(directory) has no index.html at the top level, so the site's home page is \"404 Not Found\". Add one."
         case .ruleProblem(let problem): "\(problem)"
-        case .moreRuleProblems(let count): "\(count) more lines of _redirects and _headers have no effect"
+        case .moreRuleProblems(let count):
+            "\(count) more \(count == 1 ? "line" : "lines") of _redirects and _headers \(count == 1 ? "has" : "have") no effect"
         case .cacheNotSaved(let error): "the site is served, but the next start will take longer: \(error)"
         case .oldReleasesNotRemoved(let error): "the site is served, but old releases still take up space: \(error)"
         }

@@ -47,7 +47,7 @@ extension ObjectStore {
             }
             let problem = RuleProblem(
                 file: name + ".txt", line: 1,
-                reason: "The file must be called \(name), without .txt, so none of it counts.")
+                reason: "The file must be called \(name), without .txt, so all of it is ignored.")
             return (problem, HeaderRules.mentionsBasicAuth(text))
         }
     }

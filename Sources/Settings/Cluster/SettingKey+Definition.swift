@@ -92,7 +92,7 @@ extension SettingKey {
         }
         guard value.utf8.count > Self.maxValueSize else { return nil }
         return SettingProblem(
-            "has \(value.utf8.count) bytes, and \(Self.maxValueSize >> 10) KB are the most for one setting",
+            "has \(value.utf8.count) bytes, but the limit is \(Self.maxValueSize >> 10) KB for one setting",
             advice: "Shorten it.")
     }
 

@@ -9,7 +9,7 @@ extension SettingsEditor {
         var notes = protectedPaths.areas.filter { nextPaths[$0.path] == nil }.map { area in
             let path = TOMLNode.quoted(area.path)
             return nextPaths.area(covering: area.path).map {
-                "\(path) stays private, but for the users of \(TOMLNode.quoted($0.path))."
+                "\(path) stays private, and now opens for the users of \(TOMLNode.quoted($0.path))."
             } ?? "This makes \(path) public."
         }
         notes += nextPaths.areas.filter { protectedPaths[$0.path] == nil }.map {

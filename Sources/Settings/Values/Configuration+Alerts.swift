@@ -38,7 +38,7 @@ extension Configuration {
             targets.append(target)
         }
         if targets.count > AlertTarget.maxCount {
-            let problem = SettingProblem("is there \(targets.count) times, and \(AlertTarget.maxCount) are the most")
+            let problem = SettingProblem("there are \(targets.count) alerts, but the limit is \(AlertTarget.maxCount)")
             reader.report("alert[\(AlertTarget.maxCount)]", nil, problem)
         }
         alerts.targets = targets

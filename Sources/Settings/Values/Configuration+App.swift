@@ -66,7 +66,7 @@ extension Configuration {
         }
         if apps.count > UpstreamReport.maxPerMessage {
             let problem = SettingProblem(
-                "is there \(apps.count) times, and \(UpstreamReport.maxPerMessage) apps are the most")
+                "there are \(apps.count) apps, but the limit is \(UpstreamReport.maxPerMessage)")
             reader.report("app[\(UpstreamReport.maxPerMessage)]", nil, problem)
         }
         self.apps = apps
@@ -75,7 +75,7 @@ extension Configuration {
     private func reportMissingOrInvalidSettings(in app: App, _ section: String, _ reader: inout SettingReader) {
         if !reader.hasKey(section, "path"), !reader.hasKey(section, "names"), !reader.hasKey(section, "routes") {
             let problem = SettingProblem(
-                "is missing, and so is names: visitors couldn't open the app",
+                "is missing. Visitors need a path or a host name to open the app",
                 advice: "Add path = \"/guestbook\", or names = [\"book.example.org\"].")
             reader.report("\(section).path", nil, problem)
         }

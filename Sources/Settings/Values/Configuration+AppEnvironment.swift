@@ -12,7 +12,7 @@ extension Configuration.App {
                 "must be names with values, such as { DATABASE_URL = \"…\" }; this is \(node.typeDescription)")
         }
         guard variables.count <= maxVariables else {
-            throw SettingProblem("has \(variables.count) variables, and \(maxVariables) are the most")
+            throw SettingProblem("has \(variables.count) variables, but the limit is \(maxVariables)")
         }
         var environment: [String: String] = [:]
         for (name, node) in variables.sorted(by: { $0.key < $1.key }) {

@@ -87,7 +87,7 @@ extension Configuration.DNS {
         }
         if let name = names.first(where: homeNames.values.contains) {
             let problem = SettingProblem(
-                "has \(name), which is in names, too", advice: "Give each home a name of its own.")
+                "has \(name), which is also in dns.names", advice: "Give each home a name of its own.")
             reader.report("dns.home_names", nil, problem)
         } else if let domain = sharedDuckDNSDomain {
             let problem = SettingProblem(
@@ -160,7 +160,7 @@ extension Configuration.DNS {
     func validateNames(_ reader: inout SettingReader) {
         guard names.count > Self.maxNames else { return }
         let problem = SettingProblem(
-            "has \(names.count) names, and \(Self.maxNames) are the most",
+            "has \(names.count) names, but the limit is \(Self.maxNames)",
             advice: "List one name, and make the others CNAME records that point to it.")
         reader.report("dns.names", nil, problem)
     }
@@ -183,7 +183,7 @@ extension Configuration.DNS {
         for (home, value) in fields.sorted(by: { $0.key < $1.key }) {
             let name = try parseName(value)
             guard !name.hasPrefix("*"), !names.values.contains(name) else {
-                throw SettingProblem("must have another name for each home, without a *")
+                throw SettingProblem("must have a different name for each home, without a *")
             }
             names[try parseHome(.string(home))] = name
         }

@@ -39,7 +39,7 @@ extension Configuration {
             mirrors.append(mirror)
         }
         if mirrors.count > Mirror.maxCount {
-            let problem = SettingProblem("is there \(mirrors.count) times, and \(Mirror.maxCount) are the most")
+            let problem = SettingProblem("there are \(mirrors.count) mirrors, but the limit is \(Mirror.maxCount)")
             reader.report("mirror[\(Mirror.maxCount)]", nil, problem)
         }
         self.mirrors = mirrors

@@ -116,7 +116,7 @@ extension Configuration.ProtectedArea {
             }
         }
         guard hasValidCharacters, saltAndHash.count == 53 else {
-            return "a part of it is missing, or too much is there"
+            return "it is too short or too long"
         }
         guard allowedCosts.contains(cost) else {
             return "its cost is \(cost), and must be from \(allowedCosts.lowerBound) to \(allowedCosts.upperBound)"

@@ -38,7 +38,7 @@ extension Configuration {
         }
         if services.count > ShareAnnouncement.maxServices {
             let problem = SettingProblem(
-                "is there \(services.count) times, and \(ShareAnnouncement.maxServices) are the most")
+                "there are \(services.count) services, but the limit is \(ShareAnnouncement.maxServices)")
             reader.report("service[\(ShareAnnouncement.maxServices)]", nil, problem)
         }
         self.services = services

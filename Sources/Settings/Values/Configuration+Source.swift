@@ -80,7 +80,7 @@ extension Configuration {
             sources.append(source)
         }
         if sources.count > Source.maxCount {
-            let problem = SettingProblem("is there \(sources.count) times, and \(Source.maxCount) are the most")
+            let problem = SettingProblem("there are \(sources.count) sources, but the limit is \(Source.maxCount)")
             reader.report("source[\(Source.maxCount)]", nil, problem)
         }
         self.sources = sources

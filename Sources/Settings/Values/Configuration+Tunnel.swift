@@ -83,7 +83,7 @@ extension Configuration {
         }
         if tunnels.count > ConnectorReport.maxPerMessage {
             let problem = SettingProblem(
-                "is there \(tunnels.count) times, and \(ConnectorReport.maxPerMessage) tunnels are the most")
+                "there are \(tunnels.count) tunnels, but the limit is \(ConnectorReport.maxPerMessage)")
             reader.report("tunnel[\(ConnectorReport.maxPerMessage)]", nil, problem)
         }
         self.tunnels = tunnels

@@ -124,7 +124,9 @@ enum SourceRules {
     private static func repositoryProblems(_ source: Source) -> [(String, SettingProblem)] {
         guard !source.repository.isEmpty else {
             let advice = "Add one, such as repository = \"https://github.com/you/blog\"."
-            return [("repository", SettingProblem("is missing, and so is bucket", advice: advice))]
+            return [
+                ("repository", SettingProblem("is missing. A source needs a repository or a bucket", advice: advice))
+            ]
         }
         var problems: [(String, SettingProblem)] = []
         if source.bucket != Configuration.Bucket() || !source.marker.isEmpty {

@@ -49,7 +49,9 @@ extension Responder {
 
     func rateLimitedResponse(retryAfter seconds: Int) -> Response {
         BuiltInPages.response(
-            .tooManyRequests, "There were too many wrong passwords. Try again in \(seconds) seconds.", node: nodeName
+            .tooManyRequests,
+            "There were too many wrong passwords. Try again in \(seconds) second\(seconds == 1 ? "" : "s").",
+            node: nodeName
         ) {
             $0.add("Cache-Control", "no-store")
             $0.add("Retry-After", String(seconds))

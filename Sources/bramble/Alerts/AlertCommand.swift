@@ -85,7 +85,7 @@ struct AlertCommand: ParsableCommand {
                 let kinds = HumanFormat.list(AlertTarget.Kind.allCases.map(\.rawValue), "or")
                 throw ValidationError("--kind must be \(kinds).")
             } else if (service == .telegram) != (chat != nil) {
-                throw ValidationError("--kind telegram and --chat need each other.")
+                throw ValidationError("--kind telegram and --chat must be used together.")
             }
         }
 

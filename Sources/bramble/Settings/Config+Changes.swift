@@ -77,7 +77,7 @@ extension Config {
             commandName: "apply",
             abstract: "Make the settings of all nodes those in a file.",
             discussion: """
-                What the file lacks goes back to its default, and a private path that it lacks becomes public. Secrets \
+                A setting that it lacks goes back to its default, and a private path that it lacks becomes public. Secrets \
                 that it doesn't show are kept. Settings that belong to one node are ignored.
 
                 EXAMPLES

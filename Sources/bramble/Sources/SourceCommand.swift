@@ -114,7 +114,7 @@ struct SourceCommand: ParsableCommand {
         @Argument(help: "The source's name, or its site. Default: the only source.")
         var name: String?
 
-        @Flag(name: .long, help: "Show that of the last preview that has failed.")
+        @Flag(name: .long, help: "Show the log of the last preview that failed.")
         var preview = false
 
         @OptionGroup var options: SettingsOptions
@@ -178,7 +178,7 @@ struct SourceCommand: ParsableCommand {
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove",
-            abstract: "Stop following a source. What it has published stays.",
+            abstract: "Stop following a source. Its published releases stay.",
             discussion: """
                 EXAMPLES
                   sudo bramble source remove main-site
@@ -191,7 +191,7 @@ struct SourceCommand: ParsableCommand {
 
         func run() throws {
             try options.change(.unset(path: "source.\(try SourceCommand.resolve(name, options))"))
-            if !options.json { Output.writeMessage("What it has published stays.") }
+            if !options.json { Output.writeMessage("Its published releases stay.") }
         }
     }
 }

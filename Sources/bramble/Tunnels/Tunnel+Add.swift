@@ -75,7 +75,7 @@ extension Tunnel {
             (tunnel.kind, tunnel.command) = (entry.kind, entry.command)
             if !isCloudflare, tunnel.needsProgram ? program.files.isEmpty && !hasProgram : !program.files.isEmpty {
                 throw Output.report(
-                    FileEditError("--program and $PROGRAM in the command need each other. Nothing was changed."))
+                    FileEditError("--program and $PROGRAM in the command must be used together. Nothing was changed."))
             }
             // The program comes first, so that a failed download changes nothing.
             let publishes = !program.files.isEmpty || program.from != nil || isCloudflare && !hasProgram

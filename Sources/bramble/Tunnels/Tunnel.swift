@@ -121,7 +121,9 @@ struct Tunnel: ParsableCommand {
             if try options.daemon.client.requireStatus().tunnels?.contains(where: { $0.name == name }) != true,
                 let reply = try? options.daemon.client.send(removeProgram)
             {
-                return try options.print(reply) { _ in "The tunnel \(name) was gone, and now its program is, too.\n" }
+                return try options.print(reply) { _ in
+                    "The tunnel \(name) was already removed. Now its program is removed, too.\n"
+                }
             }
             let change = try options.fetch(\.change, .unset(path: "tunnel.\(name)"))
             // A tunnel may have no program.

@@ -67,7 +67,7 @@ struct SettingsCommandsTests {
         #expect(notes.contains("This makes \"/private\" public."))
         #expect(notes.contains { $0.contains("removes the fixed address 192.0.2.250") })
         let inner = try node.run(.unset(path: "protect./private/inner"))
-        #expect(inner.notes == ["\"/private/inner\" stays private, but for the users of \"/private\"."])
+        #expect(inner.notes == ["\"/private/inner\" stays private, and now opens for the users of \"/private\"."])
     }
 
     @Test("setting the value that this node has decides an upgrade conflict")

@@ -151,7 +151,7 @@ def test_a_bucket_only_keeps_what_was_read_back_and_another_node_takes_over(lab,
             return Answer(answer.status, answer.headers, answer.body[:-1] + bytes([answer.body[-1] ^ 1]))
 
         server.proxy.fault = flip_a_bit
-        assert "What was read back isn't what was written" in fails(node, "backup", "now")
+        assert "was damaged when Bramble read it back" in fails(node, "backup", "now")
         server.proxy.fault = lambda request: error(403, "AccessDenied") if "partNumber=2" in request.query else None
         shown = [fails(node, "backup", "now"), node.status().report, *(each.log() for each in lab.nodes)]
         assert "AccessDenied" in shown[0] and SECRET not in str(shown)

@@ -38,7 +38,7 @@ def test_a_source_that_has_published_is_only_replaced_by_its_name(single, node):
         replaced = run(node, *words, "--name", "main-site")
         assert replaced.returncode == 0 and MARKER in replaced.stdout and "time_limit" in replaced.stdout, replaced
         assert json.loads(run(node, "source", "webhook", "--json").stdout)["secret"] in replaced.stdout
-        assert "has published stays" in run(node, "source", "remove", "main-site").stdout
+        assert "published releases stay" in run(node, "source", "remove", "main-site").stdout
         assert "hush" not in refusal(node, *words, "--token", "hush")
 
 

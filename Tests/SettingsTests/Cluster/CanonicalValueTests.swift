@@ -160,7 +160,7 @@ struct CanonicalValueTests {
         let file = Configuration.parse("[git]\nfolder = \"a\"\nbuild = \"\(long)\"", file: "f", hostName: "pi")
         #expect(file.isRejected && file.problems.map(\.line) == [3] && file.clusterValues.isEmpty)
         let editor = try Sample.editor("git.folder = \"a\"")
-        #expect(Sample.message { try editor.set("git.build", to: long) }.contains("32 KB are the most"))
+        #expect(Sample.message { try editor.set("git.build", to: long) }.contains("the limit is 32 KB"))
         #expect(try editor.set("git.build", to: String(long.dropFirst(2))).count == 1)
     }
 

@@ -63,7 +63,7 @@ extension SettingsCommands {
             if !edits.contains(where: { $0.key == edit.key }) { edits.append(edit) }
         }
         guard SharedFile.sshKeys(in: store.values.applying(edits)).count <= Self.maxSSHKeys else {
-            throw SettingsRefusal("Nothing was changed, because \(Self.maxSSHKeys) SSH keys are the most. Remove some.")
+            throw SettingsRefusal("Nothing was changed, because the limit is \(Self.maxSSHKeys) SSH keys. Remove some.")
         }
         return try planFiles(edits)
     }

@@ -206,5 +206,5 @@ final class UploadService: Service {
             "Write the name of a host at the end of the address, such as blog.example.org, without a slash after it. Nothing was published."
         ))
     private static let invalidToken = UploadDecision.reject(
-        UploadResponse(.unauthorized, "This token isn't valid. `bramble token list`, on a node, shows those that are."))
+        UploadResponse(.unauthorized, "This token isn't valid. `bramble token list`, on a node, shows the valid ones."))
 }

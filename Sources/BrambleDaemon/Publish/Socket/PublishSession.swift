@@ -215,7 +215,7 @@ struct PublishSession {
         case .disconnected, .importFailed(.cancelled):
             logger.notice("a site was not published: the command ended before all of it had come")
             return
-        case .timedOut: reason = "Nothing came for a long time. \(PublishErrorMessage.nothingPublished)"
+        case .timedOut: reason = "The upload has stalled. \(PublishErrorMessage.nothingPublished)"
         case .protocolError:
             reason =
                 "The daemon doesn't understand this command. If you have just updated bramble, restart it: "

@@ -107,7 +107,7 @@ final class WebhookReceiver: Job {
             state.counts.accepted += 1
             return state.triggers.updateValue(true, forKey: name) == nil
         }
-        delivery.body.reply(UploadResponse(.ok, "Thank you. The cluster looks for news in the source \(name)."))
+        delivery.body.reply(UploadResponse(.ok, "Thank you. The cluster looks for changes in the source \(name)."))
         guard isFirst else { return }
         while takeTrigger(name) {
             let reply = await daemonState.control.execute(.source(SourceRequest(.poll, name: name)), userID: 0)

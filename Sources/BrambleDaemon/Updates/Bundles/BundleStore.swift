@@ -74,7 +74,7 @@ final class BundleStore: Sendable {
             try writer.restart()
             try await fill(writer)
             guard writer.size > 0, let digest = writer.digest else {
-                throw BundleError(.refused, "The file is empty, so it is no bundle.")
+                throw BundleError(.refused, "The file is empty, so it isn't a bundle.")
             }
             hold(digest)
             try commit(writer, as: digest)

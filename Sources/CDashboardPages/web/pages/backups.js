@@ -30,7 +30,7 @@ async function backUpNow() {
 /** @param {Nightly} [nightly] */
 function summary(nightly) {
   if (!nightly) {
-    return verdict({ tone: "accent", icon: "archive", title: "No nightly backup yet.", text: "The Pis copy each other, and your mistakes, too. Choose below where a backup goes every night." });
+    return verdict({ tone: "accent", icon: "archive", title: "No nightly backup yet.", text: "A second Pi is no backup: it copies your mistakes, too. Choose below where a backup goes every night." });
   }
   const { state, destination, node, last_good: last, age_seconds: age, problem } = nightly;
   const good = last && (age === undefined ? "There is a good backup, of unknown age." : `The last good backup was made ${format.ago(age)}.`);

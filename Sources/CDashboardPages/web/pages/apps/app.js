@@ -110,7 +110,7 @@ function stateCard(name) {
   const text = "Its program and releases are removed, and all Pis delete what it has stored. Only a backup can bring that back.";
   const onclick = () => confirmDialog({ title: `Delete what ${name} has stored?`, text, confirm: "Delete", danger: true, action });
   const actions = button("Delete the state", { icon: "trash", small: true, onclick });
-  return card({ key: "state", title: "Stored state", text: "What a published program stores stays on each Pi until you delete it.", actions });
+  return card({ key: "state", title: "Stored state", text: "A published program's data stays on each Pi until you delete it.", actions });
 }
 
 /**

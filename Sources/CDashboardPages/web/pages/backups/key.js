@@ -48,7 +48,7 @@ export function keyCard(signal) {
       {
         icon: "key",
         title: ["Recovery key ", saved ? badge("Saved", "good") : fingerprint && badge("Not saved yet", "warn")],
-        text: ["Only this key opens your backups.", fingerprint ? [" Its fingerprint is ", h("code", null, fingerprint), "."] : " The cluster makes it when you first look."],
+        text: ["Only this key opens your backups.", fingerprint ? [" Its fingerprint is ", h("code", null, fingerprint), "."] : " The cluster makes the key when you first ask for it."],
       },
       row(button("Show the key", { icon: "eye", onclick: showKey }), fingerprint && button("Replace the key", { kind: "quiet", onclick: () => replaceKey(fingerprint) })),
     ),

@@ -80,7 +80,7 @@ export function placeCard(signal) {
     const list = place ? backupList(place, lifetime.signal) : undefined;
     const actions = segmented("Where to look", [["stick", "USB stick"], ["folder", "Folder"], ["bucket", "Bucket"]], place, render);
     const settings = list && place !== "stick" && placeEditor(lifetime.signal, place, list.reload);
-    update(element, card({ icon: "search", title: "Or let the Pis read it", text: "From where the nightly backups are, with no upload.", actions }, list?.element, settings));
+    update(element, card({ icon: "search", title: "Or let the Pis read it", text: "Straight from your stick, folder or bucket, with no upload.", actions }, list?.element, settings));
   }
   render("");
   return element;

@@ -60,8 +60,8 @@ export function previewView({ name, options, error }, preview) {
   const targets = { ...Object.fromEntries(skipped.map(({ id }) => [id, "drop"])), ...options.nodes };
   const chosen = { credentials: options.credentials ?? blank, app_state: options.app_state ?? blank };
   const hasState = chosen.app_state && states.length > 0;
-  const added = losses.length > 0 && (options.keep_added ? " What was added after the backup stays." : [" This stops working:", lossList(losses)]);
-  const text = ["Visitors get the backup's sites, and its settings replace yours. Both are new changes, so you can undo them.", hasState && " What your apps have stored since is lost for good, where the backup replaces it.", added];
+  const added = losses.length > 0 && (options.keep_added ? " Settings added after the backup are kept." : [" This stops working:", lossList(losses)]);
+  const text = ["Visitors get the backup's sites, and its settings replace yours. Both are new changes, so you can undo them.", hasState && " Where the backup replaces an app's data, the newer data is lost for good.", added];
   const onclick = () => (blank ? void apply() : confirmDialog({ title: "Restore this backup?", text, confirm: "Restore", danger: true, action: () => void apply() }));
   return [
     contents(name, preview),

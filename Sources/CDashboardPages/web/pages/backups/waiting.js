@@ -70,8 +70,8 @@ async function confirm() {
 }
 
 function cancel() {
-  const text = "What waits is dropped, so the real cluster isn't disturbed. What has been restored stays. To get the rest later, restore again.";
-  return confirmDialog({ title: "Drop what waits?", text, confirm: "Drop it", danger: true, action: async () => toast(format.sentence((await api.delete(path)).message)) });
+  const text = "The unconfirmed settings are dropped, so the real cluster isn't disturbed. Everything else stays restored. To get them later, restore again.";
+  return confirmDialog({ title: "Drop the unconfirmed settings?", text, confirm: "Drop it", danger: true, action: async () => toast(format.sentence((await api.delete(path)).message)) });
 }
 
 /** @param {import("../../types.js").Status} status */
@@ -87,7 +87,7 @@ export function waitingCards({ restore, cluster }) {
     const body = { nodes: Object.fromEntries(chosen.map(({ id }) => [id, values[id]])) };
     const action = async () => toast(format.sentence((await api.post("/api/restore-state", body)).message));
     if (chosen.every(({ id }) => values[id] === "wait")) return action();
-    const text = "A Pi that gets state loses what those apps have stored there. State that goes nowhere is deleted. Neither can be undone.";
+    const text = "The backup's state replaces those apps' data on the Pi that you choose. State that you give to no Pi is deleted. Neither can be undone.";
     return confirmDialog({ title: "Assign the apps' state?", text, confirm: "Assign", danger: true, action });
   }
   return [

@@ -47,7 +47,7 @@ export const showKey = (name, repository = name) =>
     const path = `${pathOf(repository)}/key`;
     /** @param {() => Promise<void>} reload */
     function replace(reload) {
-      const text = "The old key is deleted. Nothing is fetched until you have added the new one to the repository. What has been published stays.";
+      const text = "The old key is deleted. Nothing is fetched until you have added the new one to the repository. The published releases stay.";
       return confirmDialog({ title: "Replace the deploy key?", text, confirm: "Replace", danger: true, action: () => api.post(`${path}/new`).finally(reload) });
     }
     load(content, () => api.post(path, undefined, { retry: true }), ({ key }, reload) => [

@@ -140,7 +140,7 @@ export function sourceCard(status, target, previewActions) {
         button("Build log", { icon: "terminal", small: true, onclick: () => void showLog(name) }),
         !isBucket && button("Webhook", { icon: "bolt", small: true, onclick: () => void showWebhook(name) }),
         button("Edit", { small: true, icon: "edit", label: `Edit ${name}`, onclick: () => editEntry(entry(target, isBucket), name) }),
-        removeEntryButton("source", name, "The cluster stops following it. What has been published stays."),
+        removeEntryButton("source", name, "The cluster stops following it. The published releases stay."),
       ),
     previews && [h("h3", { key: "previews" }, "Previews of other branches"), h("ul", { class: "plain-list items" }, previews.map((preview) => previewItem(name, preview, previewActions?.(preview))))],
   );

@@ -15,7 +15,7 @@ function connectorResult({ name, connectors }) {
   if (connected > 0 && connected === expected.length) return { tone: "good", text: `The tunnel is connected on ${format.count(connected, "node")}.` };
   const condition = activeConditions().find(({ code, page, subject }) => code === "offline" || (page === "tunnels" && subject === name));
   if (condition) return { tone: toneOf(condition), text: h("p", { "data-code": condition.code }, `${condition.title}. `, advice(condition.details)) };
-  return { tone: "accent", text: `${connected} of ${expected.length} are connected so far.` };
+  return { tone: "accent", text: `Connected so far: ${connected} of ${expected.length}.` };
 }
 
 /** @param {import("../../router.js").Page} page */

@@ -23,7 +23,7 @@ const origin = ({ source, node }) =>
     file: `bramble.toml on ${node}`,
     first_file: `first bramble.toml of ${node}`,
     join: `${node} joined, and took the cluster's values`,
-    conflict: `a change by ${node} won over one that it didn't know of`,
+    conflict: `a change by ${node} replaced one that was made elsewhere at the same time`,
   })[source] ?? `on ${node}`;
 
 /** @param {string} change @param {string} until */

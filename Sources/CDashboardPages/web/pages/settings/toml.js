@@ -33,7 +33,7 @@ export function show({ root, signal }) {
         throw error;
       }
     }
-    const hint = `A line that you remove goes back to its default. "${mask}" keeps a secret as it is. What others change meanwhile stays.`;
+    const hint = `A line that you remove goes back to its default. "${mask}" keeps a secret as it is. Changes that others make meanwhile are kept.`;
     return form(
       { submit: "Review changes", key: String(++loads), onsubmit, actions: button("Discard", { onclick: reload }) },
       field("The settings of all nodes", { name: "toml", rows: 22, wrap: "off", value: loaded.toml, placeholder: "[https]\nredirect = true", hint }),

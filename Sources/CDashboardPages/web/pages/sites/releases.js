@@ -67,7 +67,7 @@ export function makeLiveButton(release, { site, app }) {
   const [confirm, label] = release.draft ? ["Make it live", `Make it live: ${name}`] : ["Roll back", `Roll back to ${name}`];
   const text = app
     ? "The Pis change to it one after the other. If it doesn't answer, they keep what they run now."
-    : "Visitors get it as a new release. What is live now stays in the list, so you can undo this.";
+    : "Visitors get it as a new release. The current release stays in the list, so you can undo this.";
   const onclick = () => confirmDialog({ title: release.draft ? `Make ${name} live?` : `${label}?`, text, confirm, action });
   return button(confirm, { small: true, label, onclick, ...(release.draft ? { kind: "primary" } : { icon: "undo" }) });
 }

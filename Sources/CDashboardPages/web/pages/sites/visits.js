@@ -45,7 +45,7 @@ function view(visits) {
   const young = visits.nodes.filter((node) => (node.seconds ?? fullDaySeconds) < fullDaySeconds).map((node) => node.name);
   const caveats = [
     silent.length > 0 && `Without ${format.list(silent)}: not reached, or an older version.`,
-    young.length > 0 && `${format.list(young)} started less than a day ago. What came before isn't counted.`,
+    young.length > 0 && `${format.list(young)} started less than a day ago. Earlier visits there aren't counted.`,
     visits.hides_visitors && "Visitors who came through a proxy aren't counted. Name it under trusted proxies in the settings.",
   ].flatMap((text) => (text ? h("p", null, text) : []));
   const note = caveats.length > 0 && notice("neutral", caveats);
