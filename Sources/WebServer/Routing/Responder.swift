@@ -230,7 +230,11 @@ struct Responder: Sendable {
         }
         var responder = self
         responder.draftOptions = draft.host.map(site.options)
-        return responder.serveRelease(head, in: bytes, from: content, at: path, for: client)
+        let isPage = RequestPurpose(head, in: bytes) == .navigation
+        var head = head
+        if isPage { head.acceptEncoding = nil }
+        let response = responder.serveRelease(head, in: bytes, from: content, at: path, for: client)
+        return isPage ? DraftBanner.adding(to: response) : response
     }
 
     /// Logs a file that can't be read, and returns the 500 response.

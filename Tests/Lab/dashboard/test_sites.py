@@ -85,7 +85,8 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
         dashboard.button("Replace the site").click()
         expect(box).to_contain_text("Your draft is ready")
         for link in ("Open the preview", "Preview Draft"):
-            assert (opened(dashboard, link), opened(dashboard, "Open the main site")) == ("draft", "one")
+            assert re.fullmatch(r"draft\s*This is a draft. Show the live site", opened(dashboard, link))
+            assert opened(dashboard, "Open the main site") == "one"
         dashboard.check("sites-draft")
         page.get_by_role("button", name="Make it live").click()
         dashboard.dialog.get_by_role("button", name="Make it live").click()

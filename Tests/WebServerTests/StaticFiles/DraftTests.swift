@@ -43,6 +43,26 @@ struct DraftTests {
         }
     }
 
+    @Test("a draft's pages link to the live site, whatever their size, and nothing else is changed")
+    func banner() async throws {
+        try await withDraft { server, _ in
+            let large = String(repeating: "x", count: 2 << 20)
+            let files = ["index.html": "draft", "large.html": large, "404.html": "none", "a.txt": "text"]
+            let site = try server.site.prepareDraft(try release(files, in: server.store), from: server.store)
+            server.site.setDrafts([ServedSite.Draft(key: Self.key, site: site)])
+            let browser = ["Accept: text/html", "Accept-Encoding: gzip", "Cookie: bramble-draft=\(Self.key)"]
+            for (path, text) in [("/", "draft"), ("/large.html", large), ("/gone", "none")] {
+                let reply = try await server.get(path, browser)
+                let isMarked =
+                    reply.text.hasPrefix(text + "<a href=\"/.bramble/draft\"") && reply.text.hasSuffix("</a>")
+                #expect(isMarked && reply["ETag"] == nil, "\(path)")
+            }
+            #expect(try await server.get("/a.txt", browser).text == "text")
+            #expect(try await server.get("/", browser + ["Range: bytes=1-2"]).text == "ra")
+            #expect(try await server.get("/", ["Accept: text/html"]).text == "live")
+        }
+    }
+
     @Test("every answer from a draft says that nobody is to keep it, and which release it is")
     func answers() async throws {
         try await withDraft { server, draft in
