@@ -68,6 +68,12 @@ extension ClusterPublisher {
             outcome = rollOut(release, after: current, reportProgress: reportProgress)
         }
         outcome.site = host.description
+        let snapshot = daemonState.snapshot
+        if outcome.number != nil, AppSite.app(of: host) == nil, let node = snapshot.node {
+            var advice = SiteNameAdvice(snapshot, node)
+            let messages = advice.messages(afterPublishing: host, isFirst: current == nil)
+            outcome.note = messages.isEmpty ? nil : messages.joined(separator: " ")
+        }
         return outcome
     }
 

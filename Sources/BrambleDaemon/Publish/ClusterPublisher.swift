@@ -96,7 +96,8 @@ struct ClusterPublisher: Sendable {
             return outcome
         }
         var outcome = rollOut(site, options, isSiteFolder: isSiteFolder, reportProgress: reportProgress)
-        outcome.note = inheritance.note(about: site.manifest, of: host)
+        let notes = [inheritance.note(about: site.manifest, of: host), outcome.note].compactMap { $0 }
+        outcome.note = notes.isEmpty ? nil : notes.joined(separator: " ")
         return outcome
     }
 
@@ -243,7 +244,7 @@ struct ClusterPublisher: Sendable {
         }
         return
             "Release \(edition) isn't live, because this node has lost touch with its cluster meanwhile. `bramble status` "
-            + "shows what is. Publish it again."
+            + "shows the live release. Publish it again."
     }
 
     /// The reason not to publish the site folder: it would revert what others have published since, or it looks

@@ -9,10 +9,12 @@ internal import Wire
 /// Builds the release lists of the status report.
 enum ReleaseStatusBuilder {
     /// The status of each virtual host that has its own site; nil if there are none.
-    static func hosts(_ node: NodeSnapshot) -> [HostSiteStatus]? {
+    static func hosts(_ node: NodeSnapshot, advice: SiteNameAdvice) -> [HostSiteStatus]? {
         let hosts = node.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil }
-        return hosts.isEmpty
-            ? nil : hosts.map { HostSiteStatus(name: $0.description, releases: releases(node, of: $0)) }
+        guard !hosts.isEmpty else { return nil }
+        return hosts.map {
+            HostSiteStatus(name: $0.description, releases: releases(node, of: $0), advice: advice.messages(for: $0))
+        }
     }
 
     /// The release list of a site. A nil `host` means the main site.

@@ -118,6 +118,7 @@ final class SourceBuilder: Sendable {
     /// Logs a report's warnings, and returns its release.
     private func accept(_ report: PublishReport?) throws(SourceFailure) -> ReleaseID {
         for warning in report?.warnings ?? [] { note(warning) }
+        if let text = report?.outcome.note { note(text) }
         if var reason = report?.outcome.rejectionReason {
             if !source.isBucket, reason.contains("`, and publish the folder ") {
                 reason.replace("Run `", with: "Set the source's build to `")

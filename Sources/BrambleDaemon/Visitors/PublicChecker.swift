@@ -34,6 +34,8 @@ actor PublicChecker {
     static let knownKey = "known-names"
     /// The job state with the names that were reachable from inside the LAN.
     static let hairpinKey = "hairpin-names"
+    /// The job state with the names that have no address.
+    static let unresolvedKey = "unresolved-names"
     private static let lookupLifetime = Duration.seconds(300)
     /// It leaves some of `ProbePolicy.maxRequestsPerMinute` to commands.
     private static let remoteLifetime = Duration.seconds(9)
@@ -83,6 +85,8 @@ actor PublicChecker {
         for (key, new) in [(Self.knownKey, working), (Self.hairpinKey, arrived)] {
             await context.setNames(hosts.filter((context.names(for: key) + new).contains), for: key)
         }
+        let unresolved = zip(hosts, found).filter { $1.route == .nowhere }.map(\.0)
+        await context.setNames(unresolved, for: Self.unresolvedKey)
         return verdicts
     }
 
@@ -197,7 +201,7 @@ actor PublicChecker {
 
 extension DNSClient {
     /// Whether the zone itself has an address for `host`. A router's rebind protection strips those in the home's prefix.
-    fileprivate func hasAuthoritativeAddress(_ host: HostName) async -> Bool {
+    func hasAuthoritativeAddress(_ host: HostName) async -> Bool {
         guard let server = try? await zone(of: "\(host)").servers.first?.first else { return false }
         return await (try? DNSClient(resolvers: [server], timeout: .seconds(1)).addresses(of: "\(host)"))?.isEmpty
             == false

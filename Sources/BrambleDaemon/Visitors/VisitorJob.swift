@@ -30,7 +30,10 @@ final class VisitorJob: Job {
     }
 
     func stateKeys(in configuration: Configuration) -> [String] {
-        [Self.stateKey, LANChecker.firewallKey, TunnelNames.stateKey, PublicChecker.knownKey, PublicChecker.hairpinKey]
+        [
+            Self.stateKey, LANChecker.firewallKey, TunnelNames.stateKey, PublicChecker.knownKey,
+            PublicChecker.hairpinKey, PublicChecker.unresolvedKey,
+        ]
     }
 
     func run() async {

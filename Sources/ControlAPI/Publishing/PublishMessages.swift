@@ -102,7 +102,7 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     public var site: String?
     /// The node's storage problem that caused the rejection; nil if there is none.
     public var fault: Fault?
-    /// Which pages stay closed because they were private, and what to do; nil if there are none.
+    /// Which pages stay closed, what the site's name still needs, and what to do; nil if there is nothing to say.
     public var note: String?
 
     enum CodingKeys: String, CodingKey {

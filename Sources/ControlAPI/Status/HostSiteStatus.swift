@@ -4,7 +4,11 @@ public struct HostSiteStatus: Codable, Hashable, Sendable {
     public var name: String
     /// The releases available for rollback, the current one first.
     public var releases: [ReleaseStatus]
+    /// What its names still need, such as a DNS record, and what to do; nil if nothing.
+    public var advice: [String]?
 
     /// Creates a status for the named host.
-    public init(name: String, releases: [ReleaseStatus]) { (self.name, self.releases) = (name, releases) }
+    public init(name: String, releases: [ReleaseStatus], advice: [String] = []) {
+        (self.name, self.releases, self.advice) = (name, releases, advice.isEmpty ? nil : advice)
+    }
 }

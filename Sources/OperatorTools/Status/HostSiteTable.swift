@@ -29,6 +29,7 @@ public struct HostSiteTable: Sendable {
                 StyledText(current.map { TerminalText.escape($0.nodes.joined(separator: ", ")) } ?? "-"),
             ])
         }
-        return table.lines(width: terminal.width, useColour: terminal.hasColour).map { $0 + "\n" }.joined()
+        let advice = hosts.flatMap { $0.advice ?? [] }.map { "\n" + TerminalText.escape($0) }
+        return (table.lines(width: terminal.width, useColour: terminal.hasColour) + advice).map { $0 + "\n" }.joined()
     }
 }

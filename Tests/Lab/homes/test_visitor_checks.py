@@ -32,6 +32,19 @@ def test_a_name_is_unknown_without_hairpin_nat_and_down_once_it_has_worked(inter
     wait_problems(home)
 
 
+def test_a_second_site_without_a_dns_record_says_so_until_it_has_one(internet, tmp_path):
+    home = start_home(internet)
+    node, blog = home.nodes[0], f"blog.{NAME}"
+    missing = f"There is no DNS record for {blog}"
+    (tmp_path / "index.html").write_text("blog")
+    said = command(node, "publish", "--site", blog, str(tmp_path)).stdout
+    assert missing in said
+    home.wait_until(lambda: missing in command(node, "sites").stdout, "the list says so", timeout=3 * ROUND)
+    assert command(node, "config", "set", "dns.names", said.split("dns.names '")[1].split("'")[0]).returncode == 0
+    wait_points_to(internet, home, [NAME, blog])
+    assert missing not in command(node, "sites").stdout
+
+
 def test_a_drill_checks_each_pi_from_outside(internet):
     home = start_home(internet, 2)
     home.router.forward(80, 443, hairpin=True)

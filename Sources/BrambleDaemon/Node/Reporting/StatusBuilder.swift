@@ -195,7 +195,7 @@ enum StatusBuilder {
         if served?.release.description == status.release { status.number = served?.number }
         if let node = snapshot.node {
             status.releases = ReleaseStatusBuilder.releases(node)
-            status.hosts = ReleaseStatusBuilder.hosts(node)
+            status.hosts = ReleaseStatusBuilder.hosts(node, advice: SiteNameAdvice(snapshot, node))
             if node.hasLostRecords { status.loss = node.lossRefusal }
         }
         if let skipped = snapshot.site?.skippedFiles, skipped.count > 0 {
