@@ -1,9 +1,10 @@
 // The box that publishes a dropped or chosen folder or archive. An upload goes on while other pages are shown.
 import { advice } from "./advice.js";
 import { APIError } from "./api.js";
+import { liveURL, siteURL } from "./site-url.js";
 import { latest, subscribe } from "./stream.js";
 import { announce, button, errorMessage, field, form, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
-import { liveURL, nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
+import { nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
 import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
 import { publish } from "./upload/transfer.js";
 
@@ -101,12 +102,13 @@ function success(upload, { outcome, files, bytes, warnings = [], left_out: leftO
   const saved = !sent ? " No file had to be sent." : sent.files && sent.files < files ? ` Only ${format.count(sent.files, "file")} had to be sent.` : "";
   const next = outcome.draft ? " Visitors don't see it yet." : target.app && !outcome.unchanged ? " They start it one after the other." : "";
   const skipped = [leftOut?.faults, leftOut?.others].flatMap((list) => list?.files ?? []).map((file) => `${file.path} (${file.reason})`);
-  const link = outcome.draft ? previewURL(outcome.draft) : liveURL(target.site);
+  const link = outcome.draft ? previewURL(outcome.draft) : liveURL(siteURL(target.site));
   return [
     h("span", { class: "tile large good" }, icon("check")),
     h("p", { class: "state-title" }, headline(upload)),
     h("p", { class: "quiet" }, `${name}: ${size}.${saved}${next}`),
     nodeChips(releasesOf(latest("status"), target).find((release) => release.release === outcome.release)),
+    outcome.note && notice("accent", advice(outcome.note)),
     warnings.map((/** @type {string} */ text) => notice("warn", advice(format.sentence(text)))),
     skipped.length > 0 && notice("neutral", `Left out: ${format.list(skipped)}.`),
     row(!target.app && button(outcome.draft ? "Open the preview" : "Open your site", { href: link, kind: "primary", icon: "external" }), again),

@@ -7,6 +7,8 @@ public struct HostedSites: Sendable {
     /// The maximum number of hosted sites. A node's status has to list their stored releases in one datagram.
     public static let maxSites = 16
     /// How many distinct releases each site retains, including the current one, plus one pending release and one draft.
+    ///
+    /// It is part of the protocol: each node prunes without tombstones, so records never converge if limits differ.
     public static let maxReleases = 4
     static let kind = "site"
 

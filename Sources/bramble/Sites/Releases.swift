@@ -11,7 +11,7 @@ struct Releases: ParsableCommand {
         abstract: "List the versions of your site, or remove one.",
         discussion: """
             Each time you publish, your site gets a new release. The last ten are kept on every node, so you can go back \
-            to any of them with `bramble rollback`.
+            to any of them with `bramble rollback`. A site that you publish with --site keeps four.
 
             EXAMPLES
               bramble releases

@@ -33,19 +33,10 @@ export function releasesOf(status, { site, app }) {
 }
 
 /**
- * The URL of a live site. While there are drafts, it first ends the preview that this browser may have opened.
- * @param {string} [site]
- */
-export function liveURL(site) {
-  const hasDrafts = releasesOf(latest("status"), { site }).some((release) => release.draft);
-  return siteURL(latest("status"), site, hasDrafts ? "/.bramble/draft" : "/");
-}
-
-/**
  * The URL of a draft, with the address of this page. The browser may not know the cluster's name.
  * @param {string} url
  */
-export const previewURL = (url) => siteURL(latest("status"), undefined, new URL(url).pathname);
+export const previewURL = (url) => siteURL(undefined, new URL(url).pathname);
 
 /**
  * A chip for each Pi. In a large cluster, those that have the release share one.

@@ -1,6 +1,7 @@
 // The guide to a public name with a certificate that browsers trust.
 import { advice } from "../../advice.js";
 import { APIError, api, every } from "../../api.js";
+import { liveURL } from "../../site-url.js";
 import { latest } from "../../stream.js";
 import { button, emptyState, field, form, h, row, update } from "../../ui/index.js";
 import { saveSettings } from "../settings/save.js";
@@ -101,7 +102,7 @@ export function show({ root, signal }) {
           result: secured,
         },
       ],
-      emptyState({ icon: "lock", tone: "good", title: "Your site has its own name", actions: button(`Open ${name}`, { kind: "primary", icon: "external", href: `https://${name}/` }) }),
+      emptyState({ icon: "lock", tone: "good", title: "Your site has its own name", actions: button(`Open ${name}`, { kind: "primary", icon: "external", href: liveURL(`https://${name}/`) }) }),
     );
   });
   update(root, view.element);

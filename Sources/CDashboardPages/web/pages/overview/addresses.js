@@ -1,5 +1,6 @@
 // The addresses that people use, and whether each works.
 import { advice } from "../../advice.js";
+import { liveURL } from "../../site-url.js";
 import { badge, card, h, row } from "../../ui/index.js";
 
 /** @typedef {{kind: string, name: string, url?: string, state: string, details?: string}} Address */
@@ -14,7 +15,7 @@ const item = ({ kind, name, url, state, details = "" }) =>
   h(
     "li",
     { key: `${kind} ${name}` },
-    row(h("strong", null, url ? h("a", { href: url, target: "_blank", rel: "noreferrer" }, name) : name), badge(...(states[state] ?? states.unknown))),
+    row(h("strong", null, url ? h("a", { href: liveURL(url), target: "_blank", rel: "noreferrer" }, name) : name), badge(...(states[state] ?? states.unknown))),
     h("p", { class: "quiet small" }, kinds[kind], " ", advice(details)),
   );
 

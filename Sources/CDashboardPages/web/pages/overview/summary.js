@@ -3,7 +3,7 @@ import { fixButton } from "../../conditions/fix.js";
 import { conditionList, explanation } from "../../conditions/list.js";
 import { activeConditions, toneOf } from "../../conditions/state.js";
 import { session } from "../../session.js";
-import { siteURL } from "../../site-url.js";
+import { liveURL } from "../../site-url.js";
 import { subscribe } from "../../stream.js";
 import { announce, button, details, format, h, loadingState, row, update, verdict } from "../../ui/index.js";
 import { isServing } from "../nodes/members.js";
@@ -49,7 +49,7 @@ export function summary(signal) {
     const isNew = session.isAdmin && status.site.number === undefined;
     const buttons = first
       ? session.isAdmin && fixButton(first, status, { kind: "primary" })
-      : [button("Open your site", { href: siteURL(status), icon: "external" }), isNew && button("Publish your own", { href: "#/start", kind: "primary" })];
+      : [button("Open your site", { href: liveURL(), icon: "external" }), isNew && button("Publish your own", { href: "#/start", kind: "primary" })];
     const actions = h("div", { class: "row", key: title }, buttons);
     const isFolded = others.length > 2;
     update(

@@ -1,10 +1,12 @@
 // One site: what is live, the box that publishes, its drafts and its releases.
+import { advice } from "../../advice.js";
 import { api } from "../../api.js";
 import { href, navigate } from "../../router.js";
 import { session } from "../../session.js";
+import { liveURL, siteURL } from "../../site-url.js";
 import { latest, subscribe } from "../../stream.js";
-import { button, card, confirmDialog, emptyState, facts, format, h, keep, toast, update } from "../../ui/index.js";
-import { liveURL, nodeChips, previewURL, releasesOf } from "../../upload/progress.js";
+import { button, card, confirmDialog, emptyState, facts, format, h, keep, notice, toast, update } from "../../ui/index.js";
+import { nodeChips, previewURL, releasesOf } from "../../upload/progress.js";
 import { publisher } from "../../upload.js";
 import { mirrorCards } from "../deploy/mirror.js";
 import { sourceCard } from "../deploy/source.js";
@@ -15,7 +17,7 @@ import { downloadButton, makeLiveButton, originOf, releaseName, releaseTable, re
 
 /** @param {string | undefined} site @param {Release | undefined} live @param {Record<string, any>} main the main site's status */
 function liveCard(site, live, main) {
-  const open = button("Open", { href: liveURL(site), icon: "external", label: `Open ${site ?? "the main site"}` });
+  const open = button("Open", { href: liveURL(siteURL(site)), icon: "external", label: `Open ${site ?? "the main site"}` });
   const pairs = live ?? (!site && main.release && main);
   if (!pairs) {
     const text = site ? `Until you publish, visitors of ${site} get the main site. The name must lead to your cluster.` : "";
@@ -29,6 +31,7 @@ function liveCard(site, live, main) {
       ["Size", `${format.count(pairs.files, "file")}, ${format.bytes(pairs.bytes)}`],
     ]),
     live && nodeChips(live, "is away"),
+    main.hosts?.find((/** @type {{name: string}} */ { name }) => name === site)?.advice?.map((/** @type {string} */ text) => notice("accent", advice(text))),
   );
 }
 
@@ -105,7 +108,7 @@ export function siteView(site, signal) {
       drafts.length > 0 &&
         card({ key: "drafts", title: "Drafts", text: "Only those who have its address see a draft." }, releaseTable("Drafts", drafts, isAdmin && actions)),
       releases.length > 0 &&
-        card({ key: "releases", title: "Releases", text: "The last ten stay on every Pi, so you can go back at once." }, releaseTable("Releases", releases, isAdmin && actions)),
+        card({ key: "releases", title: "Releases", text: `The last ${site ? "four" : "ten"} stay on every Pi, so you can go back at once.` }, releaseTable("Releases", releases, isAdmin && actions)),
       !isMirrorFailing && mirrorCards(status, site),
       isAdmin && site && all.length > 0 && button("Remove this site", { icon: "trash", onclick: () => removeSite(site) }),
     );
