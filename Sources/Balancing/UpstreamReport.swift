@@ -29,7 +29,7 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
         case .unknownHost: "no host has this name"
         case .untrustedCertificate: "its certificate isn't valid"
         case .nodeUnreachable: "its node is off or out of reach"
-        case .other: "its node says so"
+        case .other: "its node reports it as down"
         }
     }
 

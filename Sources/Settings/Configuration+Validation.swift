@@ -68,7 +68,7 @@ extension Configuration {
         }
         if cluster.unicastOnly, cluster.peers.isEmpty {
             let problem = SettingProblem(
-                "keeps this node from finding other nodes", advice: "List them in [cluster] peers.")
+                "doesn't let this node find other nodes", advice: "List them in [cluster] peers.")
             reader.report("cluster.unicast_only", .boolean(true), problem)
         }
         if floating.trackWeight > 0, floating.trackInterfaces.isEmpty {

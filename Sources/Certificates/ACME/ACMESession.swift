@@ -89,7 +89,7 @@ struct ACMESession: Sendable {
         do {
             return try JSONDecoder().decode(Value.self, from: Data(response.body))
         } catch {
-            throw ACMEError(.other, "what it answers isn't ACME")
+            throw ACMEError(.other, "its answer isn't valid ACME")
         }
     }
 

@@ -65,7 +65,7 @@ public enum RestoreText {
     private static func waiting(_ topics: [String], _ settings: [SettingDifference]) -> [String] {
         guard !topics.isEmpty else { return [] }
         return section(
-            "What waits for your confirmation:", [HumanFormat.list(topics)] + settings.map(SettingsText.line))
+            "Waiting for your confirmation:", [HumanFormat.list(topics)] + settings.map(SettingsText.line))
     }
 
     private static func line(_ site: RestorePreview.Site) -> String {

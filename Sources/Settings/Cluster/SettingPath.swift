@@ -155,7 +155,7 @@ extension SettingPath {
         }
         switch path {
         case .plain(let definition) where definition.scope == .node:
-            throw SettingProblem("always belongs to this node", advice: "Remove it from the list.")
+            throw SettingProblem("belongs to this node in any case", advice: "Remove it from the list.")
         case .entry(.app, let key): _ = try Configuration.App.parseName(.string(key.parts[1]))
         case .plain, .entries, .entry: break
         case .field, .variable:

@@ -167,7 +167,7 @@ struct CanonicalValueTests {
     @Test(
         "[node] own takes only whole cluster settings, and never private pages",
         arguments: [
-            ("protect", "private pages"), ("protect./a", "private pages"), ("log.level", "always belongs"),
+            ("protect", "private pages"), ("protect./a", "private pages"), ("log.level", "in any case"),
             ("floating.adresses", "Did you mean floating.addresses?"), ("app.book.port", "[\"app.book\"]"),
             ("app.Book", "small letters"), ("service.x", "by its port"),
         ])
