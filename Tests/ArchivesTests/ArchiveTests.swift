@@ -96,6 +96,14 @@ struct ArchiveTests {
         #expect(try shop.site("two").paths == ["public/en/index.html", "readme.txt"])
     }
 
+    @Test("names a hidden folder once, and a Mac's metadata not at all")
+    func leftOut() throws {
+        let shop = try Workshop()
+        try shop.run("mkdir __MACOSX .a; touch index.html __MACOSX/1 __MACOSX/2 .a/1 .a/2")
+        try shop.run("tar -cf mac index.html __MACOSX/1 .a/1 __MACOSX/2 .a/2")
+        #expect(try shop.site("mac").skippedFiles.ignored.files.map(\.path) == [".a"])
+    }
+
     @Test("has the last of the files that come twice, and what hard links name")
     func twice() throws {
         let shop = try Workshop()

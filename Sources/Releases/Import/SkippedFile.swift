@@ -97,7 +97,7 @@ public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible 
 
     private static let clutterNames: Set<String> = [
         ".DS_Store", ".Spotlight-V100", ".Trashes", ".fseventsd", ".directory", ".svn", ".hg", ".idea", ".vscode",
-        ".editorconfig", ".nojekyll", ".sass-cache", ".jekyll-cache", ".hugo_build.lock",
+        ".editorconfig", ".nojekyll", ".sass-cache", ".jekyll-cache", ".hugo_build.lock", "__MACOSX",
     ]
 }
 
@@ -114,6 +114,8 @@ public struct SkipSummary: Sendable, Hashable {
         static let maxFiles = 20
 
         mutating func add(_ file: SkippedFile) {
+            // An archive or a list reports a hidden folder for each of its files.
+            guard file.reason != .hidden || !files.contains(file) else { return }
             count += 1
             if files.count < Self.maxFiles { files.append(file) }
         }
