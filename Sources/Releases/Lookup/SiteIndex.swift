@@ -27,7 +27,7 @@ public struct SiteFile: Sendable, Equatable {
 
 /// Resolves request paths to the files of a release.
 ///
-/// There is no lookup table: each request takes a few binary searches in the manifest, so even 100,000 files need no
+/// There is no lookup table: each request takes a few binary searches in the manifest, so even 100,000 files need little
 /// further memory. Request paths never reach the file system. Only manifest paths can match, and those never contain
 /// `..`, doubled slashes or NUL bytes.
 public struct SiteIndex: Sendable {
@@ -48,6 +48,9 @@ public struct SiteIndex: Sendable {
     public let files: Manifest.Entries
     private let allEntries: Manifest.Entries
     private let unicodePaths: UnicodePathIndex
+    private let caseFoldedPaths: UnicodePathIndex
+    /// Bounds the work for a site with countless spellings of one path.
+    private static let maxSpellings = 64
     /// The byte length of the longest directory path with a 404 page. Longer paths need not be searched.
     private let maxNotFoundDirectoryLength: Int?
 
@@ -56,6 +59,7 @@ public struct SiteIndex: Sendable {
         files = manifest.files
         allEntries = manifest.entries
         unicodePaths = UnicodePathIndex(manifest.files)
+        caseFoldedPaths = UnicodePathIndex(manifest.files, foldsCase: true)
         maxNotFoundDirectoryLength = Self.maxNotFoundDirectoryLength(in: manifest.files)
     }
 
@@ -69,6 +73,27 @@ public struct SiteIndex: Sendable {
             return resolution
         }
         return .notFound(nearestNotFoundPage(to: path))
+    }
+
+    /// Returns the percent-encoded URL path of the only file that a missing `path` names if case is ignored.
+    ///
+    /// `isVisible` gets each match with its decoded URL path. Those that it rejects don't make another one ambiguous.
+    public func locationIgnoringCase(of path: String, where isVisible: (SiteFile, String) -> Bool) -> String? {
+        guard path.utf8.count <= 3 * Manifest.maximumPathBytes else { return nil }
+        let name = path.lowercased().split(separator: "/").joined(separator: "/")
+        let (pages, indexPages) = ([".html", ".htm"], ["index.html", "index.htm"])
+        var locations: [String] = []
+        for suffix in path.hasSuffix("/") ? indexPages + pages : [""] + pages + indexPages {
+            let wanted = name + (indexPages.contains(suffix) && !name.isEmpty ? "/" : "") + suffix
+            var positions = caseFoldedPaths.candidates(for: wanted, atMost: Self.maxSpellings)
+            if let lowercase = files.position(ofPath: wanted) { positions.append(lowercase) }
+            for file in positions.map(file(at:)) where file.path.lowercased() == wanted {
+                // `Index.html` and `a.HTML` are served only at their full paths.
+                let location = "/" + String(file.path.dropLast(file.path.hasSuffix(suffix) ? suffix.count : 0))
+                if location != path, isVisible(file, location) { locations.append(location) }
+            }
+        }
+        return Set(locations.map { $0.split(separator: "/") }).count == 1 ? Self.percentEncoded(locations[0]) : nil
     }
 
     /// Returns the 404 page for a missing `path`, or nil if the site has none that applies.

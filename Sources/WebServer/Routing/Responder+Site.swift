@@ -34,7 +34,7 @@ extension Responder {
     }
 
     /// Responds when no file matches. Tries a hashed file from an adjacent release, the redirect rules, a directory
-    /// listing, the fallback page, and finally 404.
+    /// listing, the fallback page, the path in another case, and finally 404.
     private func serveMissingFile(
         _ head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent, at path: String?, _ client: ClientInfo
     ) throws(StoreError) -> Response {
@@ -45,7 +45,9 @@ extension Responder {
             return credentials.flatMap { accessDeniedResponse($0, head, in: bytes, for: client) }
                 ?? respond(to: head, in: bytes, for: client, with: .file(other.file), of: other.content)
         }
-        if let resolution = try content.resolveRule(for: request) {
+        let caseRedirect = CaseRedirect(content: content, privatePages: privatePages, request: request)
+        if var resolution = try content.resolveRule(for: request) {
+            if case .errorPage(_, .notFound) = resolution { resolution = caseRedirect.resolve(path) ?? resolution }
             return respond(to: head, in: bytes, for: client, with: resolution, of: content)
         }
         let options = draftOptions ?? site.options
@@ -62,10 +64,11 @@ extension Responder {
             let file = try content.prepare(page, at: path ?? "/", host: request.host)
             return respond(to: head, in: bytes, for: client, with: .file(file), of: content)
         }
-        return respond(
-            to: head, in: bytes, for: client, with: try content.resolveNotFound(request.path, host: request.host),
-            of: content
-        )
+        let resolution =
+            if let redirect = caseRedirect.resolve(path) { redirect } else {
+                try content.resolveNotFound(request.path, host: request.host)
+            }
+        return respond(to: head, in: bytes, for: client, with: resolution, of: content)
     }
 
     /// Builds the response for a resolved path, after checking passwords.
