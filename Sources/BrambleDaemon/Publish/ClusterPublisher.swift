@@ -98,6 +98,9 @@ struct ClusterPublisher: Sendable {
         var outcome = rollOut(site, options, isSiteFolder: isSiteFolder, reportProgress: reportProgress)
         let notes = [inheritance.note(about: site.manifest, of: host), outcome.note].compactMap { $0 }
         outcome.note = notes.isEmpty ? nil : notes.joined(separator: " ")
+        if outcome.rejectionReason == nil {
+            outcome.linkWarnings = LinkWarnings.list(for: site.manifest, of: host, self)
+        }
         return outcome
     }
 

@@ -117,6 +117,8 @@ final class SourceBuilder: Sendable {
 
     /// Logs a report's warnings, and returns its release.
     private func accept(_ report: PublishReport?) throws(SourceFailure) -> ReleaseID {
+        var report = report
+        if source.app.isEmpty { report?.offerStartPage(advice: advice(choosing:)) }
         for warning in report?.warnings ?? [] { note(warning) }
         if let text = report?.outcome.note { note(text) }
         if var reason = report?.outcome.rejectionReason {
@@ -133,6 +135,16 @@ final class SourceBuilder: Sendable {
             throw SourceFailure(.build, "The build gave no files.")
         }
         return release
+    }
+
+    /// Says how to make the source publish `page` as its start page.
+    private func advice(choosing page: StartPage) -> String {
+        let (key, current) = source.isBucket ? ("prefix", source.bucket.prefix) : ("folder", source.folder)
+        let folder = StartPage(current + "/" + page.path).folder
+        let rename = "rename it to index.html"
+        guard !page.folder.isEmpty else { return rename }
+        return (page.isIndex ? "" : rename + ", and ") + "publish only \(folder): "
+            + "run `bramble config set source.\(source.name).\(key) \(ShellWord.quoted(folder))`"
     }
 
     /// Waits while the nodes change to an app's program. Returns the reason if they have rolled it back.

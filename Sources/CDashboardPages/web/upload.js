@@ -109,7 +109,7 @@ function success(upload, { outcome, files, bytes, warnings = [], left_out: leftO
     h("p", { class: "quiet" }, `${name}: ${size}.${saved}${next}`),
     nodeChips(releasesOf(latest("status"), target).find((release) => release.release === outcome.release)),
     outcome.note && notice("accent", advice(outcome.note)),
-    warnings.map((/** @type {string} */ text) => notice("warn", advice(format.sentence(text)))),
+    warnings.map((/** @type {string} */ text) => !text.includes(" add start_page=") && notice("warn", advice(format.sentence(text)))),
     skipped.length > 0 && notice("neutral", `Left out: ${format.list(skipped)}.`),
     row(!target.app && button(outcome.draft ? "Open the preview" : "Open your site", { href: link, kind: "primary", icon: "external" }), again),
   ];
@@ -176,15 +176,31 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     h("input", { type: "file", name: "archive", hidden: true, multiple: true, accept: [...archiveExtensions, ".html"].join(), onchange }),
   ];
 
-  /** @param {APIError & {folder?: string}} error @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent */
-  function question({ message, folder }, source, target, sent) {
+  /**
+   * A button for each page that the node takes for the start page.
+   * @param {string[]} pages @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent
+   */
+  const offers = (pages, source, target, sent) =>
+    pages.map((startPage, index) => {
+      const folder = /^(.+)\/index\.html?$/.exec(startPage)?.[1];
+      const onclick = () => void run(key, { ...target, startPage: (target.startPage ?? "").replace(/[^/]*$/, "") + startPage }, () => source, sent);
+      return button(folder ? `Publish “${folder}”` : `Use “${startPage}” as the start page`, { kind: index === 0 ? "primary" : undefined, onclick });
+    });
+
+  /** @param {APIError & {folder?: string, startPages?: string[]}} error @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent */
+  function question({ message, folder, startPages = [] }, source, target, sent) {
     /** @param {Upload["target"]} choice */
     const answer = (choice) => void run(key, { ...target, ask: false, ...choice }, () => source, sent);
-    const actions = [button("Replace the site", { onclick: () => answer({ force: true }) }), button("Cancel", { onclick: reset })];
+    // A single page most likely belongs into the site. It becomes the start page only if it replaces the site.
+    const page = startPages.length === 1 && !startPages[0].includes("/") ? startPages[0] : undefined;
+    const found = page ? [] : offers(startPages, source, target, sent);
+    const name = /^(.+)\//.exec(target.startPage ?? "")?.[1] ?? source.name;
+    const actions = [button("Replace the site", { onclick: () => answer({ force: true, startPage: target.startPage ?? page }) }), button("Cancel", { onclick: reset })];
     return [
       h("span", { class: "tile large warn" }, icon("warning")),
-      h("p", { class: "state-title" }, `Add “${source.name}” to your site, or replace the site?`),
-      h("p", { class: "quiet", role: "alert" }, message),
+      found.length > 0 && [h("p", { class: "state-title" }, `There is a site inside “${name}”`), row(...found)],
+      h("p", { class: "state-title" }, `${found.length > 0 ? "Or add all of" : "Add"} “${name}” to your site, or replace the site?`),
+      h("p", { class: "quiet", role: "alert" }, message, page && ` If you replace the site, “${page}” becomes its start page.`),
       form(
         { submit: "Add to the site", actions, onsubmit: ({ into }) => answer({ addTo: into || "/" }) },
         field("Add to the folder", { name: "into", value: folder, hint: "/ is the top. Files with the same name are updated, and all others stay." }),
@@ -200,13 +216,15 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     const text = isIncomplete
       ? error.message.replace(/(?<=\.) (If it's|To publish these) .*$/, "")
       : errorMessage(error).replace(/Check that the command[^.]*/, "Pack it again");
+    const found = source ? offers(/** @type {{startPages?: string[]}} */ (error).startPages ?? [], source, target, sent) : [];
     const mayRetry = source && error instanceof APIError && error.status !== 422;
     const retry = () => void (source && run(key, { ...target, force: isIncomplete || target.force }, () => source, sent));
     return [
       h("span", { class: ["tile large", isIncomplete ? "warn" : "bad"] }, icon(isIncomplete ? "warning" : "error")),
       h("p", { class: "state-title" }, isIncomplete ? "Is this the right folder?" : "This wasn't published"),
       h("p", { class: "quiet", role: "alert" }, advice(format.sentence(text))),
-      row(button("Choose other files", { kind: "primary", onclick: reset }), mayRetry && button(isIncomplete ? "Publish anyway" : "Try again", { onclick: retry })),
+      found.length > 0 && row(...found),
+      row(button("Choose other files", { kind: found.length > 0 ? undefined : "primary", onclick: reset }), mayRetry && button(isIncomplete ? "Publish anyway" : "Try again", { onclick: retry })),
     ];
   }
 

@@ -16,6 +16,7 @@ public enum PublishErrorMessage {
             case .empty(let site, let skipped):
                 "there's no file to serve in \(site) (\(skipped) left out: hidden files, special files and links that "
                     + "lead out of the site are never served)"
+            case .startPageMissing: TerminalText.escape(error.summary)
             default: error.summary
             }
         return "\(summary). \(advice(error))"
@@ -29,7 +30,7 @@ public enum PublishErrorMessage {
             case .empty: "no data came. Check the command that packs the site."
             case .notAnArchive:
                 "this isn't an archive that bramble can read. Pack the site with tar (also with gzip, bzip2, xz or "
-                    + "zstd) or zip."
+                    + "zstd) or zip. Pack a single page too, as index.html."
             case .truncated:
                 "the archive ends too early, so a part of the site is missing. Check that the command that packs or "
                     + "sends it has no error, then publish again."
@@ -58,6 +59,7 @@ public enum PublishErrorMessage {
     private static func advice(_ error: ImportError) -> String {
         switch error {
         case .missing, .notADirectory: "Write the path of your site's folder."
+        case .startPageMissing: "Write its path within the site, such as dist/index.html."
         case .empty: "Put your site into it, with an index.html at the top level."
         case .unreadable:
             "Visitors can read it now, so the site isn't published without it. Make it readable (chmod a+rX), or use "

@@ -16,6 +16,8 @@ public struct PublishOptions: Codable, Hashable, Sendable {
     public var origin: String
     /// The host to publish the site for; nil for the main site.
     public var site: String?
+    /// The path of the page to serve at `/`, whose folder is then all that is published; nil to publish everything.
+    public var startPage: String?
 
     /// The maximum stored length of `origin`, in characters.
     public static let maxOriginLength = 200
@@ -34,7 +36,7 @@ public struct PublishOptions: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case isForced, path, isDraft, origin, site
+        case isForced, path, isDraft, origin, site, startPage
         case isSiteFolder = "isFolder"
     }
 }
@@ -104,6 +106,8 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     public var fault: Fault?
     /// Which pages stay closed, what the site's name still needs, and what to do; nil if there is nothing to say.
     public var note: String?
+    /// The findings of the link check. They are encoded only among the report's warnings.
+    public var linkWarnings: [String] = []
 
     enum CodingKeys: String, CodingKey {
         case number, release, nodes, missing, unchanged, draft, site, fault, note
@@ -152,6 +156,8 @@ public struct PublishReport: Codable, Hashable, Sendable {
     public var skippedFiles: SkippedFilesStatus?
     /// Warnings that didn't prevent publishing.
     public var warnings: [String]?
+    /// The pages that may have been meant as the start page, the most likely first; nil if there are none.
+    public var startPages: [String]?
 
     /// Creates a report.
     public init(
@@ -168,6 +174,7 @@ public struct PublishReport: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case outcome, files, bytes, warnings
         case skippedFiles = "left_out"
+        case startPages = "start_pages"
     }
 }
 

@@ -8,7 +8,19 @@ extension PublishReport {
         guard let site else { return }
         (files, bytes) = (site.manifest.files.count, site.manifest.totalSize)
         skippedFiles = SkippedFilesStatus(site.skippedFiles)
-        warnings = site.warnings.map(\.description)
+        warnings = site.warnings.map(\.description) + outcome.linkWarnings
+        startPages = site.startPages.isEmpty ? nil : site.startPages
+    }
+
+    /// Adds ``startPages`` to the refusal of a safety check, or to the warnings of a published site. `advice` says how
+    /// to choose one.
+    public mutating func offerStartPage(advice: (StartPage) -> String) {
+        guard let offer = StartPage.offer(startPages ?? [], advice: advice).map(TerminalText.escape) else { return }
+        if let reason = outcome.rejectionReason {
+            if reason.contains("use --force") { outcome.rejectionReason = "\(reason) \(offer)" }
+        } else {
+            warnings = (warnings ?? []) + [offer]
+        }
     }
 
     /// The lines to print: what was published, then any warnings. Empty if the site was rejected.

@@ -12,6 +12,8 @@ public struct APIError: Error, Hashable, Sendable {
     public var retryAfter: Int?
     /// With `looks_partial`: the folder of the site that the upload most likely belongs in.
     public var folder: String?
+    /// With `looks_partial` and `looks_incomplete`: likely values for the parameter `start_page`.
+    public var startPages: [String]?
     /// The problems of single settings.
     var fields: [SettingsRejection.Problem]?
 
@@ -80,11 +82,19 @@ struct ErrorBody: Codable, Hashable, Sendable {
         var message: String
         var fields: [SettingsRejection.Problem]?
         var folder: String?
+        var startPages: [String]?
+
+        enum CodingKeys: String, CodingKey {
+            case code, message, fields, folder
+            case startPages = "start_pages"
+        }
     }
 
     var error: Detail
 
     init(_ error: APIError) {
-        self.error = Detail(code: error.code, message: error.message, fields: error.fields, folder: error.folder)
+        self.error = Detail(
+            code: error.code, message: error.message, fields: error.fields, folder: error.folder,
+            startPages: error.startPages)
     }
 }

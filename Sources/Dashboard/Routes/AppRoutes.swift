@@ -20,7 +20,7 @@ enum AppRoutes {
             if let conflict = app.portConflict(among: all) { throw APIError.refused(conflict) }
             var report = try await call.publish(.program, to: call.programHost)
             // They are about the pages of a site.
-            report.warnings = nil
+            (report.warnings, report.startPages) = (nil, nil)
             return report
         },
         Route(

@@ -14,6 +14,7 @@ enum SiteRoutes {
     private static let publishOptions: [Route.Parameter] = [
         site, .init("draft", .boolean, "Make a draft, which visitors don't see."),
         .init("force", .boolean, "Publish it even if it looks incomplete."),
+        .init("start_page", .string, "The page of the upload to show at /. Only its folder is published."),
     ]
     private static let replaceOptions: [Route.Parameter] =
         publishOptions + [

@@ -58,9 +58,10 @@ extension Call {
         if flag("draft"), !principal.isAdmin {
             throw APIError.forbidden("This token can publish, but it can't upload a draft. Nothing was changed.")
         }
-        let options = PublishOptions(
+        var options = PublishOptions(
             isForced: kind == .program || flag("force"), isDraft: flag("draft"),
             origin: principal.tokenName.map { "upload with the token \($0)" } ?? "upload in the dashboard", site: host)
+        if kind == .archive || kind == .list { options.startPage = string("start_page") }
         let upload = Upload(
             kind: kind, mode: mode, options: options, principal: principal, authenticator: backend.authenticator)
         return try await releaseStore.receive(upload) { limit, consume in try await readBody(limit: limit, consume) }

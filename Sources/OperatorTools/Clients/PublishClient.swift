@@ -50,6 +50,7 @@ public struct PublishClient: Sendable {
         guard let status = try? Stat(site), status.type != .directory else {
             return try publish(folder: site, options, onProgress)
         }
+        if let refusal = StartPageAdvice(site: site, options: options).singlePageRefusal { throw .failed(refusal) }
         let file: Descriptor
         do throws(SystemError) {
             file = try Descriptor(open(site, O_RDONLY | O_CLOEXEC), "read \(site)")
@@ -88,6 +89,9 @@ public struct PublishClient: Sendable {
             try site.enumerateItems { connection.forward($0) }
             connection.send(.end)
         } catch {
+            if case .tooManyFiles = error, let offer = StartPageAdvice(site: folder, options: options).offer {
+                throw .failed("\(PublishErrorMessage.text(error)) \(offer)")
+            }
             // If the daemon stopped reading, its report gives the reason.
             if error != .cancelled { throw .failed(PublishErrorMessage.text(error)) }
         }

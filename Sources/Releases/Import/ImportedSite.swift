@@ -10,12 +10,16 @@ public struct ImportedSite: Sendable, Equatable {
     public var warnings: [ImportWarning]
     /// The number of files that had to be read; the rest were unchanged since the last import.
     public var filesRead: Int
+    /// The pages that were more likely meant as the start page than what `/` serves, the most likely first.
+    public var startPages: [String] = []
 }
 
 /// A non-fatal problem found during a successful import.
 public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
     /// The site has no top-level `index.html`, so `/` responds with 404.
     case noIndexPage(directory: String)
+    /// A finding about the start page, as a complete message.
+    case startPage(String)
     /// A line of `_redirects` or `_headers` has no effect.
     case ruleProblem(RuleProblem)
     /// The number of further rule problems that are not listed.
@@ -30,6 +34,7 @@ public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
         switch self {
         case .noIndexPage(let directory):
             "\(directory) has no index.html at the top level, so the site's home page is \"404 Not Found\". Add one."
+        case .startPage(let message): message
         case .ruleProblem(let problem): "\(problem)"
         case .moreRuleProblems(let count):
             "\(count) more \(count == 1 ? "line" : "lines") of _redirects and _headers \(count == 1 ? "has" : "have") no effect"

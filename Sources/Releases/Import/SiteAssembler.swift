@@ -62,6 +62,15 @@ public struct SiteAssembler: ~Copyable {
         skipTracker.reset()
     }
 
+    /// Narrows the received files to the site of the ``StartPage`` at `path`. Does nothing for nil.
+    public mutating func selectStartPage(_ path: String?) throws(ImportError) {
+        guard let path else { return }
+        let files = try importer.finish().files
+        try StartPage(path).select(from: files) { path, file throws(ImportError) in
+            try importer.addEntry(path, file.object, file.size)
+        }
+    }
+
     /// Makes the objects durable, adds compressed variants and returns the site. The manifest is not saved.
     public mutating func finish() throws(ImportError) -> ImportedSite {
         let files = try self.importer.finish()

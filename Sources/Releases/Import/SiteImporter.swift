@@ -1,5 +1,6 @@
 internal import CLinux
 internal import Glibc
+internal import SiteRules
 internal import Synchronization
 
 /// Imports a directory as a release.
@@ -65,7 +66,11 @@ public enum SiteImporter {
         if problems.count > maxReportedProblems {
             warnings.append(.moreRuleProblems(problems.count - maxReportedProblems))
         }
-        return ImportedSite(manifest: manifest, skippedFiles: skippedFiles, warnings: warnings, filesRead: filesRead)
+        let startPages = StartPageSearch.candidates(
+            in: manifest, headers: HeaderRules((try? store.readRulesFile("_headers", of: manifest)) ?? []))
+        return ImportedSite(
+            manifest: manifest, skippedFiles: skippedFiles, warnings: warnings, filesRead: filesRead,
+            startPages: startPages)
     }
 
     /// Returns the error for a site without files. A specific problem, such as an unreadable file, is preferred to

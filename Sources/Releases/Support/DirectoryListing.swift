@@ -16,6 +16,8 @@ struct DirectoryListing {
     private var items: [Item] = []
 
     var count: Int { items.count }
+    /// The names that are valid UTF-8, with a trailing slash on directories.
+    var markedNames: [String] { items.compactMap { String(validating: slice($0), as: UTF8.self) } }
 
     /// Lists a directory, omitting `.` and `..`.
     static func read(_ directory: borrowing OwnedFile) throws(Errno) -> DirectoryListing {

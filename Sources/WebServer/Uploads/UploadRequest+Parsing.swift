@@ -1,5 +1,6 @@
 public import HTTPCore
 internal import NIOCore
+internal import SiteRules
 
 extension UploadRequest {
     /// Parses an upload's metadata from a request head; nil if the path isn't an upload endpoint.
@@ -22,6 +23,11 @@ extension UploadRequest {
         wantsJSON = headers.value(of: "accept", in: bytes).map { Self.acceptsJSON($0, in: bytes) } ?? false
         let parameters = bytes.text(head.query).dropFirst().split(separator: "&")
         isForced = parameters.contains { $0 == "force" || $0 == "force=1" }
+        startPage = parameters.first { $0.hasPrefix("start_page=") }.map { parameter in
+            let value = parameter.drop { $0 != "=" }.dropFirst().replacing("+", with: " ")
+            let path = "/" + String(value).replacing("%2F", with: "/").replacing("%2f", with: "/")
+            return RulePath.decoded(RulePath.canonical(path.utf8)) ?? path
+        }
         isMultipart =
             headers.value(of: "content-type", in: bytes).map {
                 $0.count > 10 && bytes.matchesIgnoringCase($0.prefix(10), "multipart/")

@@ -10,6 +10,8 @@ public struct UploadRequest: Hashable, Sendable {
     public var app: String?
     /// Whether the query has the parameter `force`, which overrides the node's safety checks for a publish.
     public var isForced = false
+    /// The decoded query parameter `start_page`.
+    public var startPage: String?
     /// The token from `Authorization: Bearer …`; nil if the header is missing or repeated.
     public var token: String?
     /// The client that sends the upload.

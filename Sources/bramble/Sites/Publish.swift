@@ -49,6 +49,9 @@ struct Publish: ParsableCommand {
     @Flag(name: .long, help: "Publish it even if it looks incomplete or would bring back old pages.")
     var force = false
 
+    @Option(name: .long, help: .init("The page to show at /. Only its folder is published.", valueName: "path"))
+    var startPage: String?
+
     @Option(name: .long, help: .init("Where the site comes from, for the list of releases.", valueName: "text"))
     var origin: String?
 
@@ -90,12 +93,13 @@ struct Publish: ParsableCommand {
         let site = try site ?? options.siteFolder()
         if let builder { try build(usingSocket: builder) }
         let client = PublishClient(controlPath: options.controlPath)
-        let publishOptions = PublishOptions(
+        var publishOptions = PublishOptions(
             isForced: force, isSiteFolder: self.site == nil, path: site == "-" ? nil : RealPath.resolve(site),
             isDraft: draft, origin: origin ?? PublishOrigin.describe(site), site: host)
+        publishOptions.startPage = startPage
         let progressLine = ProgressLine()
         PublishInterruptHandler.installForReading()
-        let report: PublishReport
+        var report: PublishReport
         do throws(PublishClient.Failure) {
             report = try client.publish(site, publishOptions) { progress in
                 if progress.step != .reading {
@@ -110,6 +114,7 @@ struct Publish: ParsableCommand {
             progressLine.clear()
             throw error.report()
         }
+        StartPageAdvice(site: site, options: publishOptions).add(to: &report)
         if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
         if let refusal = report.outcome.rejectionReason {
             if !json { Output.writeDiagnostic("bramble: \(refusal)") }

@@ -3,6 +3,7 @@ import ClusterState
 import ControlAPI
 import Glibc
 import OperatorTools
+import Settings
 import Wire
 
 struct Token: ParsableCommand {

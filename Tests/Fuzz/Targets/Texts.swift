@@ -145,6 +145,9 @@ extension FuzzTarget {
 
     private static func checkHTMLTags(in html: String) throws(Violation) {
         let tags = HTMLTag.all(in: html)
+        for link in PageLink.all(in: html).links {
+            try require(link.path.hasPrefix("/") && !link.path.contains("/../"), "a link isn't resolved: \(link.path)")
+        }
         if Array(html.utf8).firstRange(of: Array("-->".utf8)) == nil {
             let names = HTMLTag.all(in: "<!-- \(html) --><p>").map(\.name)
             try require(names == ["p"], "a comment doesn't hide exactly its own tags: \(names)")
@@ -155,7 +158,7 @@ extension FuzzTarget {
         try require(
             prefixed.first?.name == "a" && prefixed.first?.attributes == ["href": "x"], "the first tag is misread")
         try require(prefixed.count == tags.count + 1, "a tag changes how the rest is read")
-        for tag in tags {
+        for tag in tags where !tag.attributes.values.contains(where: { $0.contains("\"") }) {
             let attributes: [String] = tag.attributes.map { " \($0.key)=\"\($0.value)\"" }
             let written = "<\(tag.name)\(attributes.sorted().joined())>"
             let again = HTMLTag.all(in: written)

@@ -154,7 +154,7 @@ def test_a_host_gets_a_site_mistakes_are_caught_and_visits_stay_text(single, tmp
         config(node, "unset", "http.max_upload")
         dashboard.button("Try again").click()
         expect(box.get_by_role("alert")).to_have_text(
-            re.compile(r"^The new site has no index.html.*so it wasn't published\.$")
+            re.compile(r"^Your start page seems to be post\.html.*Nothing is published yet\.$")
         )
         dashboard.check("sites-incomplete")
         dashboard.button("Publish anyway").click()

@@ -67,14 +67,23 @@ struct DashboardUploads: Sendable {
         switch result {
         case .success(.stored(let count)): return .stored(files: count)
         case .success(.missing(let lines)): return .missing(lines)
-        case .success(.report(let report)):
+        case .success(.report(var report)):
+            report.offerStartPage { "add \($0.queryParameter) to the URL" }
             guard let reason = report.outcome.rejectionReason else { return .published(report) }
             guard !reason.contains(forceAdvice) else {
                 let message = reason.replacing(forceAdvice, with: "add force=true to the URL")
-                throw APIError(status: 409, code: "looks_incomplete", message: message)
+                throw looksIncomplete(message, startPages: report.startPages)
             }
             throw error(UploadResponse(UploadErrorResponses.outcome(of: report.outcome.fault), reason))
-        case .failure(.looksPartial(let part)): throw question(about: part)
+        case .failure(.looksPartial(let part, let pages)):
+            var error = question(about: part)
+            error.startPages = pages.isEmpty ? nil : pages
+            throw error
+        case .failure(.startPageInDoubt(let pages)):
+            let found = HumanFormat.list(pages.map(TerminalText.escape), "or")
+            throw looksIncomplete(
+                "Your start page seems to be \(found), not an index.html at the top level. Nothing is published yet.",
+                startPages: pages)
         case .failure(.stopped): throw error(UploadErrorResponses.shuttingDown)
         case .failure(.filesMissing(let count)):
             throw APIError(
@@ -83,6 +92,12 @@ struct DashboardUploads: Sendable {
                     + PublishErrorMessage.nothingPublished)
         case .failure(.rejected(let response, _)): throw error(response)
         }
+    }
+
+    private static func looksIncomplete(_ message: String, startPages: [String]?) -> APIError {
+        var error = APIError(status: 409, code: "looks_incomplete", message: message)
+        error.startPages = startPages
+        return error
     }
 
     private static func question(about part: PartialUpload?) -> APIError {

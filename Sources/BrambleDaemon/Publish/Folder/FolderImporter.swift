@@ -96,7 +96,9 @@ struct FolderImporter {
                 throw .system(operation: "store which pages stay closed in", path: directory, code: ETIMEDOUT)
             }
         }
-        logImportProblems(of: result.skippedFiles, result.warnings, in: directory)
+        logImportProblems(
+            of: result.skippedFiles, result.warnings + startPageWarnings(of: result.manifest, in: directory),
+            in: directory)
         var isServed = false
         do throws(StoreError) {
             if let loaded { isServed = try releaseManager.serveLocalSite(loaded, skippedFiles: result.skippedFiles) }
@@ -122,7 +124,9 @@ struct FolderImporter {
         let imported = try releaseManager.store.importAndSave(directory, while: shouldContinue)
         let id = imported.manifest.id
         releaseManager.pin(id)
-        logImportProblems(of: imported.skippedFiles, imported.warnings, in: directory)
+        logImportProblems(
+            of: imported.skippedFiles, imported.warnings + startPageWarnings(of: imported.manifest, in: directory),
+            in: directory)
         releaseManager.recordSkippedFiles(imported.skippedFiles, of: id)
         let report = daemonState.snapshot.node?.site
         let current = daemonState.snapshot.site.flatMap { ReleaseID($0.release) }
@@ -135,7 +139,8 @@ struct FolderImporter {
         }
         if let reason = clusterPublisher.folderRejectionReason(for: imported.manifest) {
             let advice = reason.replacing("use --force", with: "run `bramble publish --force`")
-            let problem = "\(directory) isn't published: \(advice)"
+            let problem =
+                "\(directory) isn't published: \(advice)" + (startPageOffer(in: directory).map { " " + $0 } ?? "")
             logger.error("\(problem)")
             daemonState.update { $0.siteWarning = problem }
             return imported.skippedFiles
@@ -147,6 +152,18 @@ struct FolderImporter {
     }
 
     // MARK: - Reporting
+
+    private func startPageOffer(in directory: String) -> String? {
+        StartPage.offer(StartPageSearch.candidates(inDirectory: directory)) {
+            "run `bramble publish --start-page=\(ShellWord.quoted($0.path))`"
+        }.map(TerminalText.escape)
+    }
+
+    private func startPageWarnings(of site: Manifest, in directory: String) -> [ImportWarning] {
+        let messages =
+            startPageOffer(in: directory).map { [$0] } ?? LinkWarnings.list(for: site, of: nil, clusterPublisher)
+        return messages.map { .startPage($0) }
+    }
 
     private func logImportProblems(of skippedFiles: SkipSummary, _ warnings: [ImportWarning], in directory: String) {
         for (list, level) in [(skippedFiles.problems, Logger.Level.warning), (skippedFiles.ignored, .notice)] {

@@ -2,6 +2,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import Logging
 internal import Publishing
+internal import Releases
 internal import Settings
 internal import WebServer
 internal import Wire
@@ -18,9 +19,10 @@ struct TokenUpload: Sendable {
     /// Blocks until the upload has its response.
     func run() {
         // The safety checks are about the pages of a site.
-        let options = PublishOptions(
+        var options = PublishOptions(
             isForced: request.isForced || request.app != nil, origin: "upload with the token \(token.name)",
             site: request.app.flatMap(AppSite.host(of:)) ?? request.site.flatMap { HostName($0) })
+        if request.app == nil { options.startPage = request.startPage }
         let session = UploadSession(
             options: options, body: body, isAuthorized: { service.isValid(token) }, service: service)
         body.reply(response(to: request.app == nil ? session.run(endpoint) : session.publishProgram()))
@@ -37,8 +39,9 @@ struct TokenUpload: Sendable {
             )
         case .success(.missing(let lines)): return UploadResponse(.ok, lines)
         case .success(.report(var report)):
+            report.offerStartPage { "add ?\($0.queryParameter) to the URL" }
             // They are about the pages of a site.
-            if request.app != nil { report.warnings = nil }
+            if request.app != nil { (report.warnings, report.startPages) = (nil, nil) }
             guard let reason = report.outcome.rejectionReason else {
                 return makeResponse(.ok, report, lines(of: report))
             }
@@ -54,7 +57,8 @@ struct TokenUpload: Sendable {
                 "\(HumanFormat.count(count, "file")) of the list missing here. Send the list to "
                 + "\(UploadRequest.basePath)/missing to see which. \(PublishErrorMessage.nothingPublished)"
             return reject(UploadResponse(.conflict, text))
-        case .failure(.looksPartial): return reject(UploadResponse(.conflict, PublishErrorMessage.nothingPublished))
+        case .failure(.looksPartial), .failure(.startPageInDoubt):
+            return reject(UploadResponse(.conflict, PublishErrorMessage.nothingPublished))
         case .failure(.rejected(let response, _)): return reject(response)
         }
     }

@@ -46,7 +46,9 @@ struct UploadSession: Sendable {
         /// The store lacks this many files of the list.
         case filesMissing(Int)
         /// The sender has to choose between adding and replacing; nil if the live release is unreadable.
-        case looksPartial(PartialUpload?)
+        case looksPartial(PartialUpload?, startPages: [String])
+        /// The sender has to choose between one of these start pages and the upload as it is.
+        case startPageInDoubt([String])
         /// The response to send, and the error to pass to the store when the import is abandoned.
         case rejected(UploadResponse, ImportError?)
     }
@@ -192,6 +194,7 @@ struct UploadSession: Sendable {
     private func finish(_ assembler: inout SiteAssembler) throws(Failure) -> ImportedSite {
         let host = options.site.flatMap { HostName($0) }
         let live = service.liveRelease(of: host)
+        do throws(ImportError) { try assembler.selectStartPage(options.startPage) } catch { throw Self.failure(error) }
         if case .add(let folder) = mode { try merge(&assembler, into: live, folder: folder) }
         let site: ImportedSite
         do throws(ImportError) { site = try assembler.finish() } catch { throw Self.failure(error) }
@@ -204,14 +207,18 @@ struct UploadSession: Sendable {
             }
         case .ask(let name):
             // A generator's sources get a more helpful refusal later.
-            guard let live, options.isForced || SiteGenerator.detect(site.manifest, in: service.store) == nil else {
-                break
+            guard options.isForced || SiteGenerator.detect(site.manifest, in: service.store) == nil else { break }
+            if let live {
+                guard let manifest = try? service.store.manifest(live) else {
+                    throw .looksPartial(nil, startPages: site.startPages)
+                }
+                if let part = PartialUpload(
+                    site.manifest, named: name, over: manifest, privatePaths: service.privatePaths)
+                {
+                    throw .looksPartial(part, startPages: site.startPages)
+                }
             }
-            guard let manifest = try? service.store.manifest(live) else { throw .looksPartial(nil) }
-            if let part = PartialUpload(site.manifest, named: name, over: manifest, privatePaths: service.privatePaths)
-            {
-                throw .looksPartial(part)
-            }
+            guard options.isForced || site.startPages.isEmpty else { throw .startPageInDoubt(site.startPages) }
         }
         return site
     }

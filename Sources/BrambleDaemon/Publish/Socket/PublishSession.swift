@@ -116,7 +116,9 @@ struct PublishSession {
     /// Returns the reason to reject a folder without an index page before it is imported, or nil. A home directory sent
     /// by mistake might not even fit on the disk.
     private func earlyRejectionReason(in header: PublishRequest) -> IncompleteSiteReason? {
-        guard header.lacksIndexPage == true, !header.options.isForced else { return nil }
+        guard header.lacksIndexPage == true, !header.options.isForced, header.options.startPage == nil else {
+            return nil
+        }
         // A host's site is checked against its current release after the import.
         guard header.options.site == nil else { return nil }
         let current = (try? store.active).flatMap { try? store.manifest($0) }
@@ -133,7 +135,10 @@ struct PublishSession {
         case .archive, .hostArchive: try receiveArchive(source, into: &assembler)
         }
         let site: ImportedSite
-        do throws(ImportError) { site = try assembler.finish() } catch { throw .importFailed(error) }
+        do throws(ImportError) {
+            try assembler.selectStartPage(header.options.startPage)
+            site = try assembler.finish()
+        } catch { throw .importFailed(error) }
         guard channel.isOpen else { throw .disconnected }
         return site
     }

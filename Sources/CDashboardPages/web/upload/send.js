@@ -45,9 +45,9 @@ export function post(path, query, body, signal, onprogress, headers = {}) {
 /** @param {XMLHttpRequest} request */
 function failure({ status, responseText }) {
   try {
-    const { code, message, folder } = JSON.parse(responseText).error;
+    const { code, message, folder, start_pages: startPages } = JSON.parse(responseText).error;
     if (code === "unauthorized") session.set(null);
-    return Object.assign(new APIError(status, code, message), { folder });
+    return Object.assign(new APIError(status, code, message), { folder, startPages });
   } catch {
     const message = "The upload broke off. Check that the Pis have power. If you have changed a file meanwhile, choose the files again.";
     return new APIError(0, "unreachable", message);

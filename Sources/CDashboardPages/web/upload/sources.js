@@ -22,6 +22,26 @@ export const isHidden = (name) => name.startsWith(".") && name !== ".well-known"
  */
 export const isVersionControl = (name) => [".git", ".hg", ".svn"].includes(name);
 
+/**
+ * These don't count towards the limit here, because they may never be sent.
+ * @param {string} path
+ */
+const isPackage = (path) => /^(\.\/)?node_modules\//.test(path);
+
+/**
+ * Drops the packages of a project that contains its built site. The node asks before it publishes such a project.
+ * @param {Entry[]} entries
+ */
+export function withoutPackages(entries) {
+  const paths = new Set(entries.map(({ path }) => path));
+  const top = entries.find(({ path }) => !/^(__MACOSX|\.[^/])/.test(path))?.path.replace(/\/.*/s, "/") ?? "";
+  const isWrapped = entries.every(({ path }) => path.startsWith(top) || path.startsWith("__MACOSX/"));
+  const root = isWrapped ? top : "";
+  const isBuilt = paths.has(`${root}package.json`) && ["dist", "build", "out", "_site"].some((name) => paths.has(`${root}${name}/index.html`));
+  // It may not ask if a password protects the built site.
+  return isBuilt && !paths.has(`${root}_headers`) ? entries.filter(({ path }) => !path.startsWith(`${root}node_modules/`)) : entries;
+}
+
 /** @param {number} count */
 function checkCount(count) {
   if (count > maxFiles) throw new Error("There are more than 100,000 files. Nothing was published. Is this the right folder?");
@@ -51,7 +71,7 @@ export function fromFiles(files, isLeftOut) {
     const path = folder ? file.webkitRelativePath.slice(folder.length + 1) : file.name;
     return path.split("/").some(isLeftOut) ? [] : entry(path, file);
   });
-  checkCount(entries.length);
+  checkCount(entries.filter(({ path }) => !isPackage(path)).length);
   return { name: folder || `${files[0].name}${files.length > 1 ? " and more" : ""}`, folder, entries };
 }
 
@@ -65,13 +85,15 @@ export async function fromDrop(transfer, isLeftOut, signal) {
   if (!roots.some((root) => root.isDirectory)) return fromFiles([...transfer.files], isLeftOut);
   /** @type {Entry[]} */
   const entries = [];
+  let count = 0;
   /** @param {any} item a FileSystemEntry @param {string} path @returns {Promise<void>} */
   async function visit(item, path) {
     if (signal.aborted || (path && isLeftOut(item.name))) return;
     const message = `Your browser can't read ${path || item.name}. Nothing was published.`;
     /** @param {(resolve: (value: any) => void, reject: () => void) => void} start @returns {Promise<any>} */
     const read = (start) => new Promise((resolve, reject) => start(resolve, () => reject(new Error(message))));
-    if (item.isFile) return checkCount(entries.push(entry(path, await read((...callbacks) => item.file(...callbacks)))));
+    if (item.isFile && !isPackage(path)) checkCount(++count);
+    if (item.isFile) return void entries.push(entry(path, await read((...callbacks) => item.file(...callbacks))));
     const reader = item.createReader();
     for (;;) {
       /** @type {FileSystemEntry[]} */

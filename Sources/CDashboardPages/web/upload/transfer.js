@@ -2,6 +2,7 @@
 import { APIError } from "../api.js";
 import { hashAll, UnreadableError } from "./hashes.js";
 import { post, withRetries } from "./send.js";
+import { withoutPackages } from "./sources.js";
 import { tar } from "./tar.js";
 import { listZip, partOfZip } from "./zip.js";
 
@@ -9,7 +10,7 @@ import { listZip, partOfZip } from "./zip.js";
 /** @typedef {import("./sources.js").Source} Source */
 /**
  * With `addTo`, the files go into that folder of the live site. With `ask`, the node refuses what looks like a part of it.
- * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string}} Target
+ * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string}} Target
  */
 /**
  * @typedef {object} Progress
@@ -57,8 +58,8 @@ async function withMode({ path, blob }) {
  * @param {Source} source @param {Target} target @param {(progress: Progress) => void} onprogress @param {AbortSignal} signal
  * @returns {Promise<Report>}
  */
-export async function publish(source, { site, app, draft, force, ask, addTo }, onprogress, signal) {
-  const query = { site, draft, force, ask, name: ask && source.folder, folder: addTo };
+export async function publish(source, { site, app, draft, force, ask, addTo, startPage }, onprogress, signal) {
+  const query = { site, draft, force, ask, name: ask && source.folder, folder: addTo, start_page: startPage };
   const base = addTo ? "/api/site/add" : "/api/site";
   const onretry = () => onprogress({ step: "send", fraction: 0, isRetrying: true });
 
@@ -84,8 +85,9 @@ export async function publish(source, { site, app, draft, force, ask, addTo }, o
     }
   }
 
-  /** @param {Entry[]} entries */
-  async function sendMissing(entries) {
+  /** @param {Entry[]} all */
+  async function sendMissing(all) {
+    const entries = (startPage ? startPage.includes("/") : ask && !force) ? withoutPackages(all) : all;
     const hashes = await hashAll(entries, (fraction) => onprogress({ step: "read", fraction }), signal);
     const list = new Blob([entries.map((entry, index) => `\\${hashes[index]}  ${listed(entry)}\n`).join("")]);
     let rounds = 0;
