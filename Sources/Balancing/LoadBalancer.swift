@@ -2,7 +2,8 @@ public import Wire
 
 /// How requests for an app are distributed over its upstreams.
 public enum LoadBalancingPolicy: String, CaseIterable, Sendable {
-    /// Prefers the node's local upstream, and falls back to the least loaded other one.
+    /// Prefers the node's local upstream, and without it the client's sticky one. Requests over that upstream's limit
+    /// go to the least loaded one.
     case nearest
     /// Uses each upstream in turn.
     case roundRobin = "round-robin"
@@ -112,11 +113,12 @@ public struct LoadBalancer: Sendable {
 
     /// Selects the upstream for a request.
     ///
-    /// `affinityKey` identifies the client for the sticky policy. `rotation` is a round-robin counter. `tried` lists
+    /// `affinityKey` identifies the client on every node. `rotation` is a round-robin counter. `tried` lists
     /// the nodes that have already failed this request. `inFlight` returns this node's in-flight requests to the
     /// upstream at an index.
     public func selectUpstream(
-        for affinityKey: UInt64 = 0, rotation: Int, excluding tried: [NodeID] = [], inFlight: (Int) -> Int
+        for affinityKey: @autoclosure () -> UInt64 = 0, rotation: Int, excluding tried: [NodeID] = [],
+        inFlight: (Int) -> Int
     ) -> Selection {
         if policy == .nearest, let localIndex, isEligible(localIndex, tried), !upstreams[localIndex].isDraining,
             inFlight(localIndex) < maxInFlight
@@ -128,12 +130,13 @@ public struct LoadBalancer: Sendable {
         let inService = healthy.filter { !upstreams[$0].isDraining }
         let candidates = inService.isEmpty ? healthy : inService
         if candidates.isEmpty { return .unavailable }
-        if policy == .sticky {
+        if policy == .sticky || policy == .nearest && !inService.contains(where: { $0 == localIndex }) {
+            let key = affinityKey()
             let chosen = candidates.max {
-                Self.rendezvousScore(upstreams[$0].node, affinityKey)
-                    < Self.rendezvousScore(upstreams[$1].node, affinityKey)
+                Self.rendezvousScore(upstreams[$0].node, key) < Self.rendezvousScore(upstreams[$1].node, key)
             }
-            return chosen.flatMap { inFlight($0) < maxInFlight ? .upstream($0) : nil } ?? .allBusy
+            if let chosen, inFlight(chosen) < maxInFlight { return .upstream(chosen) }
+            if policy == .sticky { return .allBusy }
         }
         let belowLimit = candidates.filter { inFlight($0) < maxInFlight }
         if belowLimit.isEmpty { return .allBusy }

@@ -28,24 +28,34 @@ struct LoadBalancerTests {
         }
     }
 
-    @Test("a node uses its own copy, and the others in turn when that is down or out of service")
+    @Test("a node uses its own copy, and one other for each visitor when that is down or out of service")
     func nearest() {
         var fixture = Fixture(.nearest)
         #expect((1...5).map { _ in fixture.next() } == [0, 0, 0, 0, 0])
         fixture.balancer.record(UpstreamReport(app: "a", isDraining: true), of: Self.nodes[0], at: Self.start)
         let others = (1...4).compactMap { _ in fixture.next() }
-        #expect(others.filter { $0 == 1 }.count == 2 && others.filter { $0 == 2 }.count == 2)
+        #expect(others == [1, 1, 1, 1] || others == [2, 2, 2, 2])
         for node in Self.nodes[1...] {
             fixture.balancer.record(UpstreamReport(app: "a", problem: .connectionRefused), of: node, at: Self.start)
         }
         #expect(fixture.next() == 0, "out of service is better than nothing")
     }
 
-    @Test("the least busy of the others is the one that has least to do in all, whoever gave it that")
+    @Test("all nodes without a copy fall back to the same one for a visitor, whatever the load")
+    func fallback() {
+        var (here, there) = (Fixture(.nearest), Fixture(.nearest, own: NodeID(high: 9, low: 0)))
+        here.balancer.markFailed(Self.nodes[0], .connectionRefused, at: Self.start)
+        there.balancer.markUnreachable(Self.nodes[0], at: Self.start)
+        there.inFlight[1] = 50
+        let copies = (0..<100).map { here.next(for: $0) }
+        #expect(copies == (0..<100).map { there.next(for: $0) })
+        #expect(Set(copies) == [1, 2])
+    }
+
+    @Test("requests over the limit go to the copy that has least to do in all, whoever gave it that")
     func leastBusy() {
-        var fixture = Fixture(.nearest)
-        fixture.balancer.record(
-            UpstreamReport(app: "a", problem: .connectionRefused), of: Self.nodes[0], at: Self.start)
+        var fixture = Fixture(.nearest, limit: 10)
+        fixture.inFlight[0] = 10
         fixture.balancer.record(UpstreamReport(app: "a", load: 7), of: Self.nodes[1], at: Self.start)
         #expect((1...7).map { _ in fixture.next() } == Array(repeating: 2, count: 7))
         fixture.inFlight[2] -= 1

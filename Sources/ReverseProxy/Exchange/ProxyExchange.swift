@@ -66,7 +66,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     package func start() {
         // Don't overtake requests that are already queued.
         if ticket == nil, app.balancer.maxInFlight < .max, !app.state.queue.isEmpty { return enqueue() }
-        switch app.selectUpstream(for: request.affinityKey, excluding: triedUpstreams) {
+        switch app.selectUpstream(for: request.clientAddress, excluding: triedUpstreams) {
         // A backup is only for when no node can answer.
         case .upstream(let upstream) where upstream.node == nil && !slowUpstreams.isEmpty: retrySlowUpstreams()
         case .upstream(let upstream): send(to: upstream)
@@ -205,7 +205,7 @@ extension ProxyExchange {
         guard app.state.queue.enqueue(ticket) else { return fail(.upstreamsOverloaded) }
         // An upstream may have become free just before this request joined the queue.
         app = registry.table.app(named: app.route.name) ?? app
-        if case .upstream = app.selectUpstream(for: request.affinityKey, excluding: triedUpstreams) {
+        if case .upstream = app.selectUpstream(for: request.clientAddress, excluding: triedUpstreams) {
             app.wakeQueuedRequests()
         }
     }

@@ -25,8 +25,8 @@ package struct UpstreamRequest {
     let isIdempotent: Bool
     /// The protocol that the client wants to upgrade to, such as `websocket`.
     let upgrade: String?
-    /// A hash of the client's address for sticky load balancing; 0 with other policies.
-    let affinityKey: UInt64
+    /// The client's address for load balancing, as a trusted proxy or a tunnel reports it.
+    let clientAddress: IPAddress?
     /// How many Bramble clusters have already forwarded the request, according to `CDN-Loop`.
     let hopCount: Int
     /// Whether this node required a password for the request.
@@ -52,7 +52,7 @@ package struct UpstreamRequest {
         (body, isHeadRequest) = (head.body, head.method == .head)
         let isSafeMethod = Self.isMethod(method, oneOf: ["GET", "HEAD", "OPTIONS"], in: bytes)
         isIdempotent = isSafeMethod || Self.isMethod(method, oneOf: ["PUT", "DELETE"], in: bytes)
-        self.affinityKey = app.policy == .sticky ? Self.addressHash(client.forwardedAddress ?? client.address) : 0
+        clientAddress = client.forwardedAddress ?? client.address
         var buffer = ByteBuffer()
         buffer.reserveCapacity(head.length + forwardedHeaders.readableBytes + 128)
         buffer.write(method, of: bytes)
@@ -118,7 +118,7 @@ package struct UpstreamRequest {
     /// Creates a bodiless request from a serialized head.
     init(serialized head: ByteBuffer) {
         (self.head, targetRange, hostRange, authorizationRange) = (head, 0..<0, 0..<0, 0..<0)
-        (body, isHeadRequest, isIdempotent, upgrade, affinityKey, hopCount) = (.none, false, true, nil, 0, 0)
+        (body, isHeadRequest, isIdempotent, upgrade, clientAddress, hopCount) = (.none, false, true, nil, nil, 0)
         (isPasswordProtected, errorHeaders, strippedPrefixRange, isFromHome) = (false, [], 0..<0, false)
     }
 
@@ -186,10 +186,5 @@ package struct UpstreamRequest {
     private static func isMethod(_ method: Range<Int>, oneOf names: [StaticString], in bytes: Span<UInt8>) -> Bool {
         for name in names where bytes.matches(method, name) { return true }
         return false
-    }
-
-    /// The FNV-1a hash of an address.
-    private static func addressHash(_ address: IPAddress?) -> UInt64 {
-        FNV1a.hash64(address?.bytes ?? [])
     }
 }

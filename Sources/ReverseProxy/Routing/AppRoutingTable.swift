@@ -44,7 +44,7 @@ package final class ProxiedApp: Sendable {
     }
 
     /// Selects the upstream for a request, skipping those in `tried`, which have already failed it.
-    func selectUpstream(for affinityKey: UInt64, excluding tried: [ObjectIdentifier]) -> Selection {
+    func selectUpstream(for client: IPAddress?, excluding tried: [ObjectIdentifier]) -> Selection {
         let rotation =
             balancer.policy == .nearest && tried.isEmpty
             ? 0 : state.roundRobinCounter.add(1, ordering: .relaxed).newValue
@@ -53,7 +53,8 @@ package final class ProxiedApp: Sendable {
         // The local instance must finish its requests, and gets no new ones while it restarts.
         if isUpdating { excludedNodes.append(balancer.localNode) }
         switch balancer.selectUpstream(
-            for: affinityKey, rotation: rotation, excluding: excludedNodes, inFlight: { upstreams[$0].meter.inFlight })
+            for: FNV1a.hash64(client?.bytes ?? []), rotation: rotation, excluding: excludedNodes,
+            inFlight: { upstreams[$0].meter.inFlight })
         {
         case .upstream(let index): return .upstream(upstreams[index])
         case .allBusy: return .allBusy

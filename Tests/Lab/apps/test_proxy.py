@@ -28,7 +28,7 @@ def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):
         with crowd(lab, address=leader.address) as seen:
             lab.wait_until(lambda: seen.apps, "visitors ask")
             programs[leader.name].kill()
-            lab.wait_until(lambda: len(set(seen.apps)) == 3, "the others take turns")
+            lab.wait_until(lambda: set(seen.apps) - {leader.name}, "another copy answers")
         assert not seen.failures
         lab.wait_until(lambda: well(leader) == 2, "its status shows it")
         assert lab.holders() == [leader], "an app's trouble doesn't move the address"
