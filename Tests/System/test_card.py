@@ -59,6 +59,9 @@ def test_their_names_lead_to_the_address_and_to_each_of_them(three):
         for guest, its in own.items():
             name = f"{guest.run('hostname')}.local"
             three.wait_until(lambda: names.ask(name, seconds=2) == {(its, its)}, f"{guest.port} says {name}", BOOT)
+            if guest is not holder:
+                lookup = f"systemd-run --quiet --pipe -p DynamicUser=yes getent ahosts {name} </dev/null | cat"
+                three.wait_until(lambda: its in holder.run(lookup).split(), f"a sandbox resolves {name}", BOOT)
 
 
 @pytest.mark.short
