@@ -178,6 +178,8 @@ static const dashboard_file files[] = {
 #embed "web/pages/updates/bundle.js"
     NEXT("pages/updates/state.js")
 #embed "web/pages/updates/state.js"
+    NEXT("pasted.js")
+#embed "web/pasted.js"
     NEXT("router.js")
 #embed "web/router.js"
     NEXT("session.js")

@@ -185,7 +185,7 @@ struct RequestPayload: Codable {
     }
 
     static func validateHost(_ name: String) throws(ParseError) -> HostName {
-        guard let host = HostName(name) else {
+        guard let host = HostName(Pasted.host(name)) else {
             throw ParseError(description: "the \"site\" must be the name of a host, such as blog.example.org")
         }
         return host

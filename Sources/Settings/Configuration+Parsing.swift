@@ -34,7 +34,7 @@ extension Configuration {
     public static func parse(_ text: String, file: String, hostName: String) -> LoadResult {
         let document: TOMLDocument
         do {
-            document = try TOMLDocument(text).trimmed
+            document = try TOMLDocument(text).normalized
         } catch {
             let problems = [error.problem(in: file)]
             return LoadResult(configuration: nil, partial: parseNodeSection(in: text), problems: problems, text: text)

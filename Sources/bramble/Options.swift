@@ -29,9 +29,9 @@ struct SiteOption: ParsableArguments {
 extension HostName {
     /// Parses a host name from the command line.
     static func parse(_ text: String) throws -> HostName {
-        guard let host = HostName(text) else {
+        guard let host = HostName(Pasted.host(text)) else {
             throw ValidationError(
-                "Write the name of a host, such as blog.example.org, without http:// and without a port. One with umlauts or "
+                "Write the name of a host, such as blog.example.org, without a path or a port. One with umlauts or "
                     + "accents begins with xn--: your DNS shows how it is written.")
         }
         return host

@@ -14,7 +14,8 @@ struct AlertSettingsTests {
         "a mistake names its key, and never the secret",
         arguments: [
             ("url", #"kind = "ntfy""#), ("url", #"url = "ftp://hush""#),
-            ("url", #"url = "https://a:hush@example.org""#),
+            ("url", #"url = "https://a:1#hush@example.org""#),
+            ("token", #"url = "https://a:hush@example.org", token = "hush""#),
             ("url", #"url = "https://example.org/hush\r\nX: 1""#), ("url", #"url = "<secret>""#),
             ("token", #"url = "https://example.org", token = "hush hush""#),
             ("token", #"kind = "slack", url = "https://example.org", token = "hush""#),

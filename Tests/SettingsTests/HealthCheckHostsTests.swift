@@ -44,7 +44,7 @@ struct HealthCheckHostsTests {
         #expect(parse(app: app).configuration?.apps.first?.description.contains("public.example.org/up") == true)
     }
 
-    @Test("check_host must be a host name", arguments: ["", "https://a.example", "a.example:80", "a b", "a\\r\\nb"])
+    @Test("check_host must be a host name", arguments: ["", "https://a.example/up", "a.example:80", "a b", "a\\r\\nb"])
     func invalid(host: String) {
         let result = parse(app: "path = '/a'\ncheck = '/up'\ncheck_host = \"\(host)\"")
         #expect(result.configuration == nil)

@@ -13,9 +13,9 @@ struct MirrorSettingsTests {
         "a mistake names its key, and never the secret",
         arguments: [
             ("secret", #"bucket = "site""#), ("secret", #"bucket = "site", secret = "hush\nhush""#),
-            ("bucket", #"bucket = "s3://site", secret = "hush""#), ("bucket", #"bucket = "", secret = "hush""#),
+            ("bucket", #"bucket = "site/www", secret = "hush""#), ("bucket", #"bucket = "", secret = "hush""#),
             ("prefix", #"bucket = "site", secret = "hush", prefix = "a/../b""#),
-            ("endpoint", #"bucket = "site", secret = "hush", endpoint = "s3.example.org""#),
+            ("endpoint", #"bucket = "site", secret = "hush", endpoint = "ftp://example.org""#),
             ("region", #"bucket = "site", secret = "hush", region = "x.test/""#),
         ])
     func mistakes(key: String, fields: String) {

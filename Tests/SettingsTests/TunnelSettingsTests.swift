@@ -21,7 +21,10 @@ struct TunnelSettingsTests {
             "TOKEN\n", "sudo cloudflared service install TOKEN", "cloudflared.exe service install TOKEN\r\n",
             "docker run cloudflare/cloudflared:latest tunnel run --token=TOKEN", "eyJ && KEY='TOKEN' run",
         ])
-    func findsToken(text: String) {
+    func findsToken(text: String) throws {
+        let pasted = TOMLNode.string(text.replacing("TOKEN", with: Self.token)).line
+        let file = try Sample.file("tunnel = [{ name = 'a', kind = 'cloudflare', token = \(pasted) }]")
+        #expect(file.configuration?.tunnels.first?.token == Self.token)
         #expect(CloudflareToken.find(in: text.replacing("TOKEN", with: Self.token)) == Self.token)
         #expect(CloudflareToken.find(in: text.replacing("TOKEN", with: Self.token.dropLast(8))) == nil)
     }

@@ -27,7 +27,7 @@ struct UpdateSettingsTests {
         "a wrong value is refused",
         arguments: [
             "window = \"never\"", "window = \"04:00-04:00\"", "window = \"4-6\"", "window = 4", "from = true",
-            "from = \"example.org/update.json\"", "from = \"file:///update.json\"",
+            "from = \"file:///update.json\"",
             "from = \"https://me:secret@example.org/\"",
             "from = \"https://example.org/\(String(repeating: "a", count: 2048))\"",
         ])

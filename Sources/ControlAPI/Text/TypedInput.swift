@@ -1,3 +1,4 @@
+internal import Settings
 internal import Wire
 
 /// Decodes the requests of commands and forms without the stray blanks that people type or paste.
@@ -8,9 +9,14 @@ public enum TypedInput {
         "password", "current_password", "text", "toml", "original", "value", "chain", "key", "keys",
     ]
 
-    /// Returns the text of a field or a query parameter, trimmed unless its blanks are significant.
+    /// Returns the text of a field or a query parameter, trimmed unless its blanks are significant. A site may
+    /// be its URL, and an app its name as typed.
     public static func text(_ text: String, of field: String) -> String {
-        verbatimFields.contains(field) ? text : text.trimmed
+        switch field {
+        case "site": Pasted.host(text.trimmed)
+        case "app": Pasted.name(text.trimmed)
+        default: verbatimFields.contains(field) ? text : text.trimmed
+        }
     }
 
     /// Decodes JSON, and trims its strings at any depth.

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Settings
 internal import Wire
 
 /// Whether visitors from the Internet reach the site, and DNS. The status says where the names point.
@@ -14,9 +15,9 @@ enum InternetRoutes {
             summary: "Says step by step whether visitors from the Internet reach a site. It can take two minutes.",
             body: OutsideCheck.self, returns: OutsideReport.self
         ) { call, body in
-            let name = body.name.flatMap { HostName($0) }
+            let name = body.name.flatMap { HostName(Pasted.host($0)) }
             guard name != nil || body.name == nil else {
-                throw APIError.invalid("Write the name of a host, such as example.org, without http:// and a port.")
+                throw APIError.invalid("Write the name of a host, such as example.org, without a path or a port.")
             }
             return OutsideReport(try await call.send(.checkOutside(name: name), for: \.outside))
         },

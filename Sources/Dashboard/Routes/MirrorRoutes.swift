@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Settings
 
 /// Mirrors. They are settings, and the status has their state.
 enum MirrorRoutes {
@@ -9,7 +10,7 @@ enum MirrorRoutes {
                 + "with the state `syncing` and goes on.",
             returns: MirrorStatus.self
         ) { call in
-            let request = MirrorRequest(.sync, name: try call.required("name"))
+            let request = MirrorRequest(.sync, name: try Pasted.name(call.required("name")))
             guard let mirror = try await call.send(.mirror(request), for: \.mirrors).first else {
                 throw APIError.notFound("The settings have no mirror with this name.")
             }

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Settings
 
 /// Sources. They are entries of the settings, and the status has their state.
 enum SourceRoutes {
@@ -32,7 +33,7 @@ enum SourceRoutes {
     ]
 
     private static func send(_ action: SourceRequest.Action, _ call: Call) async throws(APIError) -> SourceReply {
-        var request = SourceRequest(action, name: try call.required("name"))
+        var request = SourceRequest(action, name: try Pasted.name(call.required("name")))
         request.force = call.flag("force") ? true : nil
         return try await call.send(.source(request), for: \.source)
     }

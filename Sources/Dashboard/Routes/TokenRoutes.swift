@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import Settings
 
 /// The tokens for programs.
 enum TokenRoutes {
@@ -12,7 +13,7 @@ enum TokenRoutes {
             summary: "Makes a token, and returns it once. Its scope is \(TokenScope.syntax). Default: sites.",
             body: TokenOrder.self, returns: NewToken.self
         ) { call, order in
-            guard let scope = TokenScope(order.scope ?? TokenScope.sites.description) else {
+            guard let scope = TokenScope(order.scope.map(Pasted.scope) ?? TokenScope.sites.description) else {
                 throw APIError.invalid("A token's scope is \(TokenScope.syntax).")
             }
             let secret = TokenSecret()

@@ -70,7 +70,7 @@ enum TunnelRoutes {
 
     /// Returns the tunnel's name, and the pseudo host of its program. The error omits the name, which may be a token.
     private static func target(of call: Call) throws(APIError) -> (name: String, program: HostName) {
-        let name = try call.required("name")
+        let name = Pasted.name(try call.required("name"))
         guard Configuration.Tunnel.isValidName(name), let host = AppSite.host(ofTunnel: name) else {
             throw .invalid("A tunnel's name has 1 to 24 small letters, digits and hyphens.")
         }

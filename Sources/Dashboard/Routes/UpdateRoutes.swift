@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Settings
 
 /// Updates of the cards' system. Each action returns at once, and the status report has the progress.
 enum UpdateRoutes {
@@ -39,7 +40,7 @@ enum UpdateRoutes {
                 + "neither, it installs what update.from offers. \"retry\" allows a blocked version.",
             query: [downtime], body: Source.self, returns: UpdateStatus.self
         ) { call, source in
-            var request = UpdateRequest(.start, digest: source.digest, url: source.url)
+            var request = UpdateRequest(.start, digest: source.digest, url: source.url.map(Pasted.url))
             request.retries = source.retry
             return try await send(request, call)
         },

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Settings
 
 /// The webhooks of sources. Their replies contain the secret.
 enum WebhookRoutes {
@@ -27,6 +28,6 @@ enum WebhookRoutes {
     ]
 
     private static func report(_ call: Call) async throws(APIError) -> WebhookReport {
-        try await call.send(.webhook(source: call.required("name")), for: \.webhook)
+        try await call.send(.webhook(source: Pasted.name(call.required("name"))), for: \.webhook)
     }
 }

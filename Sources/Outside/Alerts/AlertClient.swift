@@ -13,16 +13,31 @@ public struct AlertClient: Sendable {
 
     /// Sends a message. Returns nil if the target has taken it.
     public func send(_ message: AlertMessage, to target: AlertTarget) async -> DeliveryError? {
-        await execute(AlertRequest.make(message, for: target))
+        await execute(at: target.url) { url in
+            var target = target
+            target.url = url
+            return AlertRequest.make(message, for: target)
+        }
     }
 
     /// Pings a heartbeat URL, as healthchecks.io and Uptime Kuma expect it. Returns nil if the server has taken it.
-    public func ping(_ url: String) async -> DeliveryError? { await execute(OutsideHTTPRequest(url: url)) }
+    public func ping(_ url: String) async -> DeliveryError? { await execute(at: url) { OutsideHTTPRequest(url: $0) } }
 
     /// Returns nil if the target's server answers at all. No message or secret is sent.
     public func probe(_ target: AlertTarget) async -> DeliveryError? {
         let error = await execute(OutsideHTTPRequest(method: "HEAD", url: target.serverURL))
         return error?.isUnreachable == true ? error : nil
+    }
+
+    /// Sends the request for a stored URL, with that URL's credentials in a header.
+    private func execute(at url: String, _ makeRequest: (String) -> OutsideHTTPRequest) async -> DeliveryError? {
+        guard let login = AlertLogin(stored: url) else { return await execute(makeRequest(url)) }
+        // Encoding Base64 text again never yields the two digits in which base64url differs.
+        let padded = login.encodedHeader + String(repeating: "=", count: -login.encodedHeader.utf8.count & 3)
+        let header = (Data(base64Encoded: padded) ?? Data()).filter { (0x20...0x7E).contains($0) }
+        var request = makeRequest(login.url)
+        request.headers["Authorization"] = String(decoding: header, as: UTF8.self)
+        return await execute(request)
     }
 
     private func execute(_ request: OutsideHTTPRequest) async -> DeliveryError? {

@@ -108,7 +108,8 @@ enum SettingPath {
                 words.count > 2 && SpellingSuggester.closestMatch(words[words.count - 1], among: keys) != nil
             nameLength = words.count - (endsInField ? 1 : 0)
         }
-        guard let key = kind.key(named: words.prefix(nameLength).joined(separator: ".")) else {
+        let typed = words.prefix(nameLength).joined(separator: ".").trimmed
+        guard let key = kind.key(named: kind == .sites ? Pasted.host(typed) : Pasted.name(typed)) else {
             throw SettingProblem(
                 kind == .sites
                     ? "Name a site by its host, such as sites.\"blog.example.org\"."

@@ -64,7 +64,7 @@ extension SettingsEditor {
             throw .invalid([ConfigurationProblem(file: name, message: message)])
         }
         do {
-            let document = try TOMLDocument(text).trimmed
+            let document = try TOMLDocument(text).normalized
             return TOMLDocument(root: SourceRules.completing(document.root), locator: document.locator)
         } catch {
             throw .invalid([error.problem(in: name)])

@@ -7,7 +7,7 @@ extension SettingsEditor {
     public func set(_ assignments: [(path: String, text: String?)]) throws(SettingsEditError) -> [SettingEdit] {
         var next = values
         var problems: [ConfigurationProblem] = []
-        for (path, text) in assignments {
+        for (path, text) in Self.convertingPasted(assignments) {
             var step = SettingsEditor(file: file, values: next)
             step.defersValidation = true
             do throws(SettingsEditError) {
@@ -34,5 +34,24 @@ extension SettingsEditor {
         guard problems.isEmpty else { throw .invalid(problems + check(edits).errors.map(\.problem)) }
         try validate(edits)
         return edits
+    }
+
+    /// Converts the plain settings of each section together, because one pasted address can set several.
+    private static func convertingPasted(_ assignments: [(path: String, text: String?)]) -> [(
+        path: String, text: String?
+    )] {
+        var sections: [String: PastedSettings.Table] = [:]
+        for (name, text) in assignments {
+            guard let path = try? SettingPath(name), case .plain(let row) = path else { continue }
+            sections[row.section, default: [:]][row.key] = text.flatMap { try? parse($0, as: row.type, for: path) }
+        }
+        var result = assignments
+        for (section, typed) in sections {
+            let converted = PastedSettings.converting(typed, in: section)
+            for key in Set(typed.keys).union(converted.keys) where converted[key] != typed[key] {
+                result.append(("\(section).\(key)", converted[key]?.line))
+            }
+        }
+        return result
     }
 }

@@ -11,13 +11,20 @@ extension SettingsEditor {
         switch path {
         case .plain(let definition):
             let node = try parse(definition.type)
+            let field = [definition.key: node]
+            if !defersValidation, PastedSettings.converting(field, in: definition.section) != field {
+                return try set([(path.name, text)])
+            }
             let current = definition.isSecret ? path.key.known(values[path.key]) : nil
             return try write(current != nil && node == SecretMask.node ? current : node, at: path.key)
         case .entry(let kind, let key): return try replaceEntry(kind, key, with: try parse(.table).fields ?? [:])
         case .field(let kind, let key, let field):
             var (table, node) = (try entry(key, mustExist: kind.identityField == "name"), try parse(field.type))
             if field.isSecret { node = SecretMask.restoring(node, from: table[field.key]) ?? node }
-            table[field.key] = node
+            // What a pasted address names replaces the stored fields.
+            var typed = table.filter { $0.key == "kind" || $0.key == "build" }
+            typed[field.key] = node
+            table.merge(PastedSettings.converting(typed, in: kind.rawValue)) { $1 }
             return try write(.table(table), at: key)
         case .variable(let key, let name):
             var table = try entry(key, mustExist: true)
@@ -129,7 +136,7 @@ extension SettingsEditor {
     private func replaceEntry(
         _ kind: EntryKind, _ key: SettingKey, with fields: [String: TOMLNode]
     ) throws(SettingsEditError) -> [SettingEdit] {
-        var table = StrayBlanks.removing(from: fields).filter {
+        var table = PastedSettings.converting(StrayBlanks.removing(from: fields), in: kind.rawValue).filter {
             $0.key != kind.identityField || $0.value != kind.identity(of: key)
         }
         if let name = kind.split(table).unknown.keys.min() {
@@ -178,7 +185,7 @@ extension SettingsEditor {
     }
 
     /// Parses what a user has typed. Text that isn't a TOML value of the expected type counts as a string.
-    private static func parse(_ text: String, as type: SettingType, for path: SettingPath) throws(SettingsEditError)
+    static func parse(_ text: String, as type: SettingType, for path: SettingPath) throws(SettingsEditError)
         -> TOMLNode
     {
         if let problem = path.key.sizeProblem(of: text) { throw .invalidValue(problem, at: path.name) }

@@ -88,6 +88,9 @@ struct TOMLDocument {
     /// The document without stray blanks.
     var trimmed: TOMLDocument { TOMLDocument(root: StrayBlanks.removing(from: root), locator: locator) }
 
+    /// The trimmed document, with pasted names and addresses in the form that is stored.
+    var normalized: TOMLDocument { TOMLDocument(root: PastedSettings.converting(trimmed.root), locator: locator) }
+
     init(_ text: String) throws(SyntaxError) {
         // The parser takes a C string and would silently ignore everything after a zero byte.
         if let end = text.utf8.firstIndex(of: 0) {

@@ -60,8 +60,8 @@ extension Configuration.Alerts {
         guard node != SecretMask.node else { throw SecretMask.problem() }
         guard let url = node.text, url.utf8.count <= maxSecretSize, url.isEmpty || AlertTarget.isValidURL(url) else {
             throw SettingProblem(
-                "must be a URL of at most \(maxSecretSize >> 10) KB that starts with https:// or http://",
-                advice: "It can't have spaces, a password or a #.")
+                "must be a URL of at most \(maxSecretSize >> 10) KB, such as https://ntfy.sh/topic",
+                advice: "It can't have spaces. In a password, write / as %2F, ? as %3F and # as %23.")
         }
         return url
     }
@@ -103,6 +103,10 @@ extension Configuration.Alerts {
             if target.kind == .gotify, target.token.isEmpty, !target.url.contains("token=") {
                 problems.append(("token", SettingProblem("is missing", advice: "Add the token of an app in Gotify.")))
             }
+            if target.kind != .gotify, !target.token.isEmpty, AlertLogin(stored: target.url) != nil {
+                let problem = SettingProblem("can't be used with a password in the URL", advice: "Remove one of them.")
+                problems.append(("token", problem))
+            }
             return problems
         }
         // The token becomes a part of the URL.
@@ -111,7 +115,7 @@ extension Configuration.Alerts {
             problems.append(("token", SettingProblem("must be the bot's token from BotFather, like 123456:ABC-DEF")))
         }
         if target.chat.isEmpty { problems.append(("chat", SettingProblem("is missing", advice: "Add the chat's ID."))) }
-        if target.url.contains("?") { problems.append(("url", SettingProblem("can't have a query"))) }
+        if target.url.contains("?") { problems.append(("url", SettingProblem("can't have a query or a password"))) }
         return problems
     }
 }

@@ -156,7 +156,7 @@ extension Configuration.App {
         guard let host = HostName(name) else {
             throw SettingProblem(
                 "must be a host and a path, such as \"shop.example.org/api\"",
-                advice: "Leave out https:// and the port. For a path at every host, use path.")
+                advice: "Leave out the port. For a path at every host, use path.")
         }
         let path = text.dropFirst(name.count)
         return HostPath(host: host, path: try normalizePath(path.isEmpty ? "/" : String(path)))

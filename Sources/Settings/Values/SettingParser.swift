@@ -175,7 +175,7 @@ enum SettingParser {
         if name.isEmpty || name == "off" { return nil }
         let isValid = name.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }
         guard isValid, name.utf8.count <= 63, name.first != "-", name.last != "-" else {
-            throw SettingProblem(requirement, advice: name.hasSuffix(".local") ? "Write it without \".local\"." : nil)
+            throw SettingProblem(requirement)
         }
         return name
     }

@@ -154,9 +154,11 @@ struct SettingReader {
     mutating func report(
         _ path: String, _ node: TOMLNode?, _ problem: SettingProblem, severity: ConfigurationProblem.Severity = .error
     ) {
+        // A URL may have a password.
+        let value = node?.line.drop { $0 != ":" }.contains("@") == true ? nil : node?.displayText
         problems.append(
             ConfigurationProblem(
-                severity, file: file, line: document.locator.line(of: path), path: path, value: node?.displayText,
+                severity, file: file, line: document.locator.line(of: path), path: path, value: value,
                 message: problem.message, advice: problem.advice))
     }
 

@@ -61,7 +61,7 @@ struct AlertCommand: ParsableCommand {
                   bramble alert add heartbeat < url.txt
                 """)
 
-        @Argument(help: "What you call it, such as phone; or heartbeat.")
+        @Argument(help: "What you call it, such as phone; or heartbeat.", transform: Pasted.name)
         var name: String
 
         @Option(name: .long, help: "The service: \(AlertTarget.Kind.allCases.map(\.rawValue).joined(separator: ", ")).")
@@ -141,7 +141,7 @@ struct AlertCommand: ParsableCommand {
                   bramble alert test phone
                 """)
 
-        @Argument(help: "The name of one alert, or heartbeat. Default: all.")
+        @Argument(help: "The name of one alert, or heartbeat. Default: all.", transform: Pasted.name)
         var name: String?
 
         @OptionGroup var options: SettingsOptions
@@ -161,7 +161,7 @@ struct AlertCommand: ParsableCommand {
                   bramble alert remove heartbeat
                 """)
 
-        @Argument(help: "The name of an alert, or heartbeat.")
+        @Argument(help: "The name of an alert, or heartbeat.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var options: SettingsOptions

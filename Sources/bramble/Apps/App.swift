@@ -3,6 +3,7 @@ import ControlAPI
 import Glibc
 import OperatorTools
 import Publishing
+import Settings
 import Wire
 
 struct App: ParsableCommand {
@@ -54,7 +55,7 @@ struct App: ParsableCommand {
                   tar c -C guestbook . | ssh root@pi-oak bramble app publish guestbook -
                 """)
 
-        @Argument(help: "The app's name in the settings.")
+        @Argument(help: "The app's name in the settings.", transform: Pasted.name)
         var name: String
 
         @Argument(help: "The folder or the archive with the program, or - for an archive from another command.")
@@ -134,7 +135,7 @@ struct App: ParsableCommand {
                   bramble app status --json guestbook
                 """)
 
-        @Argument(help: "The app's name in the settings.")
+        @Argument(help: "The app's name in the settings.", transform: Pasted.name)
         var name: String
 
         @Flag(name: .long, help: "Print them as JSON, on one line.")
@@ -158,7 +159,7 @@ struct App: ParsableCommand {
                   bramble app releases guestbook
                 """)
 
-        @Argument(help: "The app's name in the settings.")
+        @Argument(help: "The app's name in the settings.", transform: Pasted.name)
         var name: String
 
         @Flag(name: .long, help: "Print the list as JSON, on one line.")
@@ -184,7 +185,7 @@ struct App: ParsableCommand {
                   bramble app rollback guestbook 3
                 """)
 
-        @Argument(help: "The app's name in the settings.")
+        @Argument(help: "The app's name in the settings.", transform: Pasted.name)
         var name: String
 
         @Argument(help: "The version's number, or the first digits of its ID. Default: the one before.")
@@ -233,7 +234,7 @@ struct App: ParsableCommand {
                   sudo bramble app remove guestbook --delete-state
                 """)
 
-        @Argument(help: "The app's name in the settings.")
+        @Argument(help: "The app's name in the settings.", transform: Pasted.name)
         var name: String
 
         @Flag(name: .long, help: "Also delete what it has stored, on all nodes. That can't be undone.")

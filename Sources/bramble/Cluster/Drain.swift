@@ -43,7 +43,7 @@ struct Drain: ParsableCommand {
     )
     var node: String?
 
-    @Option(help: .init("Take only this app out of service on the node.", valueName: "name"))
+    @Option(help: .init("Take only this app out of service on the node.", valueName: "name"), transform: Pasted.name)
     var app: String?
 
     @Flag(name: .shortAndLong, help: "Don't ask first, even if this takes the site down.")
@@ -95,7 +95,7 @@ struct Resume: ParsableCommand {
     )
     var node: String?
 
-    @Option(help: .init("Put only this app back into service on the node.", valueName: "name"))
+    @Option(help: .init("Put only this app back into service on the node.", valueName: "name"), transform: Pasted.name)
     var app: String?
 
     @OptionGroup var waitOptions: WaitOptions

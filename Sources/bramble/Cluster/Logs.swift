@@ -25,7 +25,7 @@ struct Logs: ParsableCommand {
     @Option(help: .init("Only this node: its name, its ID, or the first four digits of the ID.", valueName: "node"))
     var node: String?
 
-    @Option(help: .init("Show the log of this app instead of Bramble's.", valueName: "name"))
+    @Option(help: .init("Show the log of this app instead of Bramble's.", valueName: "name"), transform: Pasted.name)
     var app: String?
 
     @Option(help: .init("Show the log of this tunnel's connector instead of Bramble's.", valueName: "name"))

@@ -22,7 +22,7 @@ extension Home {
                   sudo bramble home invite vps --their-address vps.example.org
                 """)
 
-        @Argument(help: "A name for the other home: lowercase letters, digits and hyphens.")
+        @Argument(help: "A name for the other home: lowercase letters, digits and hyphens.", transform: Pasted.name)
         var name: String
 
         @Option(

@@ -2,6 +2,7 @@ import ArgumentParser
 import ControlAPI
 import Glibc
 import OperatorTools
+import Settings
 
 struct Home: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -77,7 +78,7 @@ struct Home: ParsableCommand {
                   bramble home remove parents
                 """)
 
-        @Argument(help: "The home's name. `bramble home list` shows it.")
+        @Argument(help: "The home's name. `bramble home list` shows it.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var options: Options
@@ -98,7 +99,7 @@ struct Home: ParsableCommand {
                   bramble home rename parents cottage
                 """)
 
-        @Argument(help: "The new name, after the old one if it isn't this home's.")
+        @Argument(help: "The new name, after the old one if it isn't this home's.", transform: Pasted.name)
         var names: [String]
 
         @OptionGroup var options: Options
@@ -127,7 +128,7 @@ struct Home: ParsableCommand {
                   bramble home address parents --none
                 """)
 
-        @Argument(help: "The home's name. Default: this home.")
+        @Argument(help: "The home's name. Default: this home.", transform: Pasted.name)
         var name: String?
 
         @Option(name: .long, help: "A name or an IP address, with :PORT unless that is 443. Up to four times.")

@@ -70,7 +70,7 @@ struct MirrorCommand: ParsableCommand {
                     --endpoint https://s3.example.org --key-id GK31c2 < secret.txt
                 """)
 
-        @Argument(help: "What you call it, such as spare.")
+        @Argument(help: "What you call it, such as spare.", transform: Pasted.name)
         var name: String
 
         @Option(name: .long, help: .init("The name of the bucket, which must exist.", valueName: "name"))
@@ -158,7 +158,7 @@ struct MirrorCommand: ParsableCommand {
                   bramble mirror sync spare --json
                 """)
 
-        @Argument(help: "The name of one mirror. Default: all.")
+        @Argument(help: "The name of one mirror. Default: all.", transform: Pasted.name)
         var name: String?
 
         @OptionGroup var options: SettingsOptions
@@ -177,7 +177,7 @@ struct MirrorCommand: ParsableCommand {
                   sudo bramble mirror remove spare
                 """)
 
-        @Argument(help: "The name of a mirror.")
+        @Argument(help: "The name of a mirror.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var options: SettingsOptions

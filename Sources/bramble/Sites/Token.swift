@@ -63,7 +63,9 @@ struct Token: ParsableCommand {
         }
 
         private static func parseScope(_ text: String) throws -> TokenScope {
-            guard let scope = TokenScope(text) else { throw ValidationError("Write \(TokenScope.syntax).") }
+            guard let scope = TokenScope(Pasted.scope(text)) else {
+                throw ValidationError("Write \(TokenScope.syntax).")
+            }
             return scope
         }
 

@@ -25,8 +25,8 @@ struct SourceAdd: ParsableCommand {
               sudo bramble source add s3://my-site/blog --key-id AKIA123 --marker done.txt
             """)
 
-    @Argument(help: "The address for `git clone`, or s3://BUCKET/PREFIX.")
-    var address: String
+    @Argument(help: .init("The address for `git clone`, or s3://BUCKET/PREFIX.", valueName: "address"))
+    var pasted: String
 
     @Option(name: .long, help: "The branch to publish. Default: main, or master if there's no main.")
     var branch: String?
@@ -42,7 +42,9 @@ struct SourceAdd: ParsableCommand {
 
     @OptionGroup var siteOption: SiteOption
 
-    @Option(name: .long, help: .init("The app whose program it is, instead of a site.", valueName: "name"))
+    @Option(
+        name: .long, help: .init("The app whose program it is, instead of a site.", valueName: "name"),
+        transform: Pasted.name)
     var app: String?
 
     @Option(name: .long, help: .init("Other branches that become drafts, such as '*'.", valueName: "pattern"))
@@ -51,7 +53,7 @@ struct SourceAdd: ParsableCommand {
     @Option(name: .long, help: .init("How often to poll. Default: 1min.", valueName: "time"))
     var interval: String?
 
-    @Option(name: .long, help: "What you call it. Default: after its site or app.")
+    @Option(name: .long, help: "What you call it. Default: after its site or app.", transform: Pasted.name)
     var name: String?
 
     @Flag(name: .long, help: "Ask for the token of a private repository over HTTPS.")
@@ -83,7 +85,13 @@ struct SourceAdd: ParsableCommand {
         var webhook: WebhookReport?
     }
 
-    private var isBucket: Bool { address.hasPrefix("s3://") }
+    private var bucket: PastedBucket? {
+        // A bucket can also serve a repository over plain HTTP.
+        guard let bucket = PastedBucket(pasted), bucket.endpoint == nil || !pasted.hasSuffix(".git") else { return nil }
+        return bucket.isCertain ? bucket : nil
+    }
+    private var isBucket: Bool { bucket != nil }
+    private var address: String { bucket.map { "s3://\($0.name)/\($0.prefix)" } ?? PastedRepository(pasted).address }
     private var sourceName: String { name ?? Configuration.Source.defaultName(site: siteOption.site, app: app ?? "") }
 
     func validate() throws {
@@ -158,13 +166,7 @@ struct SourceAdd: ParsableCommand {
             "interval": interval, "endpoint": endpoint, "region": region, "key_id": keyID, "marker": marker,
             "time_limit": timeLimit,
         ]
-        if isBucket {
-            let path = address.dropFirst("s3://".count)
-            fields["bucket"] = String(path.prefix { $0 != "/" })
-            fields["prefix"] = String(path.drop { $0 != "/" })
-        } else {
-            fields["repository"] = address
-        }
+        fields[isBucket ? "bucket" : "repository"] = pasted
         // The token of one repository is never sent to another.
         if token || existing?.address != address { fields["token"] = token ? try readSecret("token") : "" }
         fields["secret"] = keyID == nil ? "" : try readSecret("secret of the access key")

@@ -32,7 +32,9 @@ struct SourceCommand: ParsableCommand {
     /// Returns the name of the source that `text` names, or of the only one. A site's host names its source, too.
     static func resolve(_ text: String?, _ options: SettingsOptions) throws -> String {
         let sources = try options.daemon.client.requireStatus().sources ?? []
-        let matches = sources.filter { text == nil || $0.name == text || $0.site == text }
+        let (name, host) = (text.map(Pasted.name), text.map(Pasted.host))
+        var matches = sources.filter { text == nil || $0.name == text || $0.site == host }
+        if matches.isEmpty { matches = sources.filter { $0.name == name } }
         if matches.count == 1 { return matches[0].name }
         let names = sources.map(\.name)
         throw Output.report(

@@ -25,7 +25,7 @@ extension Tunnel {
                   bramble tunnel add frp --program frpc --file frpc.toml --command '$PROGRAM -c frpc.toml'
                 """)
 
-        @Argument(help: "What you call the tunnel, such as cloudflare.")
+        @Argument(help: "What you call the tunnel, such as cloudflare.", transform: Pasted.name)
         var name: String
 
         @Option(name: .long, help: "The command line of any other connector, at most 1 KB.")

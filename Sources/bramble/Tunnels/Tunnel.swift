@@ -78,7 +78,7 @@ struct Tunnel: ParsableCommand {
                   bramble tunnel update frp --program frpc
                 """)
 
-        @Argument(help: "The tunnel's name.")
+        @Argument(help: "The tunnel's name.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var program: TunnelProgramOptions
@@ -108,7 +108,7 @@ struct Tunnel: ParsableCommand {
                   bramble tunnel remove cloudflare
                 """)
 
-        @Argument(help: "The tunnel's name.")
+        @Argument(help: "The tunnel's name.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var options: SettingsOptions
@@ -142,7 +142,7 @@ struct Tunnel: ParsableCommand {
                 """,
             shouldDisplay: false)
 
-        @Argument(help: "The tunnel's name.")
+        @Argument(help: "The tunnel's name.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var program: TunnelProgramOptions

@@ -252,3 +252,16 @@ def test_a_home_that_is_gone_is_reported_once_and_a_local_target_stays_in_its_ho
         story = ['The home "cabin" has joined.', f"{link} up.", f"{link} down.", f"{link} up."]
         texts = [event["text"] for event in vps.json("events", "--kind", "home")["events"] if "cabin" in event["text"]]
         assert sorted(texts) == sorted([*story, 'The home "cabin" was removed.'])
+
+
+def test_a_pasted_url_with_a_password_signs_in(single):
+    single.start()
+    node = single.wait_formed()
+    with stand_ins(single.client) as services:
+        typed = services.base.replace("http://", f"ann:{SECRET}%2F@") + "/basic?a=b\n"
+        shown = succeed(node, "alert", "add", "My Phone", "--kind", "json", typed=typed)
+        assert "my-phone: The test was delivered." in shown
+        shown += succeed(node, "alert", "add", "heartbeat", typed=typed)
+        assert services.of("heartbeat")[0].status < 300
+        shown += succeed(node, "config", "show") + succeed(node, "alert", "remove", "My Phone") + node.log()
+        assert SECRET not in shown and "auth=" not in shown

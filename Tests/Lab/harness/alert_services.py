@@ -1,5 +1,6 @@
 """The services that get alerts: a real ntfy server, and strict stand-ins for the others."""
 
+import base64
 import contextlib
 import json
 import re
@@ -66,6 +67,9 @@ class Request(NamedTuple):
 def _kind(method: str, path: str, headers: Message, body: dict) -> tuple[str, bool]:
     """The service that a request is for, and whether that would take it."""
     is_authorized = headers["Authorization"] == f"Bearer {SECRET}"
+    if path == "/basic?a=b":
+        login = base64.b64encode(f"ann:{SECRET}/".encode()).decode()
+        return "heartbeat" if method == "GET" else "json", headers["Authorization"] == f"Basic {login}"
     if method == "GET":
         return "heartbeat", path == f"/api/push/{SECRET}?status=up&msg=OK"
     if headers["Content-Type"] != "application/json":

@@ -169,7 +169,7 @@ struct CanonicalValueTests {
         arguments: [
             ("protect", "private pages"), ("protect./a", "private pages"), ("log.level", "in any case"),
             ("floating.adresses", "Did you mean floating.addresses?"), ("app.book.port", "[\"app.book\"]"),
-            ("app.Book", "small letters"), ("service.x", "by its port"),
+            ("app.a/b", "small letters"), ("service.x", "by its port"),
         ])
     func invalidOwn(entry: String, advice: String) {
         let file = Configuration.parse("node.own = [\"\(entry)\"]", file: "f", hostName: "pi")

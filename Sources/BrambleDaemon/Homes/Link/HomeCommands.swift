@@ -29,13 +29,13 @@ struct HomeCommands {
     }
 
     private func execute(_ request: HomeRequest) async throws(HomeProblem) -> ControlReply {
-        let (name, addresses) = (request.name, try Self.parse(request.addresses))
+        let (name, addresses) = (request.name.map(Pasted.name), try Self.parse(request.addresses))
         switch request.action {
         case .list: return .success()
         case .invite: return try await invite(request, addresses: addresses)
         case .join: return try await join(InvitationCode(request.code ?? ""), addresses: addresses)
         case .remove: return try await remove(name ?? "")
-        case .rename: return try await rename(name, to: request.newName ?? "")
+        case .rename: return try await rename(name, to: Pasted.name(request.newName ?? ""))
         case .setAddresses:
             try await context.store.change { try $0.setAddresses(of: name, to: addresses) }
             let list = HumanFormat.list(addresses.map(\.description))
@@ -59,7 +59,8 @@ struct HomeCommands {
             request.followsOnly != true
             ? .full : request.sharesCredentials == true ? .followerWithCredentials : .follower
         let invitation = Invitation(
-            secret: InvitationSecret(HomeStore.randomBytes(InvitationSecret.size)), name: request.name ?? "",
+            secret: InvitationSecret(HomeStore.randomBytes(InvitationSecret.size)),
+            name: Pasted.name(request.name ?? ""),
             role: role,
             guestAddresses: try Self.parse(request.theirAddresses), createdAt: SettingsProposal.now, lifetime: lifetime)
         let code = try await context.store.change { try $0.invite(invitation, addresses: addresses) }

@@ -81,7 +81,7 @@ function dropBox() {
 export function bundleBox(hidden) {
   /** @param {import("../../ui/form.js").Values} values */
   const onsubmit = ({ url }) => api.post("/api/update", { url: url.trim(), retry: isRetry() }).then(reset);
-  const address = field("Address of the update", { name: "url", type: "url", required: true, placeholder: "https://…/bramble.raucb" });
+  const address = field("Address of the update", { name: "url", inputmode: "url", required: true, placeholder: "https://…/bramble.raucb" });
   const download = card({ icon: "link", title: "Or let a Pi download it", text: "One Pi downloads it, and passes it on." }, form({ submit: "Download and install", onsubmit }, address));
   return h("div", { class: "pair bundle", key: "bundle", hidden }, dropBox(), download);
 }

@@ -1,0 +1,27 @@
+// Predicts under which name the node stores what a person typed (`Pasted.swift`). The node decides what is valid.
+
+/** @type {Record<string, string>} */
+const spellings = { ä: "ae", æ: "ae", ö: "oe", œ: "oe", ü: "ue", ß: "ss", ø: "o", ł: "l", ı: "i", "'": "", "’": "" };
+
+/** @param {string} text */
+const lowered = (text) => text.replace(/\p{Cf}/gu, "").trim().toLowerCase().normalize();
+
+/**
+ * Returns "my-blog" for "My Blog".
+ * @param {string} text
+ */
+export function slug(text) {
+  const name = lowered(text);
+  if (/^[a-z0-9-]*$/.test(name)) return name;
+  const plain = name.replace(/./g, (letter) => spellings[letter] ?? letter).normalize("NFD").replace(/\p{M}/gu, "");
+  return plain.split(/[\s–_.,&!()-]+/).filter(Boolean).join("-");
+}
+
+/**
+ * Returns "blog.example.org" for "https://Blog.example.org/". Text with a path stays as it is.
+ * @param {string} text
+ */
+export function hostOf(text) {
+  const name = lowered(text);
+  return name.match(/^(?:https?:\/\/)?([a-z0-9.-]+?)\.?(?::\d+)?\/*(?:[?#].*)?$/)?.[1] ?? name;
+}

@@ -1,0 +1,105 @@
+internal import Wire
+
+/// Converts the pasted names and addresses in settings. Files, commands and forms all pass through here. Stored values
+/// don't, so all versions read them alike.
+enum PastedSettings {
+    typealias Table = [String: TOMLNode]
+
+    /// Converts all sections of a document.
+    static func converting(_ root: Table) -> Table {
+        root.reduce(into: [:]) { result, section in
+            let convert = { (node: TOMLNode) in node.fields.map { .table(converting($0, in: section.key)) } ?? node }
+            if section.key == "sites", let sites = section.value.fields {
+                result[section.key] = .table(renaming(sites, Pasted.host).mapValues(convert))
+            } else {
+                result[section.key] = section.value.elements.map { .array($0.map(convert)) } ?? convert(section.value)
+            }
+        }
+    }
+
+    /// Converts some or all fields of a section. An address also fills the missing or empty fields that it names.
+    static func converting(_ fields: Table, in section: String) -> Table {
+        var table = fields
+        for (key, node) in fields {
+            if let convert = conversion(of: "\(section).\(key)", among: fields) { table[key] = map(node, convert) }
+        }
+        if section == "dns", let names = table["home_names"]?.fields {
+            table["home_names"] = .table(renaming(names, home).mapValues { map($0, Pasted.domain) })
+        }
+        if section == "source", let text = table["repository"]?.text {
+            let pasted = PastedRepository(text.trimmed, knownBranch: table["branch"]?.text ?? "")
+            table["repository"] = .string(pasted.address)
+            if !pasted.branch.isEmpty { fill("branch", pasted.branch, &table) }
+            // With a build, `folder` is its output.
+            if !pasted.folder.isEmpty, isEmpty(table["build"]) { fill("folder", pasted.folder, &table) }
+        }
+        if ["source", "mirror", "backup"].contains(section) { convertBucket(&table) }
+        return table
+    }
+
+    private static func conversion(of path: String, among fields: Table) -> ((String) -> String)? {
+        switch path {
+        case "app.name", "alert.name", "tunnel.name", "mirror.name", "source.name", "source.app": return Pasted.name
+        case "sites.names", "app.names", "app.check_host", "source.site", "mirror.site", "http.status_names":
+            return Pasted.host
+        case "dns.names", "https.names": return Pasted.domain
+        case "app.routes": return Pasted.route
+        case "alert.url", "alerts.heartbeat": return Pasted.alertURL
+        case "update.from", "https.issuer", "internet.echo_servers": return Pasted.url
+        case "floating.mdns": return Pasted.mdnsLabel
+        case "dns.homes": return home
+        case "app.backup": return { $0.contains(".") || $0.contains(":") ? Pasted.url($0) : Pasted.name($0) }
+        // RFC 2136 takes a bare host.
+        case "dns.server": return { fields["provider"]?.text == "dyndns2" || $0.contains("/") ? Pasted.url($0) : $0 }
+        case "internet.stun_servers": return { $0.contains(".") ? String($0.trimmingPrefix("stun:")) : $0 }
+        case "https.email": return { String($0.trimmingPrefix("mailto:")) }
+        case "tunnel.token" where fields["kind"]?.text == "cloudflare": return { CloudflareToken.find(in: $0) ?? $0 }
+        default: return nil
+        }
+    }
+
+    private static func convertBucket(_ table: inout Table) {
+        func adopt(_ pasted: PastedBucket) {
+            table["bucket"] = .string(pasted.name)
+            if !pasted.prefix.isEmpty { fill("prefix", pasted.prefix, &table) }
+            guard let endpoint = pasted.endpoint, isEmpty(table["endpoint"]) else { return }
+            table["endpoint"] = .string(endpoint)
+            fill("region", pasted.region ?? "", &table)
+        }
+        // A bucket's name may look like a host.
+        if let text = table["bucket"]?.text?.trimmed, let pasted = PastedBucket(text), !pasted.name.isEmpty,
+            pasted.isCertain || text.contains(":")
+        {
+            adopt(pasted)
+        }
+        guard let text = table["endpoint"]?.text?.trimmed, let pasted = PastedBucket(text) else { return }
+        // The endpoint of an unknown provider may have a path of its own.
+        if pasted.isCertain, !pasted.name.isEmpty, isEmpty(table["bucket"]) || table["bucket"]?.text == pasted.name {
+            table["endpoint"] = nil
+            adopt(pasted)
+        } else if !text.contains("://") {
+            table["endpoint"] = .string(Pasted.url(text))
+            if let region = pasted.region { fill("region", region, &table) }
+        }
+    }
+
+    private static func home(_ text: String) -> String { NodeName.isValid(text) ? text : Pasted.name(text) }
+
+    private static func isEmpty(_ node: TOMLNode?) -> Bool { node == nil || node == .string("") }
+
+    private static func fill(_ key: String, _ text: String, _ table: inout Table) {
+        if isEmpty(table[key]) { table[key] = .string(text) }
+    }
+
+    private static func map(_ node: TOMLNode, _ convert: (String) -> String) -> TOMLNode {
+        if let elements = node.elements { return .array(elements.map { map($0, convert) }) }
+        return node.text.map { .string(convert($0.trimmed)) } ?? node
+    }
+
+    /// Converts the keys. One that would replace another stays as it is.
+    private static func renaming(_ table: Table, _ convert: (String) -> String) -> Table {
+        table.keys.sorted().reduce(into: table) { result, key in
+            if result[convert(key)] == nil { result[convert(key)] = result.removeValue(forKey: key) }
+        }
+    }
+}
