@@ -119,7 +119,9 @@ final class SourceBuilder: Sendable {
     private func accept(_ report: PublishReport?) throws(SourceFailure) -> ReleaseID {
         var report = report
         if source.app.isEmpty { report?.offerStartPage(advice: advice(choosing:)) }
-        for warning in report?.warnings ?? [] { note(warning) }
+        for warning in report?.warnings ?? [] where source.app.isEmpty {
+            note(BuildLog.warningPrefix + TerminalText.escape(warning))
+        }
         if let text = report?.outcome.note { note(text) }
         if var reason = report?.outcome.rejectionReason {
             if !source.isBucket, reason.contains("`, and publish the folder ") {

@@ -68,6 +68,8 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     public var published: Commit?
     /// What has failed, what still works and what to do, in full sentences; nil if nothing has.
     public var problem: String?
+    /// What doesn't work in the live commit's files; nil if there is nothing.
+    public var warnings: [String]?
     /// The command that `problem` suggests, if the dashboard has a button for it.
     public var remedy: SourceRemedy?
     /// The path of its webhook at the site's address; nil if it has none.
@@ -84,7 +86,7 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     public static func webhookPath(of name: String) -> String { "/.bramble/hook/\(name)" }
 
     enum CodingKeys: String, CodingKey {
-        case name, address, branch, site, app, state, commit, published, problem, remedy, webhook, previews
+        case name, address, branch, site, app, state, commit, published, problem, remedy, webhook, previews, warnings
         case finishedRequest = "finished_request"
     }
 }

@@ -20,6 +20,16 @@ public struct BuildLog: Sendable {
         append((tail.last ?? 0x0A == 0x0A ? [] : [0x0A]) + line.utf8 + [0x0A])
     }
 
+    /// The start of a line with a warning about the published files.
+    public static let warningPrefix = "Warning about the site: "
+
+    /// Returns those warnings of a stored log. They are untrusted.
+    public static func warnings(in bytes: [UInt8]) -> [String] {
+        bytes.split(separator: 0x0A).filter { $0.starts(with: warningPrefix.utf8) }.map {
+            String(decoding: $0.dropFirst(warningPrefix.utf8.count), as: UTF8.self)
+        }
+    }
+
     /// The log to store. If it is cut, it starts with a note and a whole line.
     public var bytes: [UInt8] {
         guard tail.count > Self.maxSize else { return tail }

@@ -46,6 +46,7 @@ public struct SourceTable {
         let previews = source.previews ?? []
         let site = source.site.map { " --site \($0)" } ?? ""
         var notes = source.problem.map { [$0] } ?? []
+        notes += (source.warnings ?? []).map { "Warning about \(source.name): \($0)" }
         if source.state == .waiting, source.address.hasPrefix("s3://") {
             notes.append(
                 "\(source.name) waits for its marker. Without one, it waits for files that stay the same for a minute.")

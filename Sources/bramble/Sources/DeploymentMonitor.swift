@@ -37,6 +37,7 @@ struct DeploymentMonitor: ParsableArguments {
         } else if let commit = status.published {
             let text = "Published \(commit.id.prefix(7)) as \(status.target): \(commit.subject)"
             Output.writeMessage(TerminalText.escape(text))
+            for warning in status.warnings ?? [] { Output.writeMessage("Warning: " + TerminalText.escape(warning)) }
         }
         if failure != nil { throw ExitCode(isFinished ? 1 : 3) }
     }

@@ -17,7 +17,7 @@ import { pathOf, showKey, showLog, showWebhook, trustHost } from "./source-dialo
 /**
  * @typedef {import("./parts.js").Entry & {
  *   address: string, branch?: string, state: State, commit?: Commit, published?: Commit, webhook?: string, previews?: Preview[],
- *   remedy?: {action: "key" | "trust" | "force", address?: string},
+ *   remedy?: {action: "key" | "trust" | "force", address?: string}, warnings?: string[],
  * }} Source
  */
 
@@ -125,6 +125,7 @@ export function sourceCard(status, target, previewActions) {
       text: [h("code", null, address), branch && [", branch ", h("code", null, branch)]],
     },
     !isReported("source", name) && message("bad", problem),
+    source.warnings?.map((text) => message("warn", text)),
     state === "replaced" && notice("warn", `Another release was made live. It stays until the next ${noun}, or until you deploy.`),
     facts([
       commit && commit.id !== published?.id && [state === "building" ? "Building" : `Latest ${noun}`, describe(commit)],
