@@ -49,7 +49,7 @@ let layers: [Target] = [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals, "Backups", "Deploying", "Updates", "Imager",
+            signals, "Backups", "Deploying", "Updates", "Imager", "SiteRules",
         ],
         swiftSettings: small),
     .target(
@@ -90,7 +90,7 @@ let layers: [Target] = [
         name: "Settings",
         dependencies: [
             "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Alerting", "Wire",
-            "Deploying", "Publishing", crypto,
+            "Deploying", "Publishing", "SiteRules", crypto,
             system, "CTOML",
         ],
         swiftSettings: small),

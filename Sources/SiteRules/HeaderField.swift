@@ -40,7 +40,7 @@ public enum HeaderField {
     static func isSingleValued(_ name: String) -> Bool { singleValued.contains(name.lowercased()) }
 
     /// Whether `text` is a valid field name, that is, a token (RFC 9110 §5.1).
-    static func isValidName(_ text: some StringProtocol) -> Bool {
+    public static func isValidName(_ text: some StringProtocol) -> Bool {
         !text.isEmpty
             && text.utf8.allSatisfy { byte in
                 switch byte {

@@ -35,7 +35,7 @@ struct HeaderParser {
         // Fields below a rejected path must not be added to the previous block.
         var (isInBlock, cause): (Bool, RuleProblem?) = (false, nil)
         for line in file.lines {
-            if line.text.first == "/" || AbsoluteURL(line.text) != nil {
+            if HeaderRules.isPathLine(line.text) {
                 cause = startBlock(line)
                 isInBlock = cause == nil
             } else if !line.text.contains(":"), line.text.first != "!", line.text.contains(where: { "/*".contains($0) })

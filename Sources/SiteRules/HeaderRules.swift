@@ -22,6 +22,9 @@ public struct HeaderRules: Sendable {
     /// Whether a text mentions Basic-Auth, in any spelling or encoding.
     public static func mentionsBasicAuth(_ text: [UInt8]) -> Bool { RuleFile.mentionsBasicAuth(text) }
 
+    /// Whether a line starts a block.
+    public static func isPathLine(_ text: String) -> Bool { text.first == "/" || AbsoluteURL(text) != nil }
+
     /// Whether there are no rules.
     public var isEmpty: Bool { blocks.isEmpty }
     /// Whether any block is restricted to a host.

@@ -113,7 +113,7 @@ public enum RulePath {
     }
 
     /// Percent-encodes one byte.
-    static func escape(_ byte: UInt8) -> [UInt8] {
+    public static func escape(_ byte: UInt8) -> [UInt8] {
         [percent] + [byte >> 4, byte & 0xF].map { $0 < 10 ? $0 + UInt8(ascii: "0") : $0 - 10 + UInt8(ascii: "A") }
     }
 

@@ -202,6 +202,8 @@ extension Condition.Code {
         case .backupInconsistent:
             .init(.advice, .backups, "An app's backup may be inconsistent", of: .backup, traits: .notice)
         case .pagesClosed: .init(.advice, .private, "Pages that were private stay closed")
+        case .netlifyRules: .init(.advice, .sites, "Rules from Netlify are ready for %", fix: .useRules)
+        case .siteContent: .init(.advice, .sites, "Parts of your site folder don't work here")
         case .settingUnused: .init(.advice, .settings, "A setting has no effect")
         case .releaseConflict: .init(.advice, .sites, "% was changed in two places", traits: .notice)
         case .changeConflict: .init(.advice, .history, "% was set in two places", traits: .notice)

@@ -107,6 +107,8 @@ extension Condition {
         case appStateUnsaved = "app_state_unsaved"
         case backupInconsistent = "backup_inconsistent"
         case pagesClosed = "pages_closed"
+        case netlifyRules = "netlify_rules"
+        case siteContent = "site_content"
         case settingUnused = "setting_unused"
         case releaseConflict = "release_conflict"
         case changeConflict = "change_conflict"

@@ -14,6 +14,8 @@ public struct Fix: Codable, Hashable, Sendable {
         case confirmSettings = "confirm_settings"
         /// Shows the recovery key.
         case saveKey = "save_key"
+        /// Accepts the rules of `netlify.toml` for the host that is the target, or else for the main site.
+        case useRules = "use_rules"
 
         /// The value for an action of a newer version.
         public static let fallback = open
@@ -60,6 +62,8 @@ public struct Fix: Codable, Hashable, Sendable {
             case .identify: ("Identify \(name)", "identify \(node)")
             case .confirmSettings: ("Confirm", "config confirm  # on \(Self.isShellSafe(name) ? name : node)")
             case .saveKey: ("Show the key", "backup key")
+            case .useRules:
+                ("Use the rules", "publish --netlify-rules" + (Self.isShellSafe(subject) ? " --site \(subject)" : ""))
             }
         (self.action, self.targets, self.label, command) = (action, targets, label, "sudo bramble " + arguments)
     }

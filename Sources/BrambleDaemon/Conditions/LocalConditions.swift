@@ -94,7 +94,11 @@ struct LocalConditions {
             skipped.map { Condition(.filesSkipped, message: $0) },
             snapshot.siteWarning.map { node.condition(.siteFolder, $0).withoutWarning },
         ]
-        return own(.webPort, ports.compactMap { $0 }) + others.compactMap { $0 }
+        let folderWarnings = snapshot.site.flatMap { snapshot.folderWarnings[$0.release] } ?? []
+        let content: [Condition] =
+            snapshot.netlifyOffers.map(\.condition)
+            + folderWarnings.map { Condition(.siteContent, message: $0).withoutWarning }
+        return own(.webPort, ports.compactMap { $0 }) + others.compactMap { $0 } + content
             + snapshot.siteSettingsWarnings.map { Condition(.settingUnused, "site", message: $0) }
             + snapshot.closedReleases.map { $0.condition(at: node) }
     }

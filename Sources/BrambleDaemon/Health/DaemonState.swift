@@ -87,6 +87,9 @@ final class DaemonState: Sendable {
         @Boxed var site: ServedReleaseInfo?
         /// Why the site directory couldn't become a new release. An older release is served meanwhile.
         var siteWarning: String?
+        /// The warnings of the site folder's last import, by the ID of its release.
+        var folderWarnings: [String: [String]] = [:]
+        var netlifyOffers: [NetlifyOffer] = []
         /// The releases with missing objects on this node, each with its first damaged or missing file.
         var incompleteReleases: [ReleaseID: String] = [:]
         /// Why other nodes can't download releases from this one.

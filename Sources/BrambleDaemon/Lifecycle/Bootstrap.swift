@@ -90,6 +90,7 @@ struct Bootstrap {
                 backUp: { [backups] in backups.commands.continuation.yield($0) },
                 restore: { daemonState.restore?.receive($0, on: $1) },
                 update: { daemonState.bundles?.receive(on: $0) },
+                translator: { NetlifyImport(of: $0, in: $1, daemonState) },
                 compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
                 publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
             releasePortMonitor = try ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)
@@ -123,7 +124,7 @@ struct Bootstrap {
         let privatePages = PrivatePages()
         for subscription in site.subscriptions + privatePages.subscriptions { await subscription.apply(configuration) }
         let siteSettingsMonitor = SiteSettingsMonitor(
-            privatePages, site: site, daemonState: daemonState, logger: logger)
+            privatePages, site: site, store: store, daemonState: daemonState, logger: logger)
         let services = ServiceHealthMonitor(configuration, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let programs: ProgramDeployer
         do throws(SystemError) {

@@ -9,16 +9,18 @@ internal import WebServer
 internal import Wire
 
 /// Warns when the settings name a page that no site has. A typo under `[[protect]]` would leave the intended page
-/// public. Also reports the pages that are closed in a live release.
+/// public. Also reports the pages that are closed in a live release, and its offered rules.
 struct SiteSettingsMonitor: Service {
     private let privatePages: PrivatePages
     private let site: ServedSite
+    private let store: ObjectStore
     private let daemonState: DaemonState
     private let logger: Logger
 
     private static let pollInterval = Duration.seconds(5)
 
-    init(_ privatePages: PrivatePages, site: ServedSite, daemonState: DaemonState, logger: Logger) {
+    init(_ privatePages: PrivatePages, site: ServedSite, store: ObjectStore, daemonState: DaemonState, logger: Logger) {
+        self.store = store
         (self.privatePages, self.site, self.daemonState, self.logger) = (privatePages, site, daemonState, logger)
     }
 
@@ -29,7 +31,9 @@ struct SiteSettingsMonitor: Service {
                     [], [], [], []
                 )
             var checkedClosed: [ReleaseID: [PrivateArea]] = [:]
+            var checkedOffers: [HostName?: ReleaseID] = [:]
             while true {
+                self.updateOffers(unless: &checkedOffers)
                 if let closed = self.closedReleases(unless: &checkedClosed) {
                     self.daemonState.update { $0.closedReleases = closed }
                 }
@@ -49,12 +53,7 @@ struct SiteSettingsMonitor: Service {
 
     /// Finds the live releases with closed pages, unless the releases and their closed areas are `checked`.
     private func closedReleases(unless checked: inout [ReleaseID: [PrivateArea]]) -> [ClosedRelease]? {
-        let hosts = daemonState.snapshot.node?.site.hosts.map(\.site) ?? []
-        let served = ([nil] + hosts).compactMap { host -> (host: HostName?, site: ServedSite, id: ReleaseID)? in
-            let own = if let host { site.virtualHostSite(serving: host.description) } else { Optional(site) }
-            guard let own, own.notServingReason == nil, let id = own.release else { return nil }
-            return (host, own, id)
-        }
+        let served = servedSites
         let current = Dictionary(served.map { ($0.id, privatePages.closedAreas(in: $0.id)) }) { $1 }
         guard current != checked else { return nil }
         checked = current
@@ -62,6 +61,26 @@ struct SiteSettingsMonitor: Service {
             ClosedRelease(id: $0.id, host: $0.host, paths: privatePages.closedPathsWithPages(in: $0.site))
         }
         return closed.filter { !$0.paths.isEmpty }
+    }
+
+    private var servedSites: [(host: HostName?, site: ServedSite, id: ReleaseID)] {
+        let hosts = daemonState.snapshot.node?.site.hosts.map(\.site) ?? []
+        return ([nil] + hosts).compactMap { host -> (host: HostName?, site: ServedSite, id: ReleaseID)? in
+            let own = if let host { site.virtualHostSite(serving: host.description) } else { Optional(site) }
+            guard let own, own.notServingReason == nil, let id = own.release else { return nil }
+            return (host, own, id)
+        }
+    }
+
+    /// Looks for offered rules in the live releases that aren't `checked`.
+    private func updateOffers(unless checked: inout [HostName?: ReleaseID]) {
+        let (served, known) = (servedSites, daemonState.snapshot.netlifyOffers)
+        let offers = served.compactMap { host, _, id -> NetlifyOffer? in
+            guard checked[host] != id else { return known.first { $0.host == host } }
+            return (try? store.manifest(id)).flatMap { NetlifyOffer.find(in: $0, of: host, store: store) }
+        }
+        checked = Dictionary(served.map { ($0.host, $0.id) }) { $1 }
+        if offers != known { daemonState.update { $0.netlifyOffers = offers } }
     }
 
     /// The paths of the apps, on any host.

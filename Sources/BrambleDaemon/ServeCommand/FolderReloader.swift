@@ -71,7 +71,8 @@ final class FolderReloader: ThreadService {
         var prepared: ServedSite.PreparedRelease?
         do throws(ImportError) {
             let result = try store.importAndActivate(
-                folder, keepingPrevious: 1, compressing: false, while: { self.isRunning }
+                folder, keepingPrevious: 1, compressing: false,
+                translating: NetlifyImport(store: store, folder: folder), while: { self.isRunning }
             ) {
                 manifest throws(StoreError) in prepared = try site.prepare(manifest, from: store)
             }

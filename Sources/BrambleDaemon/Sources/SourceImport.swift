@@ -111,7 +111,10 @@ final class SourceImport: Sendable {
                 }
             }
         }
-        do throws(ImportError) { return try assembler.finish() } catch { throw Self.abandon(&assembler, after: error) }
+        let translator = NetlifyImport(of: source.host, in: context.releaseManager.store, context.daemonState)
+        do throws(ImportError) { return try assembler.finish(translating: translator) } catch {
+            throw Self.abandon(&assembler, after: error)
+        }
     }
 
     private static func abandon(_ assembler: inout SiteAssembler, after error: ImportError) -> Failure {

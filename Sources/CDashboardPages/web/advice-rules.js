@@ -46,6 +46,7 @@ export const rules = [
   ["resume", "nodes", "Resume"],
   ["forget", "nodes", "Forget"],
   ["dismiss app_state_lost", "overview", "Give it up"],
+  ["publish --netlify-rules", "overview", "Use the rules"],
   ["publish", "sites"],
   ["releases open", "private", "Make public"],
   ["releases", "sites"],

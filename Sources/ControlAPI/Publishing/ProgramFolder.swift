@@ -32,6 +32,8 @@ public struct ProgramFolder: Sendable {
         } catch {
             throw Failure(description: Self.message(error, limit: limit))
         }
+        // The scripts of a source add this for sites.
+        unlink("\(root)/\(NetlifyProject.importName)")
         let names = Directory.names(in: root).filter { $0 != "__MACOSX" && $0 != ".DS_Store" && !$0.hasPrefix("._") }
         func fileType(_ name: String) -> FileType? { try? Stat("\(root)/\(name)", followTargetSymlink: false).type }
         if names.count == 1, fileType(names[0]) == .directory { root += "/\(names[0])" }

@@ -204,8 +204,10 @@ public struct PublishRequest: Codable, Hashable, Sendable {
         case hostFolder = "host_folder"
         /// `archive` for a virtual host.
         case hostArchive = "host_archive"
+        /// The live release, with its offered rules from `netlify.toml`. The descriptor isn't read.
+        case netlifyRules = "netlify_rules"
 
-        fileprivate var hostVariant: Source { self == .folder ? .hostFolder : .hostArchive }
+        fileprivate var hostVariant: Source { self == .folder ? .hostFolder : self == .archive ? .hostArchive : self }
     }
 
     /// The form in which the site is transferred.

@@ -76,6 +76,12 @@ enum SiteRoutes {
 
     private static let releases: [Route] = [
         Route(
+            .post, "/api/site/netlify-rules", scope: .admin,
+            summary: "Publishes the live site again, and uses the rules of its netlify.toml from now on.",
+            query: [site],
+            returns: PublishReport.self
+        ) { call in try await call.publish(.netlifyRules, to: call.site) },
+        Route(
             .get, "/api/site/releases", scope: .publish, summary: "Lists the releases and drafts of a site.",
             query: [site], returns: ReleaseList.self
         ) { call in

@@ -59,7 +59,7 @@ extension Call {
             throw APIError.forbidden("This token can publish, but it can't upload a draft. Nothing was changed.")
         }
         var options = PublishOptions(
-            isForced: kind == .program || flag("force"), isDraft: flag("draft"),
+            isForced: kind == .program || kind == .netlifyRules || flag("force"), isDraft: flag("draft"),
             origin: principal.tokenName.map { "upload with the token \($0)" } ?? "upload in the dashboard", site: host)
         if kind == .archive || kind == .list { options.startPage = string("start_page") }
         let upload = Upload(

@@ -28,6 +28,8 @@ public struct Upload: Sendable {
         case list
         /// An archive of an app's program, to publish.
         case program
+        /// Nothing: the live site is published again, with the offered rules of its `netlify.toml`.
+        case netlifyRules
     }
 
     /// What happens to the live files that the upload lacks.

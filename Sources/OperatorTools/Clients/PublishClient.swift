@@ -60,6 +60,16 @@ public struct PublishClient: Sendable {
         return try publish(archive: file.rawValue, name: site, options, onProgress)
     }
 
+    /// Publishes the live site again, with the rules of its `netlify.toml` in force.
+    public func acceptNetlifyRules(_ options: PublishOptions) throws(Failure) -> PublishReport {
+        let connection = PublishConnection(try Self.connect(to: path)) { _ in }
+        let placeholder = open("/dev/null", O_RDONLY | O_CLOEXEC)
+        defer { close(placeholder) }
+        connection.sendRequest(
+            PublishRequest(source: .netlifyRules, name: "the site", options: options), with: placeholder)
+        return try connection.receiveReport(idleTimeout: idleTimeout)
+    }
+
     private static let noInputMessage =
         "`-` reads an archive from another command, but there is none. Use it like this: "
         + "`tar c -C public . | bramble publish -`."
@@ -87,6 +97,7 @@ public struct PublishClient: Sendable {
         connection.sendRequest(request, with: site.descriptor)
         do throws(ImportError) {
             try site.enumerateItems { connection.forward($0) }
+            connection.sendProjectFile(above: folder)
             connection.send(.end)
         } catch {
             if case .tooManyFiles = error, let offer = StartPageAdvice(site: folder, options: options).offer {
@@ -135,6 +146,17 @@ private final class PublishConnection {
             send(.restart)
         }
         return isWritable
+    }
+
+    /// Adds the `netlify.toml` of the project that `folder` belongs to.
+    func sendProjectFile(above folder: String) {
+        let name = NetlifyProject.importName
+        guard fileCount > 0, access("\(folder)/\(name)", F_OK) != 0, let path = NetlifyProject.file(above: folder)
+        else { return }
+        let file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard file >= 0 else { return send(.skipped(SkippedFile(path: name, reason: .unreadable(errno)))) }
+        send(.file(path: name), with: file)
+        close(file)
     }
 
     func send(_ line: FolderUploadLine, with file: Int32? = nil) { send(try? line.text, with: file) }

@@ -27,7 +27,9 @@ public struct RevertedFiles: Hashable, Sendable {
         PathMerge.walk([base.files, folder.files, current.files]) { path, objects in
             let (baseObject, local, currentObject) = (objects[0], objects[1], objects[2])
             guard baseObject != currentObject else { return }
-            if local == currentObject { includesNewerChange = true }
+            // An import can change these by itself, so they don't show that the folder is up to date.
+            let isTranslated = ["_redirects", "_headers", "netlify.toml"].contains { path.elementsEqual($0.utf8) }
+            if local == currentObject, !isTranslated { includesNewerChange = true }
             guard local == baseObject else { return }
             all.add(path)
             if baseObject != nil, currentObject != nil { changed.add(path) }

@@ -24,6 +24,12 @@ public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
     case ruleProblem(RuleProblem)
     /// The number of further rule problems that are not listed.
     case moreRuleProblems(Int)
+    /// The site has rules for another host.
+    case foreignRules(files: String)
+    /// The site has programs that another host would run.
+    case serverCode(files: String)
+    /// A translator's message about rules that wait for the owner's consent.
+    case offer(String)
     /// The import cache could not be saved, so the next import rereads all files.
     case cacheNotSaved(StoreError)
     /// Old releases could not be removed, so they still take up space.
@@ -38,6 +44,13 @@ public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
         case .ruleProblem(let problem): "\(problem)"
         case .moreRuleProblems(let count):
             "\(count) more \(count == 1 ? "line" : "lines") of _redirects and _headers \(count == 1 ? "has" : "have") no effect"
+        case .foreignRules(let files):
+            "Bramble doesn't follow the rules in \(files). Their redirects don't work, and pages that they protect are open "
+                + "to everybody. Move the rules to _redirects and _headers."
+        case .serverCode(let files):
+            "Bramble doesn't run server code, so visitors can read it, with any passwords in it: \(files). Remove it "
+                + "from the site, or run it as an app."
+        case .offer(let message): message
         case .cacheNotSaved(let error): "the site is served, but the next start will take longer: \(error)"
         case .oldReleasesNotRemoved(let error): "the site is served, but old releases still take up space: \(error)"
         }

@@ -72,14 +72,18 @@ public struct SiteAssembler: ~Copyable {
     }
 
     /// Makes the objects durable, adds compressed variants and returns the site. The manifest is not saved.
-    public mutating func finish() throws(ImportError) -> ImportedSite {
-        let files = try self.importer.finish()
+    public mutating func finish(translating translator: (any SiteTranslator)? = nil) throws(ImportError) -> ImportedSite
+    {
+        var files = try self.importer.finish()
+        let edits = try translator?.edits(to: files, skipping: skipTracker.skippedFiles) ?? SiteEdits()
+        files = try edits.apply(to: files, using: &self.importer)
         var precompressor = Precompressor(
             for: self.importer.store, pin: self.importer.pin, while: self.importer.shouldContinue)
         let manifest = try precompressor.precompress(files)
-        let site = try SiteImporter.makeImportedSite(
+        var site = try SiteImporter.makeImportedSite(
             name, manifest, in: self.importer.store, skippedFiles: skipTracker.skippedFiles,
             filesRead: self.importer.filesRead)
+        site.warnings += edits.warnings
         // A failure here only slows down the next import.
         if self.importer.cache.isDirty { try? self.importer.cache.save(to: self.importer.store, .publishedFiles) }
         return site

@@ -24,16 +24,20 @@ public enum SiteImporter {
     /// Runs the import for a caller that holds `releasesLock`. `now` is the wall-clock time in nanoseconds.
     static func importLocked(
         at directory: String, into store: ObjectStore, now: Int64, compressing: Bool = true,
+        translating translator: (any SiteTranslator)? = nil,
         while shouldContinue: @escaping @Sendable () -> Bool = { true }
     ) throws(ImportError) -> ImportedSite {
         let root = try openDirectory(directory)
         let importer = FileImporter(directory, into: store, source: root.fd, now: now, shouldContinue: shouldContinue)
         var walker = SiteWalker(directory, served: ServedPaths(of: store), root: root, delegate: importer)
         let manifest: Manifest
+        let edits: SiteEdits
         do throws(ImportError) {
             try walker.walk(root)
             var precompressor = Precompressor(for: store, pin: nil, while: shouldContinue)
-            let files = try walker.delegate.finish()
+            var files = try walker.delegate.finish()
+            edits = try translator?.edits(to: files, skipping: walker.skippedFiles) ?? SiteEdits()
+            files = try edits.apply(to: files, using: &walker.delegate)
             manifest = compressing ? try precompressor.precompress(files) : files
         } catch {
             walker.delegate.abandon()
@@ -41,6 +45,7 @@ public enum SiteImporter {
         }
         var site = try makeImportedSite(
             directory, manifest, in: store, skippedFiles: walker.skippedFiles, filesRead: walker.delegate.filesRead)
+        site.warnings += edits.warnings
         if walker.delegate.cache.isDirty {
             do throws(StoreError) {
                 try walker.delegate.cache.save(to: store)
@@ -61,8 +66,9 @@ public enum SiteImporter {
         guard !manifest.files.isEmpty else { throw emptySiteError(in: name, skipping: skippedFiles) }
         var warnings: [ImportWarning] = manifest.hasIndexPage ? [] : [.noIndexPage(directory: name)]
         let (problems, brokenPasswordRule) = store.ruleProblems(in: manifest)
-        if let brokenPasswordRule { throw .brokenPasswordRule(brokenPasswordRule) }
-        warnings += problems.prefix(maxReportedProblems).map { .ruleProblem($0) }
+        if let brokenPasswordRule { throw .brokenPasswordRule(store.attribute(brokenPasswordRule, in: manifest)) }
+        warnings += ForeignFiles.warnings(in: manifest, skipping: skippedFiles)
+        warnings += problems.prefix(maxReportedProblems).map { .ruleProblem(store.attribute($0, in: manifest)) }
         if problems.count > maxReportedProblems {
             warnings.append(.moreRuleProblems(problems.count - maxReportedProblems))
         }

@@ -12,13 +12,15 @@ extension ObjectStore {
     /// import, because releases may arrive during it.
     public func importAndActivate(
         _ site: String, keepingPrevious previousCount: Int = 3, and others: @autoclosure () -> [ReleaseID] = [],
-        compressing: Bool = true, while shouldContinue: @escaping @Sendable () -> Bool = { true },
+        compressing: Bool = true, translating translator: (any SiteTranslator)? = nil,
+        while shouldContinue: @escaping @Sendable () -> Bool = { true },
         prepare: (Manifest) throws(StoreError) -> Void = { _ in }
     ) throws(ImportError) -> PublicationResult {
         try directory.releasesLock.withLock { _ throws(ImportError) in
             do throws(ImportError) {
                 let imported = try SiteImporter.importLocked(
                     at: site, into: self, now: SiteImporter.wallClockNanoseconds(), compressing: compressing,
+                    translating: translator,
                     while: shouldContinue)
                 guard shouldContinue() else { throw .cancelled }
                 do throws(StoreError) {
@@ -41,13 +43,15 @@ extension ObjectStore {
 
     /// Imports a directory as a release and saves it without activating it.
     ///
-    /// `shouldContinue` works as in ``importAndActivate(_:keepingPrevious:and:compressing:while:prepare:)``.
+    /// `shouldContinue` works as in ``importAndActivate(_:keepingPrevious:and:compressing:translating:while:prepare:)``.
     public func importAndSave(
-        _ site: String, while shouldContinue: @escaping @Sendable () -> Bool = { true }
+        _ site: String, translating translator: (any SiteTranslator)? = nil,
+        while shouldContinue: @escaping @Sendable () -> Bool = { true }
     ) throws(ImportError) -> ImportedSite {
         try directory.releasesLock.withLock { _ throws(ImportError) in
             let imported = try SiteImporter.importLocked(
-                at: site, into: self, now: SiteImporter.wallClockNanoseconds(), while: shouldContinue)
+                at: site, into: self, now: SiteImporter.wallClockNanoseconds(), translating: translator,
+                while: shouldContinue)
             guard shouldContinue() else { throw .cancelled }
             do throws(StoreError) { try save(imported.manifest) } catch { throw .store(error) }
             return imported

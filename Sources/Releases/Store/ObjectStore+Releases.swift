@@ -138,7 +138,7 @@ extension ObjectStore {
     ///
     /// If a kept manifest is corrupt, nothing is removed. Open descriptors stay readable. Objects that no saved
     /// manifest references yet are removed, so save the manifest first or use
-    /// ``importAndActivate(_:keepingPrevious:and:compressing:while:prepare:)``, which can't race with this method.
+    /// ``importAndActivate(_:keepingPrevious:and:compressing:translating:while:prepare:)``, which can't race with this method.
     @discardableResult
     public func removeUnreferenced(keeping releases: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
         try directory.releasesLock.withLock { _ throws(StoreError) in try removeUnreferencedLocked(keeping: releases) }

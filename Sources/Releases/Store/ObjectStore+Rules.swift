@@ -39,10 +39,23 @@ extension ObjectStore {
         return (all + unused, brokenPasswordRule)
     }
 
+    /// Returns a problem with the place where the user wrote the rule.
+    func attribute(_ problem: RuleProblem, in site: Manifest) -> RuleProblem {
+        MergedRuleFile.attribute(problem, in: (try? readRulesFile(problem.file, of: site)) ?? [])
+    }
+
+    /// Whether a site has a rules file that isn't only generated.
+    func hasOwnRulesFile(_ name: String, in site: Manifest) -> Bool {
+        let file = MergedRuleFile((try? readRulesFile(name, of: site)) ?? [])
+        return site.files[name] != nil && (file.section.isEmpty || !file.own.isEmpty)
+    }
+
     /// Finds rules files saved with a `.txt` extension, which editors add and file managers hide.
     private func misnamedRulesFiles(in site: Manifest) -> [(problem: RuleProblem, hasPassword: Bool)] {
         ["_redirects", "_headers"].compactMap { name in
-            guard site.files[name] == nil, let text = try? readRulesFile(name + ".txt", of: site), !text.isEmpty else {
+            guard !hasOwnRulesFile(name, in: site), let text = try? readRulesFile(name + ".txt", of: site),
+                !text.isEmpty
+            else {
                 return nil
             }
             let problem = RuleProblem(

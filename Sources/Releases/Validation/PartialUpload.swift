@@ -13,7 +13,7 @@ public struct PartialUpload: Hashable, Sendable {
     /// archive; nil for loose files, which never remove a file without a question.
     public init?(_ upload: Manifest, named name: String?, over live: Manifest, privatePaths: [String]) {
         guard !PlaceholderSite.isEntireContent(of: live) else { return nil }
-        for file in live.files where upload.files[file.path] == nil {
+        for file in live.files where upload.files[file.path] == nil && file.path != "netlify.toml" {
             removedCount += 1
             if examples.count < 3 { examples.append(file.path) }
         }

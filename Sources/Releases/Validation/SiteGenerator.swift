@@ -103,7 +103,8 @@ public struct SiteGenerator: Hashable, Sendable {
             return SiteGenerator("Trunk", "trunk build --release", "dist", configFiles: [], markers: [])
         }
         // A rule can give a source file a JavaScript type, or serve another file in its place.
-        guard hasPath("package.json"), !hasPath("_headers"), !hasPath("_redirects"), !scripts.isEmpty,
+        guard hasPath("package.json"), !store.hasOwnRulesFile("_headers", in: site),
+            !store.hasOwnRulesFile("_redirects", in: site), !scripts.isEmpty,
             scripts.allSatisfy({ loadsUncompiledSource($0, of: site) })
         else { return nil }
         let packageJSON = text(of: "package.json").lowercased()

@@ -42,7 +42,7 @@ public struct StartPage: Hashable, Sendable {
         if isCopied { try add("index.html", page) }
         // A project keeps these outside its built site, and they may have passwords.
         let ancestors: [String] = [""] + folder.indices.filter { folder[$0] == "/" }.map { String(folder[...$0]) }
-        for name in ["netlify.toml", "_headers"] where files[prefix + name] == nil {
+        for name in ["netlify.toml", "_netlify.toml", "_headers"] where files[prefix + name] == nil {
             if let file = ancestors.compactMap({ files[$0 + name] }).last { try add(name, file) }
         }
     }

@@ -6,16 +6,18 @@ public struct NetlifyFile: Sendable {
         let reason: String
     }
 
-    static let maxBytes = 1 << 20
+    /// The file's name.
+    public static let name = "netlify.toml"
+    static let maxBytes = 512 << 10
 
     let document: TOMLDocument
 
     /// Parses the file's content.
     public init(_ content: [UInt8]) throws(Unreadable) {
-        guard content.count <= Self.maxBytes else { throw Unreadable(line: 1, reason: "it has more than 1 MB") }
+        guard content.count <= Self.maxBytes else { throw Unreadable(line: 1, reason: "it has more than 512 KB") }
         let text = content.dropFirst(content.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
         do throws(TOMLDocument.SyntaxError) {
-            document = try TOMLDocument(String(decoding: text, as: UTF8.self))
+            document = try TOMLDocument(String(decoding: text, as: UTF8.self), locatesKeys: false)
         } catch {
             throw Unreadable(line: error.line ?? 1, reason: error.reason)
         }

@@ -33,7 +33,11 @@ struct SyntaxPrecheck {
         var isHeader = false
         var isLineStart = true
         var isValueNext = false
+        var dots = 0
         while let byte = current {
+            // The parser and our conversion recurse for each level.
+            dots = "=,\n".utf8.contains(byte) ? 0 : dots + (byte == UInt8(ascii: ".") ? 1 : 0)
+            if openBrackets.count > 16 || dots > 16 { return error("this has too many levels of brackets or dots") }
             if isValueNext, Self.isNumberStart(byte), looksLikeDateOrTime {
                 return error("a date, time or address needs quotes")
             }

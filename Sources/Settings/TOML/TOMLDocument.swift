@@ -91,7 +91,8 @@ struct TOMLDocument {
     /// The trimmed document, with pasted names and addresses in the form that is stored.
     var normalized: TOMLDocument { TOMLDocument(root: PastedSettings.converting(trimmed.root), locator: locator) }
 
-    init(_ text: String) throws(SyntaxError) {
+    /// Parses a text. Untrusted text must not use `locatesKeys`, whose time and stack depth are unbounded.
+    init(_ text: String, locatesKeys: Bool = true) throws(SyntaxError) {
         // The parser takes a C string and would silently ignore everything after a zero byte.
         if let end = text.utf8.firstIndex(of: 0) {
             let line = text.utf8[..<end].count { $0 == UInt8(ascii: "\n") } + 1
@@ -100,7 +101,7 @@ struct TOMLDocument {
                 advice: "Save it as plain text.")
         }
         if let error = SyntaxPrecheck.firstError(in: text) { throw error }
-        locator = KeyLocator(text)
+        locator = KeyLocator(locatesKeys ? text : "")
         let sections = ReopenedSections(text, locator)
         let document = ctoml_parse(sections.text)
         defer { ctoml_free(document) }

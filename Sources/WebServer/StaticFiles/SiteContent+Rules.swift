@@ -138,5 +138,5 @@ extension SiteContent {
 
     /// The files that configure the server and are never served.
     static let ruleFiles = Set(
-        ["/_redirects", "/_headers"].flatMap { file in ["", ".gz", ".br", ".zst"].map { file + $0 } })
+        ["/_redirects", "/_headers", "/netlify.toml"].flatMap { file in ["", ".gz", ".br", ".zst"].map { file + $0 } })
 }

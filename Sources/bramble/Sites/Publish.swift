@@ -64,6 +64,9 @@ struct Publish: ParsableCommand {
         transform: HostName.parse)
     var host: HostName?
 
+    @Flag(name: .long, help: "Publish the live site again, and use the rules of its netlify.toml from now on.")
+    var netlifyRules = false
+
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
     var json = false
 
@@ -82,7 +85,12 @@ struct Publish: ParsableCommand {
 
     func validate() throws {
         if site == "" { throw ValidationError("Write the path of your site's folder.") }
-        if host != nil && site == nil { throw ValidationError("With --site, write the path of that site's folder.") }
+        if netlifyRules && site != nil {
+            throw ValidationError("--netlify-rules is for the live site. Leave out the folder.")
+        }
+        if host != nil && site == nil && !netlifyRules {
+            throw ValidationError("With --site, write the path of that site's folder.")
+        }
         if let app = host.flatMap(AppSite.app) {
             throw ValidationError("To publish the program of an app, run `bramble app publish \(app) FOLDER`.")
         }
@@ -90,6 +98,7 @@ struct Publish: ParsableCommand {
     }
 
     func run() throws {
+        if netlifyRules { return try acceptNetlifyRules() }
         let site = try site ?? options.siteFolder()
         if let builder { try build(usingSocket: builder) }
         let client = PublishClient(controlPath: options.controlPath)
@@ -115,6 +124,22 @@ struct Publish: ParsableCommand {
             throw error.report()
         }
         StartPageAdvice(site: site, options: publishOptions).add(to: &report)
+        try show(report)
+    }
+
+    private func acceptNetlifyRules() throws {
+        let publishOptions = PublishOptions(
+            isForced: true, isDraft: draft, origin: origin ?? "rules of netlify.toml", site: host)
+        let report: PublishReport
+        do throws(PublishClient.Failure) {
+            report = try PublishClient(controlPath: options.controlPath).acceptNetlifyRules(publishOptions)
+        } catch {
+            throw error.report()
+        }
+        try show(report)
+    }
+
+    private func show(_ report: PublishReport) throws {
         if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
         if let refusal = report.outcome.rejectionReason {
             if !json { Output.writeDiagnostic("bramble: \(refusal)") }

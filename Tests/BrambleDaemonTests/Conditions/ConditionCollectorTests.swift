@@ -54,6 +54,12 @@ struct ConditionCollectorTests {
         return replica.records
     }
 
+    @Test func warningsOfTheSiteFolderLastWhileItsReleaseIsLive() {
+        let site = ServedReleaseInfo(release: "a", fileCount: 1, byteCount: 1, activatedAt: .zero)
+        #expect(codes { ($0.site, $0.folderWarnings) = (site, ["a": ["No."]]) } == [.siteContent])
+        #expect(codes { ($0.site, $0.folderWarnings) = (site, ["b": ["No."]]) } == [])
+    }
+
     @Test func faultsOfThisNode() {
         #expect(codes { _ in } == [])
         #expect(codes { $0.nodeUpdatedAt = .zero } == [.nodeHangs])

@@ -32,7 +32,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         dhcpFrame, dhcpClient, messages, node, manifest, configuration, request, texts, control, rawPacket, pairing,
         stun, natpmp, ssdp, upnp, probeRequest,
         body, frames, headerBlocks, certificateFile, listLine, certificateRequest, streamFrame,
-        siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers,
+        siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers, netlify,
         dnsMessage, xmlDocument, providerResponse, bucketResponse,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
         connectorReports, tunnelInputs, pastedInput,

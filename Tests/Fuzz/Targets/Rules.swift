@@ -1,3 +1,5 @@
+import Settings
+
 @testable import SiteRules
 
 extension FuzzTarget {
@@ -31,6 +33,20 @@ extension FuzzTarget {
                 }
             }
         }
+    }
+
+    /// A site's `netlify.toml`, and the section that it becomes.
+    static let netlify = FuzzTarget("netlify", maxLength: 600) {
+        [
+            "[[redirects]]\nfrom='/a/*'\nto=\"/b\\n\"\nforce=true\nquery={a=':a'}\nconditions={Role=['x']}",
+            "[[headers]]\nfor='*.css'\n[headers.values]\nBasic-Auth='a:b'\nLink=[\"a\\nb\", 1]",
+        ].map { Array($0.utf8) }
+    } check: { bytes throws(Violation) in
+        let rules = NetlifyRules(bytes)
+        var file = MergedRuleFile(bytes)
+        file.section = rules.redirects + rules.headers
+        try require(file.section.allSatisfy { $0.utf8.allSatisfy { $0 >= 0x20 } }, "a value has left its line")
+        try require(file.section.isEmpty || MergedRuleFile(file.content) == file, "the section can't be found again")
     }
 
     /// A site's `_headers`, with requests for a few paths.

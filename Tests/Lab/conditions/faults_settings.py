@@ -83,6 +83,16 @@ def a_state_file_is_missing(scene: Scene) -> Steps:
     scene.restart(scene.victim)
 
 
+@Fault("netlify_rules", "advice", "use_rules")
+def a_project_brings_redirects_to_a_running_site(scene: Scene) -> Steps:
+    scene.start()
+    scene.publish({"index.html": "home"})
+    yield
+    scene.publish({"index.html": "home", "_netlify.toml": "[[redirects]]\nfrom = '/a'\nto = '/'"})
+    yield
+    scene.home.bramble("publish", "--netlify-rules")
+
+
 @Fault("setting_unused", "advice", "settings")
 def a_fallback_page_does_not_exist(scene: Scene) -> Steps:
     scene.start()

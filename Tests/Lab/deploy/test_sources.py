@@ -315,3 +315,16 @@ def test_a_password_in_the_address_works_and_is_never_shown(one):
     shown = [refused, wrong, *(cluster.run(*command.split()) for command in commands)]
     texts = [done.stdout + done.stderr for done in shown] + [cluster.node.log(), str(cluster.node.status().report)]
     assert not [text for text in texts if token in text]
+
+
+@pytest.mark.parametrize("build", [(), ("--build", "true")], ids=["plain", "built"])
+def test_a_source_uses_netlify_toml_from_the_root_and_shows_its_warnings(one, build):
+    cluster, gitea = one
+    repository = gitea.repository("blog")
+    rule = "[[redirects]]\nfrom = '/app/*'\nto = '/index.html'\nstatus = 200\n"
+    repository.push({"netlify.toml": rule, "public/index.html": "one", "public/config.php": "<?php"})
+    cluster.start()
+    cluster.lab.wait_formed()
+    cluster.bramble("source", "add", repository.url, "--folder", "public", *build)
+    assert "config.php" in str(cluster.wait_state("live")["warnings"])
+    assert cluster.page("/app/x") == "one"

@@ -53,6 +53,7 @@ struct DashboardUploads: Sendable {
                 case .missing: session.run(.missing)
                 case .files: session.run(.files)
                 case .list: session.run(.list)
+                case .netlifyRules: session.acceptNetlifyRules()
                 case .program: session.publishProgram()
                 }
             }

@@ -78,6 +78,10 @@ struct FolderImporter {
         return FolderImportRetry(after: failure, given: latest, earlier: earlier, at: MonotonicClock.now())
     }
 
+    private func translator(_ directory: String) -> NetlifyImport {
+        NetlifyImport(of: nil, in: releaseManager.store, daemonState, folder: directory)
+    }
+
     // MARK: - Before the first publish
 
     /// Imports the folder and serves it on this node. Returns the files that were skipped.
@@ -88,7 +92,8 @@ struct FolderImporter {
         let inheritance = ClosedPageInheritance(publisher: clusterPublisher)
         var loaded: ReleaseManager.LoadedRelease?
         let result = try releaseManager.store.importAndActivate(
-            directory, keepingPrevious: Self.maxUnpublishedReleases, and: listed, while: shouldContinue
+            directory, keepingPrevious: Self.maxUnpublishedReleases, and: listed, translating: translator(directory),
+            while: shouldContinue
         ) { manifest throws(StoreError) in
             loaded = try releaseManager.load(manifest)
             // This precedes the activation, because a restart serves the store's active release at once.
@@ -96,9 +101,9 @@ struct FolderImporter {
                 throw .system(operation: "store which pages stay closed in", path: directory, code: ETIMEDOUT)
             }
         }
-        logImportProblems(
-            of: result.skippedFiles, result.warnings + startPageWarnings(of: result.manifest, in: directory),
-            in: directory)
+        let warnings = result.warnings + startPageWarnings(of: result.manifest, in: directory)
+        logImportProblems(of: result.skippedFiles, warnings, in: directory)
+        showWarnings(warnings, of: result.manifest)
         var isServed = false
         do throws(StoreError) {
             if let loaded { isServed = try releaseManager.serveLocalSite(loaded, skippedFiles: result.skippedFiles) }
@@ -121,12 +126,13 @@ struct FolderImporter {
     /// Publishes the folder if it has changed since it was last published or imported. Returns the files that were
     /// skipped.
     private func publishFolder(_ directory: String) throws(ImportError) -> SkipSummary {
-        let imported = try releaseManager.store.importAndSave(directory, while: shouldContinue)
+        let imported = try releaseManager.store.importAndSave(
+            directory, translating: translator(directory), while: shouldContinue)
         let id = imported.manifest.id
         releaseManager.pin(id)
-        logImportProblems(
-            of: imported.skippedFiles, imported.warnings + startPageWarnings(of: imported.manifest, in: directory),
-            in: directory)
+        let warnings = imported.warnings + startPageWarnings(of: imported.manifest, in: directory)
+        logImportProblems(of: imported.skippedFiles, warnings, in: directory)
+        showWarnings(warnings, of: imported.manifest)
         releaseManager.recordSkippedFiles(imported.skippedFiles, of: id)
         let report = daemonState.snapshot.node?.site
         let current = daemonState.snapshot.site.flatMap { ReleaseID($0.release) }
@@ -174,6 +180,18 @@ struct FolderImporter {
             }
         }
         for warning in warnings { logger.warning("\(warning)") }
+    }
+
+    /// Keeps an import's warnings for the status, because no command waits to print them.
+    private func showWarnings(_ warnings: [ImportWarning], of site: Manifest) {
+        guard !PlaceholderSite.isEntireContent(of: site) else { return }
+        let texts = warnings.compactMap { warning -> String? in
+            switch warning {
+            case .offer, .noIndexPage, .cacheNotSaved, .oldReleasesNotRemoved: nil
+            default: TerminalText.escape(warning.description)
+            }
+        }
+        daemonState.update { $0.folderWarnings = [site.id.description: Array(texts.prefix(5))] }
     }
 
     /// Reports a failed import. The previous release, if any, stays in service.

@@ -78,6 +78,8 @@ final class UploadService: Service {
         return report?.target?.edition.release ?? site.release
     }
 
+    func translator(of host: HostName?) -> NetlifyImport { NetlifyImport(of: host, in: store, daemonState) }
+
     /// Accepts or rejects an upload, based on its request head. Called on an event loop.
     func decide(_ request: UploadRequest) -> UploadDecision {
         let decision = evaluate(request)

@@ -83,6 +83,25 @@ struct UploadSession: Sendable {
         }
     }
 
+    /// Publishes the live site again, with the rules of its `netlify.toml` in force.
+    func acceptNetlifyRules() -> Result<Success, Failure> {
+        withAssembler { assembler throws(Failure) in
+            try discardRemainingBody()
+            let site: ImportedSite
+            do throws(NetlifyOffer.Failure) {
+                site = try NetlifyOffer.accept(into: &assembler) {
+                    service.translator(of: options.site.flatMap { HostName($0) })
+                }
+            } catch {
+                switch error {
+                case .refused(let reason): throw Self.refusal(.conflict, reason)
+                case .importFailed(let reason): throw Self.failure(reason)
+                }
+            }
+            return try publish(site)
+        }
+    }
+
     private func withAssembler(_ work: (inout SiteAssembler) throws(Failure) -> Success) -> Result<Success, Failure> {
         var assembler = SiteAssembler(
             of: Self.sourceName, into: service.store, allowsLosingPages: options.isForced, while: shouldContinue)
@@ -179,7 +198,10 @@ struct UploadSession: Sendable {
     }
 
     private func publish(_ assembler: inout SiteAssembler) throws(Failure) -> Success {
-        let site = try finish(&assembler)
+        try publish(finish(&assembler))
+    }
+
+    private func publish(_ site: ImportedSite) throws(Failure) -> Success {
         guard isAuthorized() else {
             throw .rejected(
                 UploadResponse(
@@ -195,9 +217,15 @@ struct UploadSession: Sendable {
         let host = options.site.flatMap { HostName($0) }
         let live = service.liveRelease(of: host)
         do throws(ImportError) { try assembler.selectStartPage(options.startPage) } catch { throw Self.failure(error) }
-        if case .add(let folder) = mode { try merge(&assembler, into: live, folder: folder) }
+        var translator = service.translator(of: host)
+        if case .add(let folder) = mode {
+            try merge(&assembler, into: live, folder: folder)
+            translator.isAdding = true
+        }
         let site: ImportedSite
-        do throws(ImportError) { site = try assembler.finish() } catch { throw Self.failure(error) }
+        do throws(ImportError) { site = try assembler.finish(translating: translator) } catch {
+            throw Self.failure(error)
+        }
         switch mode {
         case .replace: break
         case .add:

@@ -31,6 +31,7 @@ struct PublishSession {
         case protocolError
         case importFailed(ImportError)
         case invalidArchive(ArchiveError)
+        case refused(String)
         /// The site looks incomplete, and the user hasn't forced it.
         case incompleteSite(IncompleteSiteReason)
 
@@ -55,6 +56,7 @@ struct PublishSession {
     let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
     /// Takes over the connection of `bramble update FILE`.
     let update: @Sendable (UnixChannel) -> Void
+    let translator: @Sendable (HostName?, ObjectStore) -> NetlifyImport
     /// Returns a message that suggests what to remove from a full disk.
     let freeSpaceAdvice: @Sendable () -> String?
     let logger: Logger
@@ -130,14 +132,24 @@ struct PublishSession {
     private func receiveSite(
         _ header: PublishRequest, _ source: borrowing Descriptor, into assembler: inout SiteAssembler
     ) throws(Failure) -> ImportedSite {
+        let host = header.options.site.flatMap { HostName($0) }
         switch header.source {
+        case .netlifyRules:
+            do throws(NetlifyOffer.Failure) {
+                return try NetlifyOffer.accept(into: &assembler) { translator(host, store) }
+            } catch {
+                switch error {
+                case .refused(let reason): throw .refused(reason)
+                case .importFailed(let reason): throw .importFailed(reason)
+                }
+            }
         case .folder, .hostFolder: try receiveFolder(into: &assembler, unless: earlyRejectionReason(in: header))
         case .archive, .hostArchive: try receiveArchive(source, into: &assembler)
         }
         let site: ImportedSite
         do throws(ImportError) {
             try assembler.selectStartPage(header.options.startPage)
-            site = try assembler.finish()
+            site = try assembler.finish(translating: translator(host, store))
         } catch { throw .importFailed(error) }
         guard channel.isOpen else { throw .disconnected }
         return site
@@ -220,6 +232,7 @@ struct PublishSession {
         case .disconnected, .importFailed(.cancelled):
             logger.notice("a site was not published: the command ended before all of it had come")
             return
+        case .refused(let text): reason = "\(text) \(PublishErrorMessage.nothingPublished)"
         case .timedOut: reason = "The upload has stalled. \(PublishErrorMessage.nothingPublished)"
         case .protocolError:
             reason =

@@ -23,6 +23,7 @@ final class PublishSocketServer: ThreadService {
     private let backUp: @Sendable (UnixChannel) -> Void
     private let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
     private let update: @Sendable (UnixChannel) -> Void
+    private let translator: @Sendable (HostName?, ObjectStore) -> NetlifyImport
     private let compare: CompareHandler
     private let freeSpaceAdvice: @Sendable () -> String?
     private let wakeUp: EventFD
@@ -41,12 +42,16 @@ final class PublishSocketServer: ThreadService {
         backUp: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
         restore: @escaping @Sendable (RestoreUpload, UnixChannel) -> Void = { $1.close() },
         update: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
+        translator: @escaping @Sendable (HostName?, ObjectStore) -> NetlifyImport = {
+            NetlifyImport(store: $1, host: $0)
+        },
         compare: @escaping CompareHandler, publish: @escaping PublishHandler
     ) throws(SystemError) {
         self.freeSpaceAdvice = freeSpaceAdvice
         self.backUp = backUp
         self.restore = restore
         self.update = update
+        self.translator = translator
         self.compare = compare
         self.path = path
         self.store = store
@@ -96,7 +101,7 @@ final class PublishSocketServer: ThreadService {
         }
         let session = PublishSession(
             channel: channel, store: store, publish: publish, compare: compare, backUp: backUp, restore: restore,
-            update: update, freeSpaceAdvice: freeSpaceAdvice, logger: logger)
+            update: update, translator: translator, freeSpaceAdvice: freeSpaceAdvice, logger: logger)
         guard isAccepted else { return session.rejectAsBusy() }
         do throws(SystemError) {
             _ = try NamedThread(name: "bramble-visit") {

@@ -4,6 +4,7 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Publishing
 internal import Releases
+internal import Settings
 internal import Wire
 
 /// Sends a command the differences between two releases, or all files of a release for `bramble checkout`.
@@ -32,9 +33,14 @@ struct ReleaseComparisonHandler: Sendable {
         }
         send(ComparisonHeader(before: selection.before?.name, new: selection.new.name), on: channel)
         var finalLine = ComparisonLine.end
+        let netlify = (request.folder == siteFolder ? selection.before : nil).map {
+            NetlifyCheckout(
+                into: siteFolder, from: $0.manifest, to: selection.new.manifest,
+                store: clusterPublisher.releaseManager.store)
+        }
         selection.new.manifest.forEachPath(comparedWith: selection.before?.manifest) { path, before, new in
             guard finalLine == .end, request.folder != nil || before != new else { return }
-            let line = ComparisonLine.file(path: path, before: before, new: new)
+            let line = ComparisonLine.file(path: path, before: netlify?.unchanged[path] ?? before, new: new)
             do throws(StoreError) {
                 let file =
                     try request.folder == nil
@@ -48,6 +54,9 @@ struct ReleaseComparisonHandler: Sendable {
             } catch {
                 finalLine = .failed("\(error)")
             }
+        }
+        if finalLine == .end, let outdated = netlify?.outdated {
+            try? channel.send(line: ComparisonLine.file(path: NetlifyFile.name, before: outdated, new: nil).text)
         }
         try? channel.send(line: finalLine.text)
         // After a checkout into the site folder, this release is the baseline for the next reload.

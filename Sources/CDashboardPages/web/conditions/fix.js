@@ -20,6 +20,18 @@ const confirmSettings = (hasLostSites) =>
     action: async () => toast((await api.post("/api/settings/confirm")).notes?.join(" ") || "Confirmed."),
   });
 
+/** @param {string} [site] */
+const acceptRules = (site) =>
+  confirmDialog({
+    title: "Use the rules of netlify.toml?",
+    text: "They apply now, and whenever you publish this site. To undo this, roll back on the Sites page.",
+    confirm: "Publish with the rules",
+    action: async () => {
+      const { warnings = [] } = await api.post(`/api/site/netlify-rules${site ? `?site=${encodeURIComponent(site)}` : ""}`);
+      toast(["The rules are in use.", ...warnings].join(" "));
+    },
+  });
+
 /**
  * @param {import("../types.js").Condition} condition @param {import("../types.js").Status} status
  * @param {import("../ui/button.js").ButtonOptions} style @param {string} [current] the fragment that is shown, which needs no link
@@ -44,6 +56,8 @@ export function fixButton(condition, status, style, current) {
       return run(() => identify(node));
     case "drain":
       return member && !member.draining && run(() => drain(member));
+    case "use_rules":
+      return run(() => acceptRules(targets[0]));
     case "save_key":
       return run(showKey);
     case "confirm_settings":

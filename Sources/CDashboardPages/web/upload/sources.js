@@ -12,10 +12,10 @@ export const archiveExtensions = [".zip", ".tar", ".tgz", ".gz", ".bz2", ".xz", 
 const maxFiles = 100_000;
 
 /**
- * The node leaves these out of a site, so they aren't even read.
+ * The node leaves these out of a site, so they aren't even read. It must see .htaccess to warn about it.
  * @type {Filter}
  */
-export const isHidden = (name) => name.startsWith(".") && name !== ".well-known";
+export const isHidden = (name) => name.startsWith(".") && ![".well-known", ".htaccess"].includes(name);
 /**
  * The node leaves these out of a program.
  * @type {Filter}

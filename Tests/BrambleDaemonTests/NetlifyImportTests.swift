@@ -1,0 +1,148 @@
+import LinuxPlatform
+import Releases
+import SiteRules
+import Testing
+
+@testable import BrambleDaemon
+
+@Suite("Publishing a site with netlify.toml")
+final class NetlifyImportTests {
+    private let scratch: TemporaryFolder
+    private let store: ObjectStore
+
+    private static let redirect = "[[redirects]]\nfrom = '/old/*'\nto = '/new'\n"
+    private static let password = "[[headers]]\nfor = '/*'\n[headers.values]\nBasic-Auth = 'ann:plum'\n"
+
+    init() throws {
+        scratch = try TemporaryFolder()
+        store = try ObjectStore(directory: scratch.filePath("store"))
+    }
+
+    private func translator(over live: ImportedSite?, isAdding: Bool = false) -> NetlifyImport {
+        NetlifyImport(store: store, live: live?.manifest.id, isPublished: true, isAdding: isAdding)
+    }
+
+    private func publish(
+        _ files: [String: String], over live: ImportedSite? = nil, isAdding: Bool = false, translates: Bool = true
+    ) throws -> ImportedSite {
+        var assembler = SiteAssembler(of: "site", into: store)
+        for (path, text) in files.merging(["index.html": "home"], uniquingKeysWith: { $1 }) {
+            if let file = try assembler.pinStoredFile(store.put(Array(text.utf8))) { try assembler.add(file, at: path) }
+        }
+        let site = try assembler.finish(translating: translates ? translator(over: live, isAdding: isAdding) : nil)
+        try store.save(site.manifest)
+        return site
+    }
+
+    private func text(_ name: String, _ site: ImportedSite) throws -> String {
+        String(decoding: try store.readRulesFile(name, of: site.manifest), as: UTF8.self)
+    }
+
+    private func decision(_ site: ImportedSite, _ path: String = "/old/x") throws -> RedirectRules.Decision? {
+        RedirectRules(Array(try text("_redirects", site).utf8)).decision(for: RuleRequest(path: path))
+    }
+
+    private func headers(_ site: ImportedSite) throws -> HeaderRules {
+        HeaderRules(Array(try text("_headers", site).utf8))
+    }
+
+    @Test("its rules follow the site's own, no copy of it stays, and a checkout gives the same release")
+    func translation() throws {
+        let file = Self.redirect + Self.password
+        let site = try publish([
+            "netlify.toml": file, "netlify.toml.gz": "x", "a/netlify.toml.bak": file, "_redirects": "/old/own /mine",
+        ])
+        #expect(site.manifest.files.map(\.path) == ["_headers", "_redirects", "index.html"])
+        #expect(try decision(site) == .redirect(to: "/new", status: 301))
+        #expect(try decision(site, "/old/own") == .redirect(to: "/mine", status: 301))
+        #expect(try headers(site).hasPasswords)
+        var folder = ["_redirects": try text("_redirects", site), "_headers": try text("_headers", site)]
+        #expect(try publish(folder, over: site).manifest == site.manifest)
+        folder["netlify.toml"] = file
+        #expect(try publish(folder, over: site).manifest == site.manifest)
+        #expect(try headers(publish(["_headers": "/*\n X-A: b"], over: site, isAdding: true)).hasPasswords)
+    }
+
+    @Test("a site that had the file gets its passwords, and its redirects once they are accepted")
+    func offer() throws {
+        let files = ["netlify.toml": Self.redirect + Self.password]
+        let stored = try publish(files, translates: false)
+        #expect(NetlifyOffer.find(in: stored.manifest, of: nil, store: store)?.hasOpenPages == true)
+        let offered = try publish(files, over: publish(files, over: stored))
+        #expect(try decision(offered) == nil)
+        #expect(try headers(offered).hasPasswords)
+        #expect("\(offered.warnings)".contains("--netlify-rules"))
+        for live in [stored, offered] {
+            var assembler = SiteAssembler(of: "site", into: store)
+            let accepted = try NetlifyOffer.accept(into: &assembler) { translator(over: live) }
+            try store.save(accepted.manifest)
+            #expect(try decision(accepted) != nil)
+            #expect(try publish(files, over: accepted).manifest == accepted.manifest)
+        }
+    }
+
+    @Test(
+        "a mistake near a password refuses the site",
+        arguments: [
+            ("'/*'", "'/*"), ("for", "fro"), ("[headers.values]", ""), ("ann:plum", "plum"), ("'ann:plum'", "[]"),
+            ("Basic-Auth", "Basic_Auth"), ("headers", "header"), ("'/*'", "'ftp://a/*'"), ("'/*'", "'/*/:a'"),
+        ])
+    func brokenPassword(old: String, new: String) {
+        let error = #expect(throws: ImportError.self) {
+            try self.publish(["netlify.toml": Self.password.replacing(old, with: new)])
+        }
+        #expect(error?.description.hasPrefix("netlify.toml, line ") == true)
+        #expect(error?.description.contains("plum") == false)
+    }
+
+    @Test("an unreadable file is left out, and the live rules stay", arguments: ["[", "a.", "{a="])
+    func unreadable(level: String) throws {
+        let files = ["netlify.toml": "a={b" + (level == "a." ? "" : "=") + String(repeating: level, count: 100_000)]
+        let live = try publish(["netlify.toml": Self.redirect])
+        let site = try publish(files, over: live)
+        #expect(site.manifest == live.manifest && site.warnings.count == 1)
+        let protected = try publish(["netlify.toml": Self.password])
+        #expect(throws: ImportError.self) { try self.publish(files, over: protected) }
+    }
+
+    @Test("values stay in their fields, roles close their pages, and warnings name the line")
+    func values() throws {
+        let site = try publish([
+            "netlify.toml": #"""
+            [[redirects]]
+            from = "a b"
+            to = "/b\n/evil /x"
+            [[redirects]]
+            from = "/admin/*"
+            status = 200
+            force = true
+            conditions = {Role = ["admin"]}
+            [[redirects]]
+            from = "/us"
+            to = "/"
+            conditions = {Country = ["US"]}
+            [[headers]]
+            for = "*.css"
+            values = {X-A = "a,\r\n  X-B: b", X-N = 1}
+            """#
+        ])
+        #expect(try decision(site, "/a%20b") == .redirect(to: "/b%0A/evil%20/x", status: 301))
+        #expect(try decision(site, "/admin/a") == .rewrite(path: "/404.html", status: 404))
+        #expect(try headers(site).changes(for: "/a.css", host: nil).fields.map(\.value) == ["a, X-B: b", "1"])
+        #expect(site.warnings.map { $0.description.prefix(20) } == ["netlify.toml, line 9", "netlify.toml, line 4"])
+    }
+
+    @Test("other hosts' rules and server code get a warning, and files that only look like them don't")
+    func foreignFiles() throws {
+        let paths = [
+            "vercel.json", "a/Web.config", "config.php.bak", "_worker.js", "functions/a.ts", "functions/a.html",
+            "api/search.js.map", "a.php.html", "docs/nginx.conf",
+        ]
+        let site = try publish(Dictionary(uniqueKeysWithValues: paths.map { ($0, "x") }))
+        #expect(
+            site.warnings == [
+                .foreignRules(files: "a/Web.config, vercel.json"),
+                .serverCode(files: "config.php.bak, _worker.js, functions/a.ts"),
+            ])
+    }
+}

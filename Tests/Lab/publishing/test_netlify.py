@@ -1,0 +1,73 @@
+"""netlify.toml becomes rules on each way in, and warnings reach the owner."""
+
+from pathlib import Path
+
+import pytest
+from backups.restoring import command, page, publish
+from harness.cluster_settings import run, status_at
+from harness.dashboard import open_dashboard
+from harness.git_clone import Clone
+from harness.releases import write
+from lab import Lab
+from node import Node
+
+REDIRECT = "[[redirects]]\nfrom = '/old/*'\nto = '/'\n"
+RULES = REDIRECT + "[[headers]]\nfor = '/members/*'\n[headers.values]\nBasic-Auth = 'ann:plum'\n"
+PAGES = {"index.html": "home", "members/index.html": "secret"}
+PROJECT = {"netlify.toml": RULES, **{f"public/{path}": text for path, text in PAGES.items()}}
+IN_FORCE = [301, 401, 404, 404]
+
+
+@pytest.fixture
+def node(single: Lab) -> Node:
+    single.start()
+    return single.wait_formed()
+
+
+def answers(node: Node) -> list[int]:
+    return [status_at(node, path) for path in ("/old/x", "/members/", "/netlify.toml", "/_netlify.toml")]
+
+
+def fill(folder: str, files: dict[str, str]) -> None:
+    for path, text in files.items():
+        write(f"{folder}/{path}", text)
+
+
+def test_a_push_brings_the_file_from_the_root_and_a_broken_one_is_refused(node):
+    clone = Clone(node)
+    clone.commit(PROJECT | {"public/config.php": "<?php", "public/.htaccess": "Deny from all"})
+    said = clone.push("-o", "folder=public", "main")
+    assert answers(node) == IN_FORCE and "config.php" in said and "the rules in .htaccess" in said
+    clone.commit({"netlify.toml": RULES + "["})
+    assert "netlify.toml, line 8" in clone.fail("-o", "folder=public", "main")
+
+
+@pytest.mark.parametrize("way", ["command", "dashboard"])
+def test_a_running_site_is_offered_its_redirects_and_keeps_them(single, node, way):
+    publish(node, PAGES)
+    project = f"{node.directory}/project"
+    fill(project, PROJECT)
+    assert "--netlify-rules" in run(node, "publish", f"{project}/public").stdout
+    assert answers(node) == [404, 401, 404, 404]
+    if way == "command":
+        command(node, "publish", "--netlify-rules")
+    else:
+        with open_dashboard(single) as dashboard:
+            dashboard.condition("netlify_rules").get_by_role("button", name="Use the rules").click()
+            dashboard.button("Publish with the rules").click()
+            single.wait_until(lambda: answers(node) == IN_FORCE, "the redirect works")
+    fill(project, {"public/index.html": "new"})
+    command(node, "publish", f"{project}/public")
+    assert answers(node) == IN_FORCE and page(node) == b"new"
+
+
+def test_a_checkout_keeps_the_site_folder_from_dropping_a_newer_password(node):
+    files = PAGES | {"_headers": "/*\n  X-A: b\n", "config.php": "<?php"}
+    fill(node.site_path, files | {"netlify.toml": REDIRECT})
+    node.reload()
+    node.lab.wait_until(lambda: "config.php" in str(node.status().report["conditions"]), "the status warns")
+    assert answers(node) == [301, 200, 404, 404]
+    assert run(node, "checkout").returncode == 0 and Path(node.site_path, "netlify.toml").exists()
+    publish(node, files | {"netlify.toml": RULES})
+    assert run(node, "checkout").returncode == 0
+    assert command(node, "publish")["outcome"]["unchanged"] and answers(node) == IN_FORCE
