@@ -1,14 +1,17 @@
 """A stand-in for Cloudflare's edge and for its releases at GitHub: `tunnel_edge.py FOLDER CERTIFICATE KEY`.
 
-It gives each visitor at port 80 or 443 to the next connector, and tries another only if that one can't be reached. As
-the original, it overwrites CF-Connecting-IP and X-Forwarded-Proto, appends to X-Forwarded-For, and passes all other
-headers on. FOLDER has `dashboard.json` with the valid secrets and the service, and the files to download.
+It gives each visitor at port 80 or 443 to the nearest connector of the host name's tunnel: one behind the visitor's own
+public address. All others are equally far, and take turns. As the original, it overwrites CF-Connecting-IP and
+X-Forwarded-Proto, appends to X-Forwarded-For, passes all other headers on, and limits the body of a request, but not a
+WebSocket. FOLDER has the files to download, and a `HOSTNAME.json` for each tunnel, with its secrets and its service.
 """
 
 import asyncio
+import collections
 import contextlib
 import itertools
 import json
+import math
 import ssl
 import sys
 from pathlib import Path
@@ -16,22 +19,36 @@ from pathlib import Path
 CONNECTOR_PORT = 7844
 # Seconds, as in cloudflared's QUIC connections.
 IDLE_TIMEOUT = 5
+SITE = "www.example.org"
+# The limit of the Free and Pro plans.
+MAX_BODY = 100_000_000
 RELEASES = "/cloudflare/cloudflared/releases/latest/download"
 Stream = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
-async def splice(client: Stream, server: Stream) -> None:
-    """Copies bytes in both directions until the server has closed."""
+async def splice(client: Stream, server: Stream, limit: float = math.inf) -> None:
+    """Copies bytes in both directions until the server has closed, or the client has sent more than `limit`."""
 
-    async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, left: float) -> None:
         with contextlib.closing(writer), contextlib.suppress(OSError):
             while data := await reader.read(1 << 16):
+                if (left := left - len(data)) < 0:
+                    await refuse_body(client)
+                    break
                 writer.write(data)
                 await writer.drain()
 
-    upload = asyncio.create_task(copy(client[0], server[1]))
-    await copy(server[0], client[1])
+    upload = asyncio.create_task(copy(client[0], server[1], limit))
+    await copy(server[0], client[1], math.inf)
     upload.cancel()
+
+
+async def refuse_body(client: Stream) -> None:
+    """Responds with 413. It first discards what arrives, because a reset could overtake the response."""
+    with contextlib.suppress(OSError):
+        while await asyncio.wait_for(client[0].read(1 << 16), 0.5):
+            pass
+    respond(client[1], 413, b"<h1>413 Payload Too Large</h1>cloudflare")
 
 
 def respond(writer: asyncio.StreamWriter, status: int, body: bytes = b"", field: str = "Server: cloudflare") -> None:
@@ -63,10 +80,11 @@ class Server:
         self.connectors: dict[asyncio.StreamWriter, dict[str, str]] = {}
         self.waiting: dict[int, asyncio.Future] = {}
         self.numbers = itertools.count()
+        self.turns: dict[tuple[str, str], itertools.count] = collections.defaultdict(itertools.count)
 
-    def dashboard(self) -> dict:
-        """What the tunnel's owner has set."""
-        return json.loads((self.folder / "dashboard.json").read_text(encoding="ascii"))
+    def tunnels(self) -> dict[str, dict]:
+        """What the owner has set, by host name."""
+        return {path.stem: json.loads(path.read_text(encoding="ascii")) for path in self.folder.glob("*.json")}
 
     async def accept_connector(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         """Handles a registration, or a connection for one request."""
@@ -74,9 +92,10 @@ class Server:
         if future := self.waiting.pop(hello.get("request"), None):
             return future.set_result((reader, writer))
         with contextlib.closing(writer), contextlib.suppress(OSError):
-            if hello.get("secret") not in self.dashboard()["secrets"]:
+            names = [name for name, tunnel in self.tunnels().items() if hello.get("secret") in tunnel["secrets"]]
+            if not names:
                 return writer.write(b'{"error": "Unauthorized: Invalid tunnel secret"}\n')
-            self.connectors[writer] = hello | {"address": writer.get_extra_info("peername")[0]}
+            self.connectors[writer] = hello | {"address": writer.get_extra_info("peername")[0], "hostname": names[0]}
             try:
                 while line := await asyncio.wait_for(reader.readline(), IDLE_TIMEOUT):
                     if line == b"unregister\n":
@@ -100,20 +119,29 @@ class Server:
             print("download", path, flush=True)
             file = self.folder / Path(path).name
             return respond(writer, 200, file.read_bytes()) if file.exists() else respond(writer, 404)
-        origin = await self.open_stream()
+        return await self.forward(lines, reader, writer)
+
+    async def forward(self, lines: list[str], reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Passes a request with this head through its tunnel."""
+        fields = {name.lower(): value.strip() for name, _, value in (line.partition(":") for line in lines[1:])}
+        if int(fields.get("content-length", 0)) > MAX_BODY:
+            return await refuse_body((reader, writer))
+        host, address = fields.get("host", ""), writer.get_extra_info("peername")[0]
+        origin = await self.open_stream(host if host in self.tunnels() else SITE, address)
         if not origin:
             return respond(writer, 530, b"error code: 1033")
         scheme = "https" if writer.get_extra_info("ssl_object") else "http"
-        origin[1].write(rewritten(lines, writer.get_extra_info("peername")[0], scheme))
-        return await splice((reader, writer), origin)
+        origin[1].write(rewritten(lines, address, scheme))
+        return await splice((reader, writer), origin, math.inf if "upgrade" in fields else MAX_BODY)
 
-    async def open_stream(self) -> Stream | None:
-        """A connection from the next connector that makes one."""
-        while self.connectors:
+    async def open_stream(self, host: str, visitor: str) -> Stream | None:
+        """A connection from the nearest connector that makes one."""
+        while ready := [control for control, each in self.connectors.items() if each["hostname"] == host]:
+            nearest = [control for control in ready if self.connectors[control]["address"] == visitor] or ready
             number = next(self.numbers)
-            control = list(self.connectors)[number % len(self.connectors)]
+            control = nearest[next(self.turns[host, visitor]) % len(nearest)]
             future = self.waiting[number] = asyncio.get_running_loop().create_future()
-            control.write(json.dumps({"request": number, "service": self.dashboard()["service"]}).encode() + b"\n")
+            control.write(json.dumps({"request": number, "service": self.tunnels()[host]["service"]}).encode() + b"\n")
             done, _ = await asyncio.wait([future], timeout=IDLE_TIMEOUT)
             self.waiting.pop(number, None)
             if done:
@@ -128,8 +156,8 @@ class Server:
         await asyncio.start_server(self.accept_visitor, "0.0.0.0", 443, ssl=tls)
         await asyncio.start_server(self.accept_visitor, "0.0.0.0", 80)
         while True:
-            for control in self.connectors:
-                rule = {key: self.dashboard()[key] for key in ("hostname", "service")}
+            for control, each in self.connectors.items():
+                rule = {"hostname": each["hostname"], "service": self.tunnels()[each["hostname"]]["service"]}
                 control.write(json.dumps({"rule": rule}).encode() + b"\n")
             await asyncio.sleep(0.5)
 

@@ -22,6 +22,8 @@ from node import NoAnswer, Node
 
 HERE = Path(__file__).resolve().parent
 SITE = "www.example.org"
+# The host name and the secret of a second tunnel.
+LINK, LINK_SECRET = "link.example.org", "link secret"
 MACHINES = {"amd64": 62, "arm64": 183}
 OWN, OTHER = ("arm64", "amd64") if platform.machine() == "aarch64" else ("amd64", "arm64")
 LAUNCHER = """
@@ -50,23 +52,26 @@ def token(secret: str = "first secret") -> str:
 
 
 class Cloudflare:
-    """The edge for www.example.org, its dashboard, and cloudflared's releases under the name github.com."""
+    """The edge for two tunnels, its dashboard, and cloudflared's releases under the name github.com."""
 
     def __init__(self, internet: Internet) -> None:
         self.internet = internet
-        self.host = internet.add_host("edge", SITE, "github.com")
+        self.host = internet.add_host("edge", SITE, LINK, "github.com")
         self.folder = Path(self.host.directory)
         self.configure()
+        self.configure("http://localhost:7388", (LINK_SECRET,), LINK)
         self.release("1")
-        certificate = internet.certificate(SITE, "github.com")
+        certificate = internet.certificate(SITE, LINK, "github.com")
         self.host.start(sys.executable, "-B", str(HERE / "tunnel_edge.py"), str(self.folder), *certificate, port=80)
 
-    def configure(self, service: str = "http://localhost:7390", secrets: tuple[str, ...] = ("first secret",)) -> None:
-        """Changes the tunnel in the dashboard. Connectors that are registered stay."""
+    def configure(
+        self, service: str = "http://localhost:7390", secrets: tuple[str, ...] = ("first secret",), hostname: str = SITE
+    ) -> None:
+        """Changes a tunnel in the dashboard. Connectors that are registered stay."""
         new = self.folder / "dashboard.new"
-        tunnel = {"hostname": SITE, "service": service, "secrets": list(map(encoded, secrets))}
+        tunnel = {"service": service, "secrets": list(map(encoded, secrets))}
         new.write_text(json.dumps(tunnel), encoding="ascii")
-        new.rename(self.folder / "dashboard.json")
+        new.rename(self.folder / f"{hostname}.json")
 
     def program(self, processor: str = OWN) -> Path:
         """The file of the latest release."""
