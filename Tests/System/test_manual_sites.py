@@ -58,7 +58,7 @@ def test_a_site_is_uploaded_with_a_token(reader):
     reader.mounts["/tmp"] = reader.write("tmp/list", "").parent
     # The second time, no file is missing.
     for _ in range(2):
-        reader.paste(block("upload.md", "sha256sum"))
+        reader.paste(block("upload.md", "xargs -0 sha256sum"))
         assert reader.sees("From tar") and reader.sees("Only this is sent", "/new%20page.html")
     del reader.mounts["/tmp"]
 

@@ -5,12 +5,13 @@ internal import SiteRules
 extension UploadRequest {
     /// Parses an upload's metadata from a request head; nil if the path isn't an upload endpoint.
     init?(_ head: RequestHead, in bytes: Span<UInt8>, from client: ClientInfo) {
-        guard head.targetForm == .path, case .path(let path) = DecodedPath(head.path, of: bytes),
+        guard head.targetForm == .path, case .path(var path) = DecodedPath(head.path, of: bytes),
             Self.isUploadPath(path)
-        else {
-            return nil
-        }
+        else { return nil }
+        let part = UploadPart(removingFrom: &path)
+        guard Self.isUploadPath(path) else { return nil }
         self.init(path: path, client: client)
+        self.part = part?.count == 1 ? nil : part
         if path.hasPrefix(Self.virtualHostPrefix) {
             let rest = path.dropFirst(Self.virtualHostPrefix.count)
             site = String(rest.prefix { $0 != "/" })

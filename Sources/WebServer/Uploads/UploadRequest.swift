@@ -22,6 +22,8 @@ public struct UploadRequest: Hashable, Sendable {
     public var isMultipart = false
     /// The size of the body in bytes; nil if it isn't declared.
     public var contentLength: UInt64?
+    /// Which part of the upload the body is; nil if it is all of it.
+    public var part: UploadPart?
 
     /// The path of the upload endpoint for the main site.
     public static let basePath = "/.bramble/api/site"

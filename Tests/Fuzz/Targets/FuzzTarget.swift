@@ -35,7 +35,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers, netlify,
         dnsMessage, xmlDocument, providerResponse, bucketResponse,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
-        connectorReports, tunnelInputs, pastedInput,
+        connectorReports, tunnelInputs, pastedInput, uploadParts,
         restoreInputs,
         gitAddress, fetchResponse,
         webhook, jobsMessage, bucketKeys,

@@ -1,6 +1,7 @@
 import Balancing
 import LinuxPlatform
 import Settings
+import WebServer
 import Wire
 
 /// Targets for what tunnels read: the reports of peers, a pasted token, and the start of a downloaded program.
@@ -13,6 +14,17 @@ extension FuzzTarget {
         guard let message = try? ConnectorMessage(decoding: bytes[...]) else { return }
         try require(message.bytes.count <= SealedLink.maxPayloadSize, "\(message) is too long")
         try require((try? ConnectorMessage(decoding: message.bytes[...])) == message, "\(message) changes")
+    }
+
+    /// A part lies within its count, and any other path stays as it is.
+    static let uploadParts = FuzzTarget("upload-parts", maxLength: 256) {
+        [Array("/.bramble/api/site/parts/\(String(repeating: "a", count: 64))/02/3".utf8)]
+    } check: { bytes throws(Violation) in
+        let whole = String(decoding: bytes, as: UTF8.self)
+        var path = whole
+        guard let part = UploadPart(removingFrom: &path) else { return try require(path == whole, "the path changes") }
+        try require(part.number >= 1 && part.number <= part.count, "\(part) is out of range")
+        try require(whole.utf8.starts(with: (path + "/parts/").utf8), "\(path) isn't the start of the path")
     }
 
     /// A token that is found is one word that is found again, and only an ELF file has a processor.

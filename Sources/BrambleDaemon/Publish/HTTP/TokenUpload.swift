@@ -18,13 +18,25 @@ struct TokenUpload: Sendable {
 
     /// Blocks until the upload has its response.
     func run() {
+        guard let part = request.part else { return process(body) }
+        do throws(UploadSession.Failure) {
+            let whole = try service.parts.receive(
+                part, from: token.name, body: body, in: service.store, limit: service.maxUploadSize)
+            if let whole { return process(whole) }
+            body.reply(UploadResponse(.ok, "Part \(part.number) of \(part.count) received."))
+        } catch {
+            body.reply(response(to: .failure(error)))
+        }
+    }
+
+    private func process(_ input: any UploadInput) {
         // The safety checks are about the pages of a site.
         var options = PublishOptions(
             isForced: request.isForced || request.app != nil, origin: "upload with the token \(token.name)",
             site: request.app.flatMap(AppSite.host(of:)) ?? request.site.flatMap { HostName($0) })
         if request.app == nil { options.startPage = request.startPage }
         let session = UploadSession(
-            options: options, body: body, isAuthorized: { service.isValid(token) }, service: service)
+            options: options, body: input, isAuthorized: { service.isValid(token) }, service: service)
         body.reply(response(to: request.app == nil ? session.run(endpoint) : session.publishProgram()))
     }
 

@@ -17,5 +17,6 @@ enum UploadEndpoint: String {
     static let notFoundResponse = UploadResponse(
         .notFound,
         "There is nothing to send a file to at this address. To publish a site, send it to \(UploadRequest.basePath), without a "
-            + "slash or a name after it.")
+            + "slash or a name after it. A part of an upload goes to …/parts/SHA256/NUMBER/COUNT, with numbers from 1 to "
+            + "\(UploadPart.maxCount).")
 }

@@ -29,6 +29,7 @@ final class UploadService: Service {
 
     let store: ObjectStore
     let publish: PublishHandler
+    let parts = UploadPartStore()
     private let site: ServedSite
     private let daemonState: DaemonState
     private let logger: Logger
@@ -58,6 +59,7 @@ final class UploadService: Service {
         while (try? await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.cleanupInterval) }) != nil {
             let now = MonotonicClock.now()
             state.withLock { $0.retained.removeAll { $0.until <= now } }
+            parts.removeExpired(at: now)
         }
         state.withLock { $0.isStopping = true }
     }
@@ -67,6 +69,9 @@ final class UploadService: Service {
 
     /// Whether this node has caught up with its cluster, and can take uploads.
     var isReady: Bool { !isStopping && daemonState.snapshot.node != nil && site.suspensionReason == nil }
+
+    /// The limit for all parts of an upload together, in bytes.
+    var maxUploadSize: Int { daemonState.snapshot.configuration.http.limits.maxUploadSize }
 
     /// The paths that need a password.
     var privatePaths: [String] { daemonState.snapshot.configuration.protect.map(\.path) }
@@ -126,6 +131,9 @@ final class UploadService: Service {
             }
         } else if token.scope != .sites, token.scope != .site(request.site.flatMap({ HostName($0) })) {
             return .reject(UploadErrorResponses.outOfScope(token.scope))
+        }
+        if let part = request.part, parts.files(before: part, from: token.name) == nil {
+            return .reject(UploadPartStore.partsMissing)
         }
         if let length = request.contentLength, let freeBytes = Directory.freeBytes(in: store.path), length > freeBytes {
             return .reject(UploadErrorResponses.response(.store(.noSpace(path: store.path))))

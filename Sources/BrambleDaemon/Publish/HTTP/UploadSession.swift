@@ -268,7 +268,7 @@ struct UploadSession: Sendable {
         }
     }
 
-    private static func refusal(_ outcome: UploadResponse.Outcome, _ reason: String) -> Failure {
+    static func refusal(_ outcome: UploadResponse.Outcome, _ reason: String) -> Failure {
         .rejected(UploadResponse(outcome, "\(reason) \(PublishErrorMessage.nothingPublished)"), nil)
     }
 
