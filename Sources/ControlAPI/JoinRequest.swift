@@ -20,8 +20,8 @@ public struct JoinRequest: Sendable {
             code.role == .full
             ? "Sites and apps that only this home has go to all homes. From then on, a change in one home applies to all."
             : "From then on, it only follows: nothing can be published here."
-        return "This home joins \(code.inviterName)\(place), and is then called \(code.name). The sites, apps, "
-            + "publishing tokens, passwords and site settings of \(code.inviterName) replace those of this home. "
+        return "This home joins \"\(code.inviterName)\"\(place), and is then called \"\(code.name)\". The sites, apps, "
+            + "publishing tokens, passwords and site settings of \"\(code.inviterName)\" replace those of this home. "
             + "Its network settings, cluster key and SSH keys stay. \(rights)"
     }
 

@@ -126,7 +126,7 @@ struct AlertSchedulerTests {
         sender.errors = [:]
         #expect(sender.run(60) == [])
         if linkReturns { sender.set("cabin", .ok, kind: .homeGone) }
-        #expect(sender.run(600) == (linkReturns ? [] : ["phone: The home cabin can't be reached."]))
+        #expect(sender.run(600) == (linkReturns ? [] : ["phone: The link to \"cabin\" is down."]))
     }
 
     @Test("an outage that ends just before the alert about another home is not reported, and delays no other alert")
@@ -147,7 +147,7 @@ struct AlertSchedulerTests {
     func online() {
         var sender = Sender()
         sender.set("cabin", .failing(delayFactor: 4), kind: .homeGone)
-        #expect(sender.run(130) == ["phone: The home cabin can't be reached."])
+        #expect(sender.run(130) == ["phone: The link to \"cabin\" is down."])
         #expect(sender.run(600) == [] && sender.attempts["phone"]?.count == 2)
     }
 
@@ -188,11 +188,11 @@ struct AlertSchedulerTests {
         sender.targets.append(AlertTarget(name: "house", url: "http://192.168.1.9:8123/api/webhook/x"))
         sender.set("cabin", .failing, kind: .homeGone)
         sender.conditions[0].isReportedElsewhere = true
-        #expect(sender.run(100) == ["house: The home cabin can't be reached."])
+        #expect(sender.run(100) == ["house: The link to \"cabin\" is down."])
         sender.conditions[0].isReportedElsewhere = false
         #expect(sender.run(100) == [])
         sender.set("cabin", .ok, kind: .homeGone)
-        #expect(sender.run(100) == ["phone: The home cabin is back.", "house: The home cabin is back."])
+        #expect(sender.run(100) == ["phone: The link to \"cabin\" is back.", "house: The link to \"cabin\" is back."])
     }
 
     @Test("the heartbeat pings at its interval while all is well, and reports the third failure in a row")

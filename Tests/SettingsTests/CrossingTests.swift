@@ -22,6 +22,7 @@ struct CrossingTests {
             "git.build", "dashboard.enabled", "dashboard.port", "dashboard.https_port",
             "hooks.on_leader", "https.certificate", "site.directory", "https.port", "floating.addresses",
             "internet.forward_ports", "service.5432", "http.trusted_proxies", "protect", "app.shop.env", "update.url",
+            "tunnel.this-home",
         ])
     func unshared(path: String) { #expect(crossing(path.split(separator: ".").map(String.init)) == .never) }
 

@@ -9,8 +9,8 @@ extension Condition.Code {
                 .risk, .nodes, "% can't reach the Internet", of: .node, fix: .drain, traits: .local, causes: [.offline])
         case .homeGone:
             .init(
-                .risk, .homes, "The home % can't be reached", of: .home, delay: 4, causes: [.offline, .isolated],
-                recovery: "The home % is back")
+                .risk, .homes, "The link to \"%\" is down", of: .home, delay: 4, causes: [.offline, .isolated],
+                recovery: "The link to \"%\" is back")
         case .nodeGone:
             .init(.risk, .nodes, "% is gone", of: .node, fix: .forget, causes: [.isolated], recovery: "% is back")
         case .nodeHangs: .init(.risk, .nodes, "Bramble hangs on %", of: .node, fix: .logs, traits: .noLight)
@@ -211,7 +211,8 @@ extension Condition.Code {
         case .portForwarding:
             .init(.advice, .outside, "The router refuses to open ports", traits: .local, causes: [.offline])
         case .dnsRecord: .init(.advice, .dns, "% also points elsewhere")
-        case .homeDuplicate: .init(.advice, .homes, "Two homes have joined as %", traits: .notice)
+        case .homeAddress: .init(.advice, .homes, "The link to \"%\" needs another address", traits: .notice)
+        case .homeDuplicate: .init(.advice, .homes, "Two homes have joined as \"%\"", traits: .notice)
         case .restoreWaiting: .init(.advice, .restore, "A restore isn't finished")
         case .unknown: .init(.risk, .nodes, "A Pi has a problem", fix: .logs)
         }

@@ -52,7 +52,9 @@ enum TunnelStatusBuilder {
             }
         }
         let isDown = !tunnel.connectors.contains { $0.state == .connected }
-        let effect = isDown ? "No visitor reaches this cluster through it." : "Visitors reach the other nodes."
+        let isShared = tunnel.name != Configuration.Tunnel.unsharedName
+        let user = isShared ? "visitor" : "other home"
+        let effect = isDown ? "No \(user) reaches this cluster through it." : "Visitors reach the other nodes."
         var found = groups.map {
             Condition(
                 isDown ? .tunnelDown : .tunnelDegraded, tunnel.name,
@@ -70,7 +72,7 @@ enum TunnelStatusBuilder {
                 + "which keeps the old one. `journalctl -u bramble` there shows why."
             found.append(Condition(.tunnelDegraded, tunnel.name, message: message))
         }
-        return found
+        return isShared ? found : found.map { $0.with(\.severity, .risk) }
     }
 
     private static func advice(for connector: TunnelStatus.Connector, of tunnel: TunnelStatus) -> String {

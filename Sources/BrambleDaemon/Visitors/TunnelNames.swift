@@ -3,7 +3,7 @@ internal import Outside
 internal import Settings
 internal import Wire
 
-/// Reads the public host names of Cloudflare tunnels from `cloudflared`, and shares them with the other nodes.
+/// Reads the public host names of the shared Cloudflare tunnels from `cloudflared`, and stores them for all nodes.
 ///
 /// The owner enters them in Cloudflare's dashboard, so they may be in no setting.
 struct TunnelNames {
@@ -25,7 +25,7 @@ struct TunnelNames {
     }
 
     private let context: JobContext
-    private let client = OutsideHTTPClient()
+    private static let client = OutsideHTTPClient()
 
     static let stateKey = "tunnel-names"
 
@@ -33,16 +33,22 @@ struct TunnelNames {
 
     /// Updates the job state. It stays as it is while a connector doesn't answer.
     func refresh() async {
+        guard let names = await Self.fetch(context.daemonState.snapshot.configuration) else { return }
+        await context.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: Self.stateKey)
+    }
+
+    /// Asks this node's connectors; nil if one doesn't answer.
+    static func fetch(_ configuration: Configuration) async -> [HostName]? {
         var names: [HostName] = []
-        for tunnel in context.daemonState.snapshot.configuration.tunnels {
+        for tunnel in configuration.tunnels where tunnel.isShared {
             guard let port = tunnel.readinessPort else { continue }
             let request = OutsideHTTPRequest(url: "http://127.0.0.1:\(port)/config", timeout: .seconds(1))
             guard let response = try? await client.send(request),
                 let found = Self.parse(response.body, port: tunnel.port)
-            else { return }
+            else { return nil }
             names += found
         }
-        await context.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: Self.stateKey)
+        return names
     }
 
     /// Returns the names that are routed to the tunnel's port; nil if they aren't known. Without such a rule, falls

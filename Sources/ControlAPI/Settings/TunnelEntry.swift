@@ -21,7 +21,9 @@ public struct TunnelEntry {
         let tunnels = status.tunnels ?? []
         // Each tunnel gets two ports, because cloudflared needs the next one.
         let used = Set(tunnels.flatMap { [$0.port, $0.port &+ 1] } + (status.apps ?? []).map(\.port))
-        let free = stride(from: Configuration.Tunnel.defaultPort, to: .max - 1, by: 2).first {
+        // Other homes don't know the unshared tunnel's port, so it lies below those that they choose.
+        let start = Configuration.Tunnel.defaultPort - (name == Configuration.Tunnel.unsharedName ? 2 : 0)
+        let free = stride(from: start, to: .max - 1, by: 2).first {
             used.isDisjoint(with: [$0, $0 + 1])
         }
         port = tunnels.first { $0.name == name }?.port ?? free ?? Configuration.Tunnel.defaultPort

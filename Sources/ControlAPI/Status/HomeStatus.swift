@@ -47,7 +47,14 @@ public struct HomesReport: Codable, Hashable, Sendable {
     public var homes: [HomeStatus]
     /// The names of the homes whose invitations are open.
     public var invited: [String]
+    /// The host names of the tunnels that all homes run, which don't work as a home's address; nil if none is known.
+    public var sharedNames: [String]?
 
     /// Creates a report.
     public init(homes: [HomeStatus], invited: [String] = []) { (self.homes, self.invited) = (homes, invited) }
+
+    enum CodingKeys: String, CodingKey {
+        case homes, invited
+        case sharedNames = "shared_names"
+    }
 }

@@ -29,7 +29,7 @@ public struct ValidationForecast: Sendable {
         guard answeringHomes.isEmpty, !unreachedHomes.isEmpty, hasFailed, let failure = history.failure,
             failure.time > time - Self.retrySeconds
         else { return nil }
-        let homes = unreachedHomes.joined(separator: " or ")
+        let homes = unreachedHomes.map { "\"\($0)\"" }.joined(separator: " or ")
         return FailedName(name, .homeUnreachable, detail: "\(name) doesn't answer, and may lead to the home \(homes)")
     }
 }

@@ -24,10 +24,10 @@ public struct SyncState: Hashable, Sendable {
         (self.entries, self.release, self.problem) = (entries, release, problem)
     }
 
-    /// Returns the state without the settings that must not cross.
+    /// Returns the state without the settings and programs that must not cross.
     public func keepingSettings(where crosses: (SettingKey) -> Bool) -> SyncState {
         var state = self
-        state.entries = entries?.filter { $0.key.setting.map(crosses) ?? true }
+        state.entries = entries?.filter { $0.key.setting.map(crosses) ?? !AppSite.unshared.contains($0.key.host) }
         return state
     }
 

@@ -28,8 +28,11 @@ public enum AppSite {
         app(of: host).flatMap { $0.hasSuffix(tunnelSuffix) ? String($0.dropLast(tunnelSuffix.count)) : nil }
     }
 
-    /// The pseudo host that carries the apps' state of a restore to the nodes. Linked homes don't share it.
+    /// The pseudo host that carries the apps' state of a restore to the nodes.
     public static let restoredState = host(of: "state.restored")
+
+    /// The pseudo hosts that linked homes don't share.
+    public static let unshared = [restoredState, host(ofTunnel: "this-home")]
 
     /// Returns a site's name for messages: the host name, or what a pseudo host stands for.
     public static func displayName(_ host: HostName) -> String {

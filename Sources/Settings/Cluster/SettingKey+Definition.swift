@@ -59,6 +59,7 @@ extension SettingKey {
     public var crossing: SettingDefinition.Crossing {
         switch kind {
         case .plain(let definition): definition.crossing
+        case .entry(.tunnel) where parts[1] == Configuration.Tunnel.unsharedName: .never
         case .entry, .protection: SettingDefinition.all.first { $0.path == parts[0] }?.crossing ?? .never
         case .foreign: isClosedPagesEntry ? .always : isDeployKey || isHostKey ? .credential : .never
         }

@@ -26,6 +26,8 @@ extension Configuration {
             public var description: String { rawValue }
         }
 
+        /// The name of the tunnel that linked homes don't get, so that its host names always lead to this home.
+        public static let unsharedName = "this-home"
         /// The port of the first tunnel.
         public static let defaultPort: UInt16 = 7390
         /// The maximum size of a token in bytes.
@@ -52,6 +54,9 @@ extension Configuration {
 
         /// Creates a tunnel with default settings.
         public init() {}
+
+        /// Whether linked homes run it too.
+        public var isShared: Bool { name != Self.unsharedName }
 
         /// The headers that the far end always overwrites, so that no visitor can forge them.
         public var trustedHeaders: [Header] {
@@ -93,6 +98,13 @@ extension Configuration {
     private func conflicts(of tunnel: Tunnel, among others: [Tunnel]) -> [(String, SettingProblem)] {
         if others.contains(where: { $0.name == tunnel.name }) {
             return [("name", SettingProblem("is the name of another tunnel, too", advice: "Give each its own name."))]
+        }
+        if tunnel.kind == .cloudflare,
+            others.contains(where: { $0.token == tunnel.token && $0.isShared != tunnel.isShared })
+        {
+            let advice =
+                "Create another tunnel at Cloudflare: \(Tunnel.unsharedName) needs one that no other home runs."
+            return [("token", SettingProblem("is the token of another tunnel, too", advice: advice))]
         }
         var owners = [http.port, https.port, cluster.port, cluster.port &+ 1].map { ($0, "Bramble") }
         owners += apps.map { ($0.port, "the app \($0.name)") }

@@ -25,7 +25,9 @@ extension Tunnel {
                   bramble tunnel add frp --program frpc --file frpc.toml --command '$PROGRAM -c frpc.toml'
                 """)
 
-        @Argument(help: "What you call the tunnel, such as cloudflare.", transform: Pasted.name)
+        @Argument(
+            help: "What you call the tunnel, such as cloudflare. Linked homes don't get one called this-home.",
+            transform: Pasted.name)
         var name: String
 
         @Option(name: .long, help: "The command line of any other connector, at most 1 KB.")

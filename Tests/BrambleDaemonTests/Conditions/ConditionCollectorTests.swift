@@ -1,7 +1,9 @@
 import Alerting
 import ClusterState
+import Deploying
 import Homes
 import Membership
+import Publishing
 import Testing
 import Wire
 
@@ -157,6 +159,25 @@ struct ConditionCollectorTests {
         var report = StatusBuilder.report(snapshot(), at: now)
         (report.conditions, report.warnings) = (nil, ["No."])
         #expect(report.problemList.map(\.code) == [.unknown])
+    }
+
+    @Test(arguments: [true, false]) func aLinkAtTheSharedTunnelsName(isUp: Bool) throws {
+        let identities = try [1, 2].map { try #require(HomeIdentity(privateKey: [UInt8](repeating: $0, count: 32))) }
+        let secret = InvitationSecret([UInt8](repeating: 9, count: 16))
+        var editor = HomeEditor(StoredHomes(), spareIdentity: identities[0])
+        _ = try editor.invite(
+            Invitation(secret: secret, name: "parents", role: .full, guestAddresses: [], createdAt: 0, lifetime: 60),
+            addresses: [try #require(HomeAddress("www.example.org"))])
+        _ = try editor.admit(identities[1].publicKey, addresses: [], with: secret)
+        var replica = RecordReplica(node: Self.oak, keyFingerprint: 1)
+        replica.write(HomeLinkRecord(isReachable: isUp, since: 1), to: .link(to: identities[1].id))
+        replica.write(JobState(Array("www.example.org".utf8), after: nil), to: RecordKey(TunnelNames.stateKey))
+        var snapshot = snapshot()
+        snapshot.node?.records = replica.records
+        let found = HomeStatusBuilder(editor.stored, snapshot, at: now).conditions
+        #expect(found.map(\.code) == [isUp ? .homeAddress : .homeGone])
+        #expect(found.first?.details.contains("tunnel add \(Configuration.Tunnel.unsharedName)") == true)
+        #expect(AppSite.unshared.contains(AppSite.host(ofTunnel: Configuration.Tunnel.unsharedName)))
     }
 
     @Test func twoHomesThatJoinedWithOneCodeAndLagBehind() throws {

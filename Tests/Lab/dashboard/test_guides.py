@@ -3,7 +3,8 @@
 from harness.alert_services import SECRET, stand_ins
 from harness.dashboard import Dashboard, expect, open_dashboard
 from harness.internet_servers import Pebble
-from harness.tunnels import SITE, Cloudflare, systemd, token
+from harness.links import wait_linked
+from harness.tunnels import LINK, LINK_SECRET, SITE, Cloudflare, add_cloudflare, systemd, token, wait_connected
 
 
 def expect_done(dashboard: Dashboard, *numbers: int) -> None:
@@ -156,5 +157,42 @@ def test_the_guide_to_a_second_home_tests_the_port_the_link_and_the_copy(interne
         parents.wait_until(lambda: parents.http("/").body == b"from home", "it serves the first home's site")
         dashboard.check("guide-home-done")
         home.nodes[0].kill()
-        expect(dashboard.main).to_contain_text("home can't be reached.")
+        expect(dashboard.main).to_contain_text("The link to “home” is down.")
         expect_done(dashboard, 1)
+
+
+def test_the_guide_links_two_homes_without_an_open_port(internet):
+    cloudflare = Cloudflare(internet)
+    home, parents = (internet.add_home(name, cgnat=True, forward=()) for name in ("home", "parents"))
+    internet.start()
+    home.publish({"index.html": "from home"})
+    with systemd(home, parents), open_dashboard(home) as dashboard:
+        add_cloudflare(home)
+        dashboard.go("guides/home")
+        dashboard.main.locator("[name=token]").fill(f"sudo cloudflared service install {token(LINK_SECRET)}")
+        dashboard.button("Add the tunnel").click()
+        expect(dashboard.main).to_contain_text("The tunnel is connected on 1 node.")
+        service = dashboard.main.locator(".copyable code").inner_text()
+        cloudflare.configure(service, (LINK_SECRET,), LINK)
+        dashboard.page.get_by_label("The new hostname").fill(LINK)
+        dashboard.button("Test and use the name").click()
+        expect_done(dashboard, 1, 2)
+        dashboard.check("guide-home-tunnel")
+
+        dashboard.button("Create a code").click()
+        dashboard.dialog.get_by_label("Name of the other home").fill("parents")
+        address = dashboard.dialog.get_by_label("Address of this home")
+        expect(address).to_have_value(LINK)
+        address.fill(f"https://{SITE.upper()}/")
+        dashboard.button("Create the code").click()
+        expect(dashboard.dialog).to_contain_text("leads back to the home that asks")
+        address.fill(LINK)
+        dashboard.button("Create the code").click()
+        parents.bramble("home", "join", dashboard.dialog.locator(".copyable code").inner_text(), "--yes")
+        dashboard.button("Done").click()
+        wait_connected(parents)
+        parents.nodes[0].stop()
+        parents.nodes[0].start(write=False)
+        wait_linked(home, parents)
+        expect(dashboard.main).to_contain_text("Your site has a second home")
+        assert cloudflare.connectors("hostname").count(LINK) == 1

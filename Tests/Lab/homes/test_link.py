@@ -67,7 +67,7 @@ def test_a_worker_that_was_unplugged_does_not_leave_the_link_reported_as_down(in
     home.wait_settled()
     wait_linked(home, parents, timeout=60)
     # The new worker records this only when it corrects the record.
-    text = 'The link to the home "parents" is up.'
+    text = 'The link to "parents" is up.'
     internet.wait_until(lambda: home.json("events", "--kind", "home")["events"][0]["text"] == text, "the event is last")
 
 

@@ -38,19 +38,16 @@ def has_certificate(internet, home, name):
 
 
 def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
-    internet.start_stun()
     edge = tunnels.Cloudflare(internet)
-    home = internet.add_home("home", nodes=3, forward=(), upnp=True)
+    home = internet.add_home("home", nodes=3, forward=())
     parents = internet.add_home("parents", cgnat=True, forward=())
     internet.start()
     home.publish(site("first", megabytes=3))
     me, mother = Reader(home), Reader(parents)
-    with provider_at(internet, "cloudflare", "api.cloudflare.com") as provider, tunnels.systemd(home, parents):
+    with tunnels.systemd(home, parents):
         me.paste(block("homes.md", "tunnel add cloudflare"), {"Paste the token": tunnels.token()})
-        settings = block("homes.md", "home_names = { home")
-        me.add_settings(settings.replace("YOUR-API-TOKEN", provider.credentials["token"]))
-        code = me.invite(block("homes.md", "home invite parents --address home.example.org"))
-        internet.wait_until(lambda: internet.visitor.get("http://home.example.org/").status == 200, "the name works")
+        me.paste(block("homes.md", "tunnel add this-home"), {"Paste the token": tunnels.token(tunnels.LINK_SECRET)})
+        code = me.invite(block("homes.md", "home invite parents --address link.example.org"))
 
         parents.line.shape(delay=0.15, mbits=4)
         with leader_dies(home, has_carried(parents, 2000), "the join has begun"):
@@ -66,7 +63,7 @@ def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
         for reader in (me, mother):
             output = reader.paste(block("homes.md", "tunnel list"))
             assert "parents" in output and "connected" in output, output
-        assert edge.downloads() == 2
+        assert edge.downloads() == 4
 
         with leader_dies(home, has_carried(parents, 1_000_000), "a third of the release has crossed"):
             parents.publish(site("second", megabytes=3))
@@ -77,8 +74,6 @@ def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
         parents.publish(site("third"))
         internet.change_address(home)
         internet.restore()
-        internet.wait_until(lambda: provider.records("home.example.org") == [home.public_address], "the name follows")
-        internet.dns.flush_cache()
         wait_served(internet, URL, "third", home, parents)
 
 

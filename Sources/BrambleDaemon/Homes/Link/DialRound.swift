@@ -55,10 +55,15 @@ struct DialRound {
         case .unreachable: "\(address) doesn't answer."
         case .broken: "\(address) ended the connection. Check that this port is \(address.usesTLS ? "HTTPS" : "HTTP")."
         case .httpStatus(404): "\(address) answers, but has no link or invitation for this home."
+        case .httpStatus(302), .httpStatus(401), .httpStatus(403):
+            "A proxy at \(address) blocks the link. Exempt \(LinkEndpoint.path) from its sign-in and its bot protection."
+        case .httpStatus(502): "The tunnel or proxy at \(address) gets no answer. Check the port of its service."
+        case .httpStatus(530): "The tunnel of \(address) isn't connected."
         case .httpStatus(426): "A proxy at \(address) doesn't pass WebSockets on."
         case .httpStatus(let status): "\(address) answers with status \(status) at \(LinkEndpoint.path)."
         case .otherHome(let id) where id == stored.linkID:
-            "\(address) leads back to this home. Give the other home an address of its own."
+            "\(address) leads back to this home. Give the other home an address of its own, and enter it with "
+                + "`bramble home address`. Without an open port, run `bramble tunnel add this-home` there."
         case .otherHome(let id): "\(address) leads to \(stored.linked?.other(id)?.name ?? "another home")."
         case .keyRefused: "\(address) answers, but doesn't know this home. It may have been removed there."
         }

@@ -22,6 +22,8 @@ struct HomeCommands {
             var reply = try await execute(request)
             let (stored, snapshot) = (context.links.stored.value, context.daemonState.snapshot)
             reply.homes = HomeStatusBuilder(stored, snapshot, at: MonotonicClock.now()).report
+            let names = await sharedNames().all
+            reply.homes?.sharedNames = names.isEmpty ? nil : names
             return reply
         } catch {
             return .failure("\(error)")
@@ -39,9 +41,20 @@ struct HomeCommands {
         case .setAddresses:
             try await context.store.change { try $0.setAddresses(of: name, to: addresses) }
             let list = HumanFormat.list(addresses.map(\.description))
-            return .success(
-                "\(name ?? "This home") " + (list.isEmpty ? "now has no address." : "is now dialed at \(list)."))
+            let result =
+                "\(name ?? "This home") " + (list.isEmpty ? "now has no address." : "is now dialed at \(list).")
+            guard context.links.homes?.others.contains(where: \.getsCredentials) == true,
+                let problem = await sharedNames().problem(with: addresses)
+            else { return .success(result) }
+            return .success("\(result) But \(problem)")
         }
+    }
+
+    /// Prefers the connectors to the stored names, which lack a name that the owner has just added.
+    private func sharedNames() async -> SharedNames {
+        let snapshot = context.daemonState.snapshot
+        let names = await TunnelNames.fetch(snapshot.configuration)
+        return SharedNames(names ?? snapshot.node?.records.names(for: TunnelNames.stateKey) ?? [])
     }
 
     private func invite(_ request: HomeRequest, addresses: [HomeAddress]) async throws(HomeProblem) -> ControlReply {
@@ -71,6 +84,12 @@ struct HomeCommands {
             reply.message =
                 "\(address) is a private address, so it only works within one network or VPN. For a link over the "
                 + "Internet, withdraw this code and invite again with a public address or name."
+        } else if role != .follower,
+            let problem = await sharedNames().problem(with: code.addresses + invitation.guestAddresses)
+        {
+            reply.message =
+                "With this code, the link will break. \(problem) Add a second tunnel with "
+                + "`bramble tunnel add this-home`, and invite again with its hostname. That needs no open port."
         }
         return reply
     }
@@ -90,8 +109,8 @@ struct HomeCommands {
         let isUp = await waitUntil { context.daemonState.snapshot.node?.records[key]?.isReachable == true }
         let state = isUp ? "The sites and settings are on their way." : "The link isn't up yet."
         return .success(
-            "This home has joined \(code.inviterName), and is called \(code.name). \(state) `bramble home list` shows more."
-        )
+            "This home has joined \"\(code.inviterName)\", and is called \"\(code.name)\". \(state) "
+                + "`bramble home list` shows more.")
     }
 
     private func rename(_ name: String?, to newName: String) async throws(HomeProblem) -> ControlReply {

@@ -76,7 +76,7 @@ struct HomeJoiner {
         }
         return context.links.joinProblem.value
             ?? .other(
-                "Nothing was changed, because \(code.inviterName) didn't connect within a minute. Either it can't reach "
+                "Nothing was changed, because \"\(code.inviterName)\" didn't connect within a minute. Either it can't reach "
                     + "this home, or the code was used or has expired.")
     }
 }

@@ -30,18 +30,24 @@ struct HomeStatusBuilder {
         var found = homes.filter { !$0.reachable && $0.through == nil }.map { home in
             let rest =
                 "\(home.problem.map { $0 + " " } ?? "")This home serves on, and they catch up when the link is back."
+            let isExplained = linked.other(named: home.name).flatMap(addressProblem) != nil
+            let check = isExplained ? "" : "Check its power and its Internet connection. "
             var gone = Condition(
-                .homeGone, home.id, name: home.name,
-                message: "Check its power and its Internet connection. Changes don't get there. \(rest)")
-            gone.warnings = ["The home \"\(home.name)\" can't be reached, so changes don't get there. \(rest)"]
+                .homeGone, home.id, name: home.name, message: "\(check)Changes don't get there. \(rest)")
+            gone.warnings = ["The link to \"\(home.name)\" is down, so changes don't get there. \(rest)"]
             gone.isExpected = home.sinceSeconds ?? 0 < Self.warningDelay
             return gone
+        }
+        for home in homes where home.reachable {
+            guard let problem = linked.other(named: home.name).flatMap(addressProblem) else { continue }
+            let message = "It is up, but may not come back after an interruption. \(problem)"
+            found.append(Condition(.homeAddress, home.id, name: home.name, message: message))
         }
         found += linked.list.duplicates.map { name, home in
             Condition(
                 .homeDuplicate, "\(home.id)", name: name,
                 message:
-                    "The homes \(name) and \(home.name) were invited with the same name. Both are linked. Rename one with "
+                    "\"\(name)\" and \"\(home.name)\" were invited with the same name. Both are linked. Rename one with "
                     + "`bramble home rename`, or remove the one that you don't know with `bramble home remove`.")
         }
         found += linked.list.reusedCodes.filter { isRecent($0.removed) }.map { kept, removed in
@@ -58,6 +64,12 @@ struct HomeStatusBuilder {
             }
         }
         return found + snapshot.homeCertificateWarnings.map { Condition(.homeCertificate, message: $0) }
+    }
+
+    private func addressProblem(of home: Home) -> String? {
+        guard let own = stored.linked?.own, let records = snapshot.node?.records else { return nil }
+        return SharedNames(records.names(for: TunnelNames.stateKey))
+            .problem(between: own, and: home, dnsNames: snapshot.configuration.dns.homeNames)
     }
 
     /// Whether a removed home has joined lately. Without clocks, that is until it has confirmed its removal.
@@ -84,6 +96,7 @@ struct HomeStatusBuilder {
                 let observed = snapshot.homeLinkChanges["\(home.id)"]?.at.elapsedSeconds(to: now)
                 status.sinceSeconds = time == 0 || link.since == 0 ? observed : time - min(link.since, time)
                 status.problem = link.problem.isEmpty ? nil : link.problem
+                if !link.isReachable, let problem = addressProblem(of: home) { status.problem = problem }
             }
             return status
         }

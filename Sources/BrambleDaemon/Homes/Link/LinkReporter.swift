@@ -15,8 +15,10 @@ final class LinkReporter: Sendable {
 
     /// A link that is back within this time, as after a takeover, doesn't count as interrupted.
     private static let gracePeriod = Duration.seconds(3)
-    /// The minimum time between two writes of the reason during one outage. Failures often alternate.
+    /// The minimum time between two writes of a reason that this outage has had before. Failures often alternate.
     private static let problemInterval = Duration.seconds(600)
+    /// How many different reasons of one outage are written at once.
+    private static let maxProblemCount = 8
     /// How often the record is compared with the state of the link.
     private static let reconcileInterval = Duration.seconds(5)
 
@@ -84,10 +86,18 @@ final class LinkReporter: Sendable {
 
     /// Reports why the link is down, until the task is cancelled.
     private func reportProblems(homeName name: String) async {
+        var (seen, last) = (Set<String>(), ContinuousClock.now)
         for await text in problem.values() where !text.isEmpty {
+            // A new reason shows at once, because it may be the result of the owner's fix.
+            if seen.count >= Self.maxProblemCount || !seen.insert(text).inserted {
+                while problem.value == text, last.duration(to: .now) < Self.problemInterval {
+                    guard await sleepUnlessCancelled(.seconds(1)) else { return }
+                }
+                guard problem.value == text else { continue }
+            }
+            last = .now
             context.logger.notice("the home \"\(name)\" can't be reached. \(text)")
             update { if !$0.isReachable { $0.problem = text } }
-            guard await sleepUnlessCancelled(Self.problemInterval) else { return }
         }
     }
 
@@ -103,7 +113,7 @@ final class LinkReporter: Sendable {
     }
 
     private func recordEvent(isReachable: Bool, homeName: String) {
-        let text = "The link to the home \"\(homeName)\" is \(isReachable ? "up" : "down")."
+        let text = "The link to \"\(homeName)\" is \(isReachable ? "up" : "down")."
         context.daemonState.events.record(.home, text, level: isReachable ? .info : .warning)
     }
 

@@ -103,7 +103,26 @@ final class PeerLink: Sendable {
         let round = DialRound(addresses, round: round, context: context)
         switch await round.run(dialer, while: { state.value.link == nil }) {
         case .success(let connection): offer(connection, dialedBy: own)
-        case .failure(let failure): if !Task.isCancelled { reporter.setProblem(failure.description) }
+        case .failure(let failure):
+            let inbound =
+                home.addresses.isEmpty && dnsName == nil ? await inboundProblem(of: linked.own, key: key) : nil
+            if !Task.isCancelled { reporter.setProblem(inbound ?? failure.description) }
+        }
+    }
+
+    /// Dials this home's own address to see what the peer gets. Nil without a tunnel, because few routers hairpin.
+    private func inboundProblem(of home: Home, key: [UInt8]) async -> String? {
+        guard !context.daemonState.snapshot.configuration.tunnels.isEmpty,
+            let address = home.addresses.first(where: { $0.ip == nil }),
+            case .failure(let failure) = await DialRound([address], round: 0, context: context)
+                .run(LinkDialer(.home(own), key: key) { _ in false }, while: { state.value.link == nil })
+        else { return nil }
+        return switch failure.cause {
+        case .unresolved?, .httpStatus?: "It can't connect to this home. \(failure.description)"
+        case .otherHome?:
+            "This home waits for it at \(address). `bramble home list` there must show that address, and no tunnel "
+                + "there may have it."
+        default: nil
         }
     }
 }

@@ -26,7 +26,7 @@ struct FollowerRule {
     }
 
     private var otherHomes: String {
-        let names = homes.others.filter { !$0.followsOnly }.map(\.name)
+        let names = homes.others.filter { !$0.followsOnly }.map { "\"\($0.name)\"" }
         return names.isEmpty ? "another home" : "the home " + HumanFormat.list(names, "or")
     }
 

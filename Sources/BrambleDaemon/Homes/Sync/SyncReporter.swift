@@ -27,7 +27,7 @@ struct SyncReporter {
     ) {
         // A joining home must not conclude that this one has no site.
         let entries = local.unpublishedSite == nil && !local.hasLostState ? local.replica.sharedEntries : nil
-        let listed = local.site.report.allReleases.filter { !$0.isDraft && $0.site != AppSite.restoredState }
+        let listed = local.site.report.allReleases.filter { !$0.isDraft && !AppSite.unshared.contains($0.site) }
         let shared = entries.map { $0.values.compactMap(\.value?.release) + listed } ?? []
         server.share(Set(shared.map(\.edition.release)))
         let release = local.replica.isJoining ? "" : local.site.served.map { "\($0)" } ?? ""

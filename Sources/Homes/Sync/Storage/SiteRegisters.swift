@@ -29,7 +29,7 @@ public struct SiteRegisters: Sendable {
 
     /// Reads the registers from a node's state.
     public init(_ replication: SiteReplication) {
-        for version in replication.siteVersions where version.site != AppSite.restoredState {
+        for version in replication.siteVersions where !AppSite.unshared.contains(version.site) {
             registers[.site(version.site)] = SyncRegister(
                 value: version.release.map { .release($0.unnumbered) },
                 revision: Self.revision(version.number, isRemoved: version.release == nil),

@@ -3,13 +3,13 @@ import { advice } from "../../advice.js";
 import { activeConditions, toneOf } from "../../conditions/state.js";
 import { latest, subscribe } from "../../stream.js";
 import { badge, button, copyable, emptyState, field, form, format, h, loadingState, row, update } from "../../ui/index.js";
-import { addTunnel } from "../settings/tunnels.js";
+import { addTunnel, unsharedName } from "../settings/tunnels.js";
 import { checkOutside, hostOf, link, steps, verdictResult } from "./steps.js";
 
 /** @typedef {import("../settings/tunnels.js").Tunnel} Tunnel */
 
 /** @param {Tunnel} tunnel @returns {import("./steps.js").Result} */
-function connectorResult({ name, connectors }) {
+export function connectorResult({ name, connectors }) {
   const expected = connectors.filter(({ state }) => state !== "stopped" && state !== "absent");
   const connected = expected.filter(({ state }) => state === "connected").length;
   if (connected > 0 && connected === expected.length) return { tone: "good", text: `The tunnel is connected on ${format.count(connected, "node")}.` };
@@ -33,7 +33,7 @@ export function show({ root, signal }) {
   function render() {
     /** @type {{tunnels?: Tunnel[]}} */
     const { tunnels = [] } = latest("status");
-    const tunnel = tunnels.find(({ kind }) => kind === "cloudflare");
+    const tunnel = tunnels.find(({ kind, name }) => kind === "cloudflare" && name !== unsharedName);
     const connectors = tunnel?.connectors.map(({ name, state }) => (state === "connected" ? badge(`${name} is connected`, "good", "check") : badge(`${name} isn't connected`)));
     update(
       root,

@@ -28,18 +28,33 @@ const pathOf = (name) => `/api/homes/${encodeURIComponent(name)}`;
 const addressField = (label, name, hint, addresses = []) =>
   field(label, { name, rows: 2, value: addresses.join("\n"), hint: `${hint} A name or an IP address, with :PORT unless that is 443. Up to four lines.` });
 
-/** Asks for the other home's name, and shows the invitation code. */
-export async function inviteHome() {
+/**
+ * Throws if all these addresses belong to a tunnel that every home runs.
+ * @param {string[]} addresses
+ */
+export async function refuseSharedNames(addresses) {
+  const { shared_names = [] } = await api.get("/api/homes");
+  const hosts = addresses.map((address) => address.toLowerCase().replace(/^https?:\/\/|\.?(:\d+)?\/?$/g, ""));
+  if (hosts.length === 0 || !hosts.every((host) => shared_names.includes(host))) return;
+  throw new Error(`${hosts[0]} belongs to a tunnel that both homes run, so it leads back to the home that asks. The link needs a second tunnel with its own hostname. The guide “A second home” sets that up.`);
+}
+
+/**
+ * Asks for the other home's name, and shows the invitation code.
+ * @param {string[]} [own] the addresses of this home to offer
+ */
+export async function inviteHome(own) {
   let invitation = { code: "", message: "" };
   /** @param {Values} values */
   async function onsubmit(values) {
     const addresses = { addresses: lines(values.addresses), their_addresses: lines(values.their_addresses) };
+    if (!values.follow_only || values.share_credentials) await refuseSharedNames(Object.values(addresses).flat());
     invitation = await api.post("/api/homes/invitations", { ...values, ...addresses, share_credentials: values.follow_only && values.share_credentials }, slow);
   }
   await formDialog(
     { title: "Invite a home", submit: "Create the code", onsubmit },
     field("Name of the other home", { name: "name", required: true, placeholder: "parents", hint: "Small letters, digits and hyphens." }),
-    addressField("Address of this home", "addresses", "The other home dials it."),
+    addressField("Address of this home", "addresses", "It must lead only to this home.", own),
     details(
       "More",
       addressField("Address of the other home", "their_addresses", "Only if this home can't be reached."),
@@ -75,11 +90,11 @@ export async function joinHome() {
 }
 
 /** @param {Home} home */
-function edit(home) {
+export function editHome(home) {
   /** @param {Values} values */
-  function onsubmit({ name, addresses }) {
+  async function onsubmit({ name, addresses }) {
     const isSame = lines(addresses).join() === home.addresses.join();
-    return api.patch(pathOf(home.name), { name: name === home.name ? undefined : name, addresses: isSame ? undefined : lines(addresses) }, slow);
+    toast((await api.patch(pathOf(home.name), { name: name === home.name ? undefined : name, addresses: isSame ? undefined : lines(addresses) }, slow)).message);
   }
   return formDialog(
     { title: `Edit ${home.name}`, submit: "Save", onsubmit },
@@ -107,7 +122,7 @@ function item(home, isLinked, reload) {
     row(
       h("div", { class: "grow" }, row(h("strong", null, name), state, home.follow_only && badge("Only follows")), h("div", { class: "quiet small" }, facts.filter(Boolean).join(" · "))),
       row(
-        button("Edit", { small: true, label: `Edit ${name}`, onclick: () => edit(home).then(reload) }),
+        button("Edit", { small: true, label: `Edit ${name}`, onclick: () => editHome(home).then(reload) }),
         isLinked && !home.removed && removeButton(name, is_self ? "Leave" : "Remove", "That home keeps what it has, and serves on alone. To come back, it needs a new invitation.", reload),
       ),
     ),
@@ -129,6 +144,6 @@ export function show({ root, signal }) {
   const content = h("div");
   const reload = load(content, () => api.get("/api/homes", { signal }), view);
   every(3000, signal, reload);
-  const actions = [button("Invite", { kind: "primary", icon: "plus", onclick: () => inviteHome().then(reload) }), button("Join", { icon: "link", onclick: () => joinHome().then(reload) })];
+  const actions = [button("Invite", { kind: "primary", icon: "plus", onclick: () => inviteHome().then(reload) }), button("Join", { icon: "link", onclick: () => joinHome().then(reload) }), button("Step by step", { href: "#/guides/home" })];
   update(root, card({ title: "Homes", icon: "home", text: "Clusters in different places that serve the same sites.", actions }, content));
 }

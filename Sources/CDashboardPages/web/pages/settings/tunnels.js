@@ -7,6 +7,9 @@ import { editEntry } from "./entries.js";
 /** @typedef {{node: string, name: string, state: string, update?: string, needs_attention: boolean}} Connector */
 /** @typedef {{name: string, kind: string, port: number, connectors: Connector[]}} Tunnel */
 
+/** The name of the tunnel that linked homes don't get. */
+export const unsharedName = "this-home";
+
 /** @type {Record<string, string>} */
 const states = {
   failed: "ended, starts again",
@@ -77,7 +80,7 @@ function tunnelCard({ name, kind, port, connectors }) {
     button(`Remove ${name}`, { small: true, icon: "trash", iconOnly: true, kind: "quiet", onclick: () => remove(name) }),
   ];
   return card(
-    { title: name, level: 3, key: name, text: isCloudflare ? "Cloudflare" : "A command of your own", actions },
+    { title: name, level: 3, key: name, text: (isCloudflare ? "Cloudflare" : "A command of your own") + (name === unsharedName ? ". Linked homes don't get it." : ""), actions },
     row(h("span", { class: "quiet" }, "It must send visitors to"), copyable(`http://localhost:${port}`, "the service")),
     facts(connectors.map((connector) => [connector.name, state(connector)])),
   );
