@@ -182,6 +182,8 @@ public struct Configuration: Hashable, Sendable {
         public var folder = ""
         /// The shell command that builds `folder`; empty for none.
         public var buildCommand = ""
+        /// The version of Hugo for the build; empty or `installed` for the node's own.
+        public var hugoVersion = ""
         /// How long the build may take.
         public var buildTimeout = Duration.seconds(600)
     }

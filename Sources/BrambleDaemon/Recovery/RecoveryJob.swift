@@ -89,10 +89,11 @@ final class RecoveryJob: Job {
         guard let site = await context.mailbox.updateSite({ site, _ in (site, []) }) else { return false }
         guard let loss = site.loss else { return true }
         let (store, listed) = (context.releaseManager.store, site.report.allReleases.map(\.edition.release))
+        let programs = [AppSite.archiveName] + Processor.allCases.map(\.archiveName)
         let orphans = try? await DiskThreads.run { () throws(StoreError) in
             let others = try store.releases.filter { id in
                 !loss.history.contains(id)
-                    && (try? store.manifest(id))?.files.contains { $0.path == AppSite.archiveName } == false
+                    && (try? store.manifest(id))?.files.contains { programs.contains($0.path) } == false
             }.map { (id: $0, time: (try? store.savedAt($0)) ?? 0) }.sorted { $0.time > $1.time }.map(\.id)
             let all = withHistory ? Array(loss.history.prefix(1)) + others + loss.history.dropFirst() : others
             return all.filter { !listed.contains($0) }.flatMap { LegacyReleases.list([$0], in: store) }

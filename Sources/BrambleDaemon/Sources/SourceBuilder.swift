@@ -128,6 +128,11 @@ final class SourceBuilder: Sendable {
                 reason.replace("Run `", with: "Set the source's build to `")
                 reason.replace("`, and publish the folder ", with: "`, and its folder to ")
             }
+            // A build can succeed without making a site. `build-site` then says why.
+            let lines = BuildLog.text(of: log).split(separator: "\n")
+            if let cause = lines.last(where: { $0.hasPrefix("bramble: The build made no start page.") }) {
+                reason = "\(RemoteText.sanitized(String(cause.trimmingPrefix("bramble: ")))) \(reason)"
+            }
             let advice = "run `bramble source deploy --force \(source.name)`"
             throw SourceFailure(
                 .build, reason.replacing("use --force", with: advice),

@@ -2,6 +2,7 @@ internal import ControlAPI
 internal import Deploying
 internal import NodeCore
 internal import Settings
+internal import Wire
 
 /// Executes the requests of `bramble source`. Only a poll goes to the worker; the others use shared state.
 struct SourceCommands {
@@ -16,6 +17,8 @@ struct SourceCommands {
         case (.key, _), (.newKey, _), (.trust, _):
             if let address = GitAddress(source?.repository ?? request.name) { return await useKeys(request, address) }
             if source != nil { return .failure("the source \(request.name) is a bucket, so it has no SSH keys") }
+        case (.url, _): return .success(BuildURL.make(for: HostName(request.name), snapshot))
+        case (.hugo, _): return await hugo(request)
         case (.poll, _?):
             if let reply = await context.forward(.source(request), from: caller, toWorkerOf: .allHomes) { return reply }
             signals.requestPoll(of: request.name)
@@ -38,6 +41,19 @@ struct SourceCommands {
             return .failure("nothing was started, because this node can't store the request. Try another node")
         }
         return Self.reply(SourceReply(request: number), "deploying \(stored.source.name)")
+    }
+
+    private func hugo(_ request: SourceRequest) async -> ControlReply {
+        guard let version = HugoVersion(request.name) else {
+            return .failure("hugo_version must be a version of Hugo, such as \(HugoVersion.recent).")
+        }
+        do throws(SourceFailure) {
+            var reply = ControlReply.success()
+            reply.bytes = try await HugoStore(context: context).chunk(of: version, at: request.offset ?? 0)
+            return reply
+        } catch {
+            return .failure(error.message)
+        }
     }
 
     private func useKeys(_ request: SourceRequest, _ address: GitAddress) async -> ControlReply {

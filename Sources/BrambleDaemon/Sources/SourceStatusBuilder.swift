@@ -16,7 +16,9 @@ enum SourceStatusBuilder {
     private static func status(_ stored: StoredSource) -> SourceStatus {
         let (source, state, target) = (stored.source, stored.state, stored.target)
         var status = SourceStatus(name: source.name, address: source.address)
-        status.branch = source.branch.isEmpty ? nil : source.branch
+        let branches = source.isBucket ? [] : [source.branch, SourceSetup.Record(stored[.setup]).branch]
+        status.branch = branches.first { !$0.isEmpty }
+        status.hugoVersion = HugoVersion(source.hugoVersion)?.description
         (status.site, status.app) = (source.site?.description, source.app.isEmpty ? nil : source.app)
         status.webhook = source.webhookSecret.isEmpty ? nil : SourceStatus.webhookPath(of: source.name)
         status.published = state.published.map { commit($0.revision, time: $0.time) }

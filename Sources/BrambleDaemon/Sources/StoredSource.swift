@@ -14,6 +14,7 @@ struct StoredSource {
         case request = "source-request"
         case log = "source-log"
         case previewLog = "source-log2"
+        case setup = "source-setup"
 
         func key(of name: String) -> String { "\(rawValue) \(name)" }
     }
@@ -36,11 +37,13 @@ extension Configuration.Source {
     /// The host whose release list has the source's releases; nil for the main site.
     var host: HostName? { app.isEmpty ? site : AppSite.host(of: app) }
 
-    /// Returns the scheduler's settings. The recipe is stored, so its fields and their order must stay.
+    /// The checksum of the settings that decide about a build. It is stored, so its fields and their order must stay.
+    var recipe: UInt64 {
+        let fields = [buildCommand, folder, host?.description ?? ""] + (hugoVersion.isEmpty ? [] : [hugoVersion])
+        return Checksum64.of(fields.joined(separator: "\0").utf8)
+    }
+
     func schedulerSettings(home: UInt64) -> SourceScheduler.Settings {
-        let fields = [buildCommand, folder, host?.description ?? ""]
-        return SourceScheduler.Settings(
-            branch: branch, previews: previews, interval: interval,
-            recipe: Checksum64.of(fields.joined(separator: "\0").utf8), home: home)
+        SourceScheduler.Settings(branch: branch, previews: previews, interval: interval, recipe: recipe, home: home)
     }
 }

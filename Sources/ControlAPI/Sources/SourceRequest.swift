@@ -1,3 +1,4 @@
+internal import FoundationEssentials
 internal import Settings
 
 /// A request of `bramble source`, or of a webhook. Any node can handle it.
@@ -18,6 +19,10 @@ public struct SourceRequest: Codable, Hashable, Sendable {
         case newKey = "new_key"
         /// Forgets the server's SSH host key, so that the next one is accepted.
         case trust
+        /// For a push: returns the `URL` for a build as its message. The name is a host, or empty for the main site.
+        case url
+        /// For a push: returns a part of Hugo's archive, which may be downloaded first. The name is the version.
+        case hugo
     }
 
     /// What to do.
@@ -26,6 +31,8 @@ public struct SourceRequest: Codable, Hashable, Sendable {
     public var name: String
     /// Whether `deploy` publishes a site even if it looks incomplete.
     public var force: Bool?
+    /// Where the part for `hugo` starts.
+    public var offset: Int?
 
     /// Creates a request.
     public init(_ action: Action, name: String) { (self.action, self.name) = (action, name) }
@@ -35,6 +42,14 @@ public struct SourceRequest: Codable, Hashable, Sendable {
         "there is no such source. "
             + (names.isEmpty
                 ? "`bramble source add ADDRESS` adds one" : "There is \(TerminalText.escape(HumanFormat.list(names)))")
+    }
+}
+
+extension ControlReply {
+    /// The result of ``SourceRequest/Action/hugo``, which the message has in Base64.
+    public var bytes: [UInt8] {
+        get { Array(Data(base64Encoded: message ?? "") ?? Data()) }
+        set { message = Data(newValue).base64EncodedString() }
     }
 }
 

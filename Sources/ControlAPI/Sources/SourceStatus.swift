@@ -56,6 +56,8 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     public var address: String
     /// The branch in the settings; nil for the default, and for a bucket.
     public var branch: String?
+    /// The version of Hugo that builds get; nil for the installed one.
+    public var hugoVersion: String?
     /// The host whose site it publishes; nil for the main site, and for an app.
     public var site: String?
     /// The app whose program it publishes.
@@ -88,5 +90,6 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case name, address, branch, site, app, state, commit, published, problem, remedy, webhook, previews, warnings
         case finishedRequest = "finished_request"
+        case hugoVersion = "hugo_version"
     }
 }

@@ -46,7 +46,7 @@ public struct SourceFailure: Error, Hashable, Sendable {
         case refused
         /// The revision can't be built or published. Retried a few times.
         case build
-        /// The bucket has changed while it was read. It is polled again, and nothing is reported.
+        /// The bucket or the settings have changed meanwhile. It is polled again, and nothing is reported.
         case changed
     }
 

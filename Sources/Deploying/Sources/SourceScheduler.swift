@@ -179,8 +179,11 @@ public struct SourceScheduler: Sendable {
         clearFailures()
     }
 
-    private func head(among heads: [SourceHead]) -> SourceHead? {
-        let names = settings.branch.isEmpty ? ["main", "master", ""] : [settings.branch]
+    private func head(among heads: [SourceHead]) -> SourceHead? { Self.head(of: settings.branch, among: heads) }
+
+    /// Returns the head that a source with this `branch` setting publishes.
+    public static func head(of branch: String, among heads: [SourceHead]) -> SourceHead? {
+        let names = branch.isEmpty ? ["main", "master", ""] : [branch]
         return names.compactMap { name in heads.first { $0.branch == name } }.first
     }
 

@@ -25,7 +25,7 @@ public struct SourceState: Hashable, Sendable {
         /// The revision. Its ID is abbreviated if it was taken from a release's origin.
         public var revision: SourceRevision
         /// The ``SourceScheduler/Settings/recipe`` of the build.
-        var recipe: UInt64
+        public var recipe: UInt64
         /// Its release.
         public var release: ReleaseID
         /// When it was published, as Unix time in seconds; 0 if unknown.

@@ -10,7 +10,10 @@ enum SourceChecks {
     private static let folders = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"]
 
     /// A finding for each missing program; none if no source is a repository.
-    static func findings(_ sources: [Configuration.Source], isInstalled: (String) -> Bool = isOnPath) -> [Finding] {
+    static func findings(
+        _ sources: [Configuration.Source], isCard: Bool = access("/usr/lib/bramble/slots", F_OK) == 0,
+        isInstalled: (String) -> Bool = isOnPath
+    ) -> [Finding] {
         let repositories = sources.filter { !$0.isBucket }
         guard !repositories.isEmpty else { return [] }
         var needed = [(program: "git", package: "git")]
@@ -18,14 +21,17 @@ enum SourceChecks {
             needed.append(("ssh", "openssh-client"))
         }
         // A build is a shell command, so only the usual generators are recognized.
-        for generator in ["hugo", "jekyll"]
-        where repositories.contains(where: { $0.buildCommand.split(separator: " ").first == generator[...] }) {
+        let programs = repositories.filter { HugoVersion($0.hugoVersion) == nil }
+            .compactMap { $0.buildCommand.split(separator: " ").first }
+        for generator in ["hugo", "jekyll"] where programs.contains(generator[...]) {
             needed.append((generator, generator))
         }
         var findings = needed.filter { !isInstalled($0.program) }.map {
             Finding.problem(
                 subject, "\($0.program) isn't installed, so this node can't publish new commits",
-                unaffected: "it serves what is published", advice: "Run `sudo apt install \($0.package)`.")
+                unaffected: "it serves what is published",
+                advice: isCard
+                    ? "Build the site elsewhere, and publish the result." : "Run `sudo apt install \($0.package)`.")
         }
         if !isInstalled("git-lfs") {
             findings.append(

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Deploying
 internal import Glibc
 internal import LinuxPlatform
 public import Settings
@@ -26,10 +27,13 @@ public struct SiteBuildClient: Sendable {
     /// Sends the sources from standard input to the service, and copies the build log to standard error.
     ///
     /// On return, standard input has been replaced by a tar archive of the built site.
-    public func run() throws(Failure) {
+    /// - Parameter host: The site's host; empty for the main site.
+    public func run(for host: String, controlPath: String) throws(Failure) {
+        let preamble = try preamble(for: host, controlPath: controlPath)
         let isBuilt: Bool
         do throws(SystemError) {
             let service = try UnixStream(path: socketPath)
+            _ = try service.send(preamble[...])
             isBuilt = try build(at: service)
             if isBuilt, dup2(service.descriptor, STDIN_FILENO) < 0 {
                 throw SystemError(operation: "take over the site", code: errno)
@@ -40,6 +44,22 @@ public struct SiteBuildClient: Sendable {
         guard isBuilt else {
             throw Failure(description: "the site wasn't built. \(PublishErrorMessage.nothingPublished)")
         }
+    }
+
+    /// Returns the start of the request: the site's address and Hugo's archive, which both come from the daemon.
+    private func preamble(for host: String, controlPath: String) throws(Failure) -> [UInt8] {
+        let url = try? ControlClient(path: controlPath).send(.source(SourceRequest(.url, name: host))).message
+        let fields = "url\0\(url ?? "")\0"
+        if ["", HugoVersion.installed].contains(settings.hugoVersion) { return Array(fields.utf8) }
+        let client = ControlClient(path: controlPath, timeout: .seconds(1800))
+        var (request, archive) = (SourceRequest(.hugo, name: settings.hugoVersion), [UInt8]())
+        while request.offset != archive.count {
+            request.offset = archive.count
+            do { archive += try client.send(.source(request)).bytes } catch {
+                throw Failure(description: "\(error) \(PublishErrorMessage.nothingPublished)")
+            }
+        }
+        return Array("\(fields)hugo\0\(archive.count)\0".utf8) + archive
     }
 
     /// Runs the build and returns whether it succeeded. On success, a zero byte ends the log and the archive follows.

@@ -11,6 +11,10 @@ public struct FetchResponse: Sendable {
 
     /// The branches, for a listing.
     public private(set) var heads: [SourceHead] = []
+    /// The branch that the server's `HEAD` names, for a listing.
+    public private(set) var defaultBranch: String?
+    /// The texts of configuration files by path, for an inspection. The paths of folders end with a slash.
+    public private(set) var files: [String: String] = [:]
     /// The commit that was fetched.
     public private(set) var revision: SourceRevision?
     /// The new SSH keys of the repository's host, by their names in `known_hosts`.
@@ -34,6 +38,10 @@ public struct FetchResponse: Sendable {
                 if Self.isCommit(first), let name = Self.branchName(tail) {
                     heads.append(SourceHead(branch: name, id: first))
                 }
+            case "default": defaultBranch = Self.branchName(rest)
+            case "file":
+                let path = rest.prefix { $0 != 1 }
+                files[Self.text(path)] = Self.text(rest.dropFirst(path.count + 1).map { $0 == 1 ? 0x0A : $0 }[...])
             case "commit" where Self.isCommit(first): revision = SourceRevision(id: first, subject: Self.text(tail))
             case "host-key" where hostKeys.count < Self.maxHostKeys && remote.address.hasKnownHostsName(first):
                 hostKeys[first] = Self.text(tail)

@@ -15,6 +15,10 @@ public struct GitClient: Sendable {
         public let folder: String
         /// How long the command may run.
         public let timeout: Duration
+        /// The site's address, which the command gets as `URL`.
+        public var url = ""
+        /// The path of an archive with the Hugo to use; nil for the installed one.
+        public var hugoArchive: String?
 
         /// Creates a recipe.
         public init(command: String, folder: String, timeout: Duration) {
@@ -41,11 +45,18 @@ public struct GitClient: Sendable {
     /// Creates a client. It connects for each call.
     public init(_ remote: GitRemote, pin: @escaping HostKeyHandler) { (self.remote, self.pin) = (remote, pin) }
 
-    /// Returns all branches.
-    public func list() async throws(SourceFailure) -> [SourceHead] {
-        let (_, response) = try await ask("list", timeout: Self.listTimeout)
+    /// Returns all branches, and the server's default one if `withDefault`.
+    public func list(withDefault: Bool) async throws(SourceFailure) -> (heads: [SourceHead], defaultBranch: String?) {
+        let (_, response) = try await ask("list", timeout: Self.listTimeout, branch: withDefault ? "HEAD" : "")
         _ = try response.result.get()
-        return response.heads
+        return (response.heads, response.defaultBranch)
+    }
+
+    /// Returns ``FetchResponse/files`` of a branch. They include `folder`, if the branch has it.
+    public func inspect(_ branch: String, folder: String) async throws(SourceFailure) -> [String: String] {
+        let (_, response) = try await ask("inspect", timeout: Self.fetchTimeout, branch: branch, folder: folder)
+        if case .failure(let failure) = response.result { throw failure.of(response.revision) }
+        return response.files
     }
 
     /// Fetches and builds the latest commit of a branch, and lets `consume` read a tar archive of the result.
@@ -105,6 +116,8 @@ public struct GitClient: Sendable {
         let folder = recipe.folder.isEmpty ? "." : recipe.folder
         let request = ["checkout", "\(recipe.timeout.components.seconds)", folder, recipe.command, "\(size)"]
         let failure = try await builder.perform { () throws(SystemError) -> SourceFailure? in
+            try builder.send(["url", recipe.url])
+            if let path = recipe.hugoArchive { try builder.send("hugo", file: path) }
             try builder.send(request)
             guard try fetcher.copy(size, to: builder) else { return FetchResponse.incomplete }
             fetcher.close()

@@ -54,6 +54,16 @@ final class SandboxConnection: Sendable {
         _ = try stream.send(fields.flatMap { Array($0.utf8) + [0] }[...])
     }
 
+    /// Sends a keyword and a file's size as fields, and then its content. Blocks.
+    func send(_ keyword: String, file path: String) throws(SystemError) {
+        let file = open(path, O_RDONLY | O_CLOEXEC)
+        var status = stat()
+        guard file >= 0, fstat(file, &status) == 0 else { throw SystemError(operation: "read a file", code: EIO) }
+        defer { _ = Glibc.close(file) }
+        try send([keyword, "\(status.st_size)"])
+        try stream.send(contentsOf: file)
+    }
+
     /// Passes the response up to a zero byte to `handler`, while that returns true. Returns whether the zero byte has
     /// come. Blocks.
     func receive(_ handler: (ArraySlice<UInt8>) -> Bool) throws(SystemError) -> Bool {

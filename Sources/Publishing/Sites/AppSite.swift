@@ -6,6 +6,7 @@ public import Wire
 public enum AppSite {
     private static let hostSuffix = ".bramble-app"
     private static let tunnelSuffix = ".tunnel"
+    private static let hugoSuffix = ".hugo"
 
     /// Returns the pseudo host that stores an app's program; nil if the app's name gives no valid host name.
     public static func host(of app: String) -> HostName? { HostName(app + hostSuffix) }
@@ -28,6 +29,14 @@ public enum AppSite {
         app(of: host).flatMap { $0.hasSuffix(tunnelSuffix) ? String($0.dropLast(tunnelSuffix.count)) : nil }
     }
 
+    /// Returns the pseudo host that stores a version of Hugo.
+    public static func host(ofHugo version: String) -> HostName? { host(of: version + hugoSuffix) }
+
+    /// Returns the version of Hugo that a pseudo host stores; nil for any other host.
+    public static func hugo(of host: HostName) -> String? {
+        app(of: host).flatMap { $0.hasSuffix(hugoSuffix) ? String($0.dropLast(hugoSuffix.count)) : nil }
+    }
+
     /// The pseudo host that carries the apps' state of a restore to the nodes.
     public static let restoredState = host(of: "state.restored")
 
@@ -37,6 +46,7 @@ public enum AppSite {
     /// Returns a site's name for messages: the host name, or what a pseudo host stands for.
     public static func displayName(_ host: HostName) -> String {
         if host == restoredState { return "the apps' restored state" }
+        if let version = hugo(of: host) { return "Hugo \(version)" }
         return tunnel(of: host).map { "the program of the tunnel \($0)" } ?? app(of: host).map { "the app \($0)" }
             ?? "\(host)"
     }

@@ -33,7 +33,7 @@ extension SettingDefinition {
         Self(
             "git.branch", \.git.branch, .string(Configuration.Git.parseBranch), [.reloadable],
             defaultDescription: "`main`, or `master` if there's no `main`",
-            help: "the branch that's published when you [push it](publish.md#with-git-push). Changes to these four "
+            help: "the branch that's published when you [push it](publish.md#with-git-push). Changes to these five "
                 + "settings apply to the next push",
             comment: "For a site that you push with git. The branch to publish, such as \"live\". Default: main, or "
                 + "master if there's no main."),
@@ -52,6 +52,12 @@ extension SettingDefinition {
             "git.time_limit", \.git.buildTimeout, .duration(from: .seconds(1), to: .seconds(3600)), [.reloadable],
             example: "\"10min\"",
             help: "how long that command may take, up to an hour"),
+        Self(
+            "git.hugo_version", \.git.hugoVersion, .string(Configuration.Git.parseHugoVersion), [.reloadable],
+            defaultDescription: "the installed one",
+            help: "the [version of Hugo](sources-git.md#hugo) for that command: `\"0.150.0\"`",
+            comment:
+                "The version of Hugo to download for that command, such as \"0.150.0\". Default: the installed one."),
     ]
 
     /// `[[protect]]`, `[[app]]` and `[[service]]`

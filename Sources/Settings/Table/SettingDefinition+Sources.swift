@@ -34,7 +34,7 @@ extension SectionField<Configuration.Source> {
             help: "the address for `git clone`, with HTTPS or SSH. A user and a password in it become the `token`"),
         Self(
             "branch", \.branch, .string(Configuration.Git.parseBranch),
-            defaultDescription: "`main`, or `master` if there's no `main`", example: "\"main\"",
+            defaultDescription: "the repository's default branch", example: "\"main\"",
             help: "the branch to publish"),
         Self(
             "build", \.buildCommand, .string(SourceRules.parseCommand), example: "\"hugo\"",
@@ -42,6 +42,10 @@ extension SectionField<Configuration.Source> {
         Self(
             "folder", \.folder, .string(Configuration.Git.parseFolder), defaultDescription: "the whole repository",
             example: "\"public\"", help: "the folder to publish, or the one that `build` makes"),
+        Self(
+            "hugo_version", \.hugoVersion, .string(Configuration.Git.parseHugoVersion),
+            defaultDescription: "chosen for a new source",
+            help: "the [version of Hugo](sources-git.md#hugo) for `build`: `\"0.150.0\"`, or `\"installed\"`"),
         Self(
             "time_limit", \.buildTimeout, .duration(from: .seconds(1), to: .seconds(3600)),
             help: "how long `build` may take, up to an hour"),

@@ -1,3 +1,5 @@
+internal import Deploying
+
 extension Configuration.Git {
     /// Reports a build command without a folder.
     func validateBuild(_ reader: inout SettingReader) {
@@ -13,6 +15,15 @@ extension Configuration.Git {
         let command = try SettingParser.string(node)
         guard !command.utf8.contains(0) else { throw SettingProblem("must be a command without a zero byte") }
         return command.allSatisfy(\.isWhitespace) ? "" : command
+    }
+
+    /// Parses and normalizes a version of Hugo: `v0.150` becomes `0.150.0`.
+    static func parseHugoVersion(_ node: TOMLNode) throws(SettingProblem) -> String {
+        if let text = node.text, text.isEmpty || text == HugoVersion.installed { return text }
+        guard let version = node.text.flatMap({ HugoVersion($0) }) else {
+            throw SettingProblem("must be a version of Hugo, such as \"\(HugoVersion.recent)\", or \"installed\"")
+        }
+        return version.description
     }
 
     /// Parses a short branch name. Whether the branch exists is left to git.

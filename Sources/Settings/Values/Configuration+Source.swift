@@ -20,6 +20,8 @@ extension Configuration {
         public var buildCommand = ""
         /// The folder to publish; empty for the whole repository.
         public var folder = ""
+        /// The version of Hugo for the build; empty or `installed` for the node's own.
+        public var hugoVersion = ""
         /// The host whose site is published; nil for the main site, and for an app.
         public var site: HostName?
         /// The app whose program is published; empty for a site.

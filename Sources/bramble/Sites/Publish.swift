@@ -74,12 +74,15 @@ struct Publish: ParsableCommand {
     @Option(name: .long, help: .hidden)
     var builder: String?
 
-    /// With `--builder`, the command and the folder that a push has asked for in place of those under `[git]`.
+    /// With `--builder`, the settings that a push has asked for in place of those under `[git]`.
     @Option(name: .long, help: .hidden)
     var buildCommand: String?
 
     @Option(name: .long, help: .hidden)
     var buildFolder: String?
+
+    @Option(name: .long, help: .hidden)
+    var hugoVersion: String?
 
     @OptionGroup var options: DaemonOptions
 
@@ -153,9 +156,10 @@ struct Publish: ParsableCommand {
         var settings = try options.gitSettings()
         settings.buildCommand = buildCommand ?? settings.buildCommand
         settings.folder = buildFolder ?? settings.folder
+        settings.hugoVersion = hugoVersion ?? settings.hugoVersion
         let buildClient = SiteBuildClient(settings, at: socket)
         do throws(SiteBuildClient.Failure) {
-            try buildClient.run()
+            try buildClient.run(for: host?.description ?? "", controlPath: options.controlPath)
         } catch {
             throw Output.report(error)
         }

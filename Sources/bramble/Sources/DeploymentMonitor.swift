@@ -38,6 +38,10 @@ struct DeploymentMonitor: ParsableArguments {
             let text = "Published \(commit.id.prefix(7)) as \(status.target): \(commit.subject)"
             Output.writeMessage(TerminalText.escape(text))
             for warning in status.warnings ?? [] { Output.writeMessage("Warning: " + TerminalText.escape(warning)) }
+            if let branch = status.branch {
+                let hugo = status.hugoVersion.map { ", and builds with Hugo \($0)" } ?? ""
+                Output.writeMessage(TerminalText.escape("It follows the branch \(branch)\(hugo)."))
+            }
         }
         if failure != nil { throw ExitCode(isFinished ? 1 : 3) }
     }

@@ -28,7 +28,7 @@ struct SourceAdd: ParsableCommand {
     @Argument(help: .init("The address for `git clone`, or s3://BUCKET/PREFIX.", valueName: "address"))
     var pasted: String
 
-    @Option(name: .long, help: "The branch to publish. Default: main, or master if there's no main.")
+    @Option(name: .long, help: "The branch to publish. Default: the repository's default branch.")
     var branch: String?
 
     @Option(name: .long, help: .init("The command that builds it, such as hugo.", valueName: "command"))
@@ -36,6 +36,11 @@ struct SourceAdd: ParsableCommand {
 
     @Option(name: .long, help: "The folder to publish, or the one that --build makes.")
     var folder: String?
+
+    @Option(
+        name: .long,
+        help: .init("The Hugo for --build. Default: the repository's, or the latest.", valueName: "version"))
+    var hugoVersion: String?
 
     @Option(name: .long, help: .init("How long --build may take. Default: 10min.", valueName: "time"))
     var timeLimit: String?
@@ -164,7 +169,7 @@ struct SourceAdd: ParsableCommand {
         var fields: [String: String?] = [
             "branch": branch, "build": build, "folder": folder, "site": siteOption.site?.description, "app": app,
             "interval": interval, "endpoint": endpoint, "region": region, "key_id": keyID, "marker": marker,
-            "time_limit": timeLimit,
+            "time_limit": timeLimit, "hugo_version": hugoVersion,
         ]
         fields[isBucket ? "bucket" : "repository"] = pasted
         // The token of one repository is never sent to another.

@@ -21,7 +21,7 @@ struct SourceCommand: ParsableCommand {
             """,
         subcommands: [
             SourceAdd.self, List.self, Deploy.self, Log.self, DeployKey.self, Trust.self, SourceWebhook.self,
-            Remove.self,
+            SourceHugo.self, Remove.self,
         ], defaultSubcommand: List.self)
 
     /// Sends a request, and returns its result.

@@ -16,7 +16,7 @@ struct TunnelProgramOptions: ParsableArguments {
     @Option(
         name: .long,
         help: .init(
-            "The folder to download cloudflared from. Default: \(CloudflaredDownload.latestRelease).", valueName: "url")
+            "The folder to download cloudflared from. Default: \(ProgramDownload.latestCloudflared).", valueName: "url")
     )
     var from: String?
 
@@ -44,40 +44,18 @@ struct TunnelProgramOptions: ParsableArguments {
         } catch {
             throw Output.report(FileEditError("\(error) Nothing was changed."))
         }
-        let options = PublishOptions(isForced: true, origin: "tunnel \(name)", site: try Tunnel.pseudoHost(for: name))
-        let progressLine = ProgressLine()
-        defer { progressLine.clear() }
-        let report: PublishReport
-        do throws(PublishClient.Failure) {
-            report = try PublishClient(controlPath: daemon.controlPath).publish(program.package.folder, options) {
-                progressLine.show($0.text)
-            }
-        } catch {
-            progressLine.clear()
-            throw error.report()
-        }
-        guard let reason = report.outcome.rejectionReason else { return }
-        progressLine.clear()
-        throw Output.report(FileEditError(reason))
+        try ProgramDistribution.publish(
+            program.package.folder, as: try Tunnel.pseudoHost(for: name), origin: "tunnel \(name)", daemon)
     }
 
-    /// Downloads cloudflared for all processors, because a node or a linked home with another one may come later.
     private func download(into program: ConnectorPackage) async throws(FileEditError) {
-        let download = CloudflaredDownload(from: from ?? CloudflaredDownload.latestRelease)
-        let progressLine = ProgressLine()
-        for processor in [Processor.current] + Processor.allCases.filter({ $0 != .current }) {
-            progressLine.show("downloading cloudflared for \(processor)")
-            do throws(FileEditError) {
-                try await program.add(try await download.program(for: processor), for: processor)
-                progressLine.clear()
-            } catch {
-                progressLine.clear()
-                if processor == .current {
-                    throw FileEditError("\(error) You can download it elsewhere, and name the file with --program.")
-                }
-                Output.writeDiagnostic(
-                    "bramble: \(error) Only nodes with the processor \(Processor.current) can run it.")
+        let download = ProgramDownload(from: from ?? ProgramDownload.latestCloudflared)
+        do throws(FileEditError) {
+            try await ProgramDistribution.download("cloudflared") { processor throws(FileEditError) in
+                try await program.add(try await download.cloudflared(for: processor), for: processor)
             }
+        } catch {
+            throw FileEditError("\(error) You can download it elsewhere, and name the file with --program.")
         }
     }
 }

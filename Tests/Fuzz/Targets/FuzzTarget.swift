@@ -37,7 +37,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
         connectorReports, tunnelInputs, pastedInput, uploadParts,
         restoreInputs,
-        gitAddress, fetchResponse,
+        gitAddress, fetchResponse, sourceDefaults,
         webhook, jobsMessage, bucketKeys,
         alertInputs,
         updateRecords, systemVersions,

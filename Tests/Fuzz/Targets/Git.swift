@@ -1,8 +1,24 @@
 import Deploying
 import Outside
+import Settings
 
 /// Targets for the addresses of repositories, and for what the fetch sandbox reports.
 extension FuzzTarget {
+    /// Whatever a repository's files say, the folder stays inside it, and the version is safe in a URL.
+    static let sourceDefaults = FuzzTarget("source-defaults", maxLength: 4096) {
+        ["[build]\nbase = 'a'\ncommand = 'hugo'\npublish = '../b'\nenvironment.HUGO_VERSION = '0.150'", "v0.1.2"].map {
+            Array($0.utf8)
+        }
+    } check: { bytes throws(Violation) in
+        let text = String(decoding: bytes, as: UTF8.self)
+        let defaults = SourceDefaults(
+            for: Configuration.Source(), files: ["netlify.toml": text, "hugo.toml": text, ".hvm": text, "content/": ""])
+        try require(!defaults.folder.split(separator: "/").contains(".."), "the folder leaves the repository")
+        guard let version = defaults.hugoVersion else { return }
+        try require(HugoVersion("\(version)") == version, "the version isn't read back")
+        _ = version.archive(for: "arm64", in: text)
+    }
+
     /// An accepted address can be neither an option nor another transport, and its identity starts with its host.
     static let gitAddress = FuzzTarget("git-address", maxLength: 600) {
         ["https://github.com/you/blog", "git@github.com:you/blog.git", "ssh://git@[fd00::1]:2222/a/b"].map {
@@ -20,7 +36,7 @@ extension FuzzTarget {
     static let fetchResponse = FuzzTarget("fetch-response", maxLength: 4096) {
         let commit = String(repeating: "a", count: 40)
         return [
-            "host-key example.org ssh-ed25519 AAAA\nbranch \(commit) main\nok\n",
+            "host-key example.org ssh-ed25519 AAAA\nbranch \(commit) main\ndefault main\nfile a\u{1}b\nok\n",
             "commit \(commit) A change\nlog Fetched.\narchive 10240\n",
             "error access https://example.org/a/theme not found\n",
         ].map { Array($0.utf8) }

@@ -204,11 +204,11 @@ def test_a_missing_folder_is_logged_once_and_the_status_has_the_commits_subject(
 def test_a_generators_sources_without_a_build_get_advice_for_the_source(one):
     cluster, gitea = one
     repository = gitea.repository("blog")
-    repository.push({**FILES})
+    repository.push({"mkdocs.yml": "site_name: Garden", "docs/index.md": "Plums"})
     cluster.start()
     cluster.lab.wait_formed()
     assert cluster.run("source", "add", repository.url).returncode == 1
-    assert "Set the source's build to `hugo`, and its folder to public." in cluster.source()["problem"]
+    assert "Set the source's build to `mkdocs build`, and its folder to site." in cluster.source()["problem"]
     cluster.lab.wait_until(lambda: " ..." in cluster.bramble("events", "--json"), "the event ends after a word")
 
 

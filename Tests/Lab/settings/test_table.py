@@ -141,6 +141,9 @@ CLUSTER_CASES = {
     "git.branch": Case("live", effects.push_says("no index.html", "live")),
     "git.folder": Case("docs", effects.push_says('no folder "docs"')),
     "git.build": Case("echo it builds; false", effects.push_says("remote: it builds"), {"git.folder": "out"}),
+    "git.hugo_version": Case(
+        "0.150.0", effects.push_says("Hugo 0.150.0 is missing"), {"git.folder": "out", "git.build": "false"}
+    ),
     "git.time_limit": Case(
         "1s", effects.push_says("took longer"), {"git.folder": "out", "git.build": "sleep 2; false"}
     ),

@@ -12,6 +12,13 @@ import Testing
         return findings.compactMap(\.advice)
     }
 
+    @Test func aCardIsNotToldToInstallAndADownloadedHugoIsNotMissed() {
+        var (jekyll, hugo) = (Configuration.Source(), Configuration.Source())
+        (jekyll.buildCommand, hugo.buildCommand, hugo.hugoVersion) = ("jekyll build", "hugo", "0.150.0")
+        let findings = SourceChecks.findings([jekyll, hugo], isCard: true) { $0.hasPrefix("git") }
+        #expect(findings.compactMap(\.advice) == ["Build the site elsewhere, and publish the result."])
+    }
+
     @Test func onlyProgramsThatASourceNeedsAreMissed() {
         #expect(SourceChecks.findings([]) { _ in false }.isEmpty)
         #expect(advice("https://example.org/blog", build: "make").isEmpty)

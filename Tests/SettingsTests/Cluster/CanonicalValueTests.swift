@@ -17,7 +17,7 @@ struct CanonicalValueTests {
         "lights.quiet": "21:00 - 06:00", "path": "/b//c/", "names": "www.example.org", "routes": "example.org/api",
         "check": "/other", "service.5432.check": "http://:8008", "check_host": "example.org", "fallback": "index.html",
         "backup": "https://Example.org/", "env": "{ B = \"2\", A = \"1\" }",
-        "alerts.heartbeat": "https://example.org/ping",
+        "alerts.heartbeat": "https://example.org/ping", "hugo_version": "v0.150",
         "backup.time": "04:30", "backup.folder": "/srv/backups", "backup.bucket": "other", "backup.prefix": "/a",
         "backup.endpoint": "https://example.org/", "backup.region": "x", "backup.key_id": "other",
         "backup.secret": "other", "update.from": "https://example.org/update.json", "update.window": "23:00 - 01:00",

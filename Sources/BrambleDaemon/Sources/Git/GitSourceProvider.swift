@@ -5,19 +5,36 @@ internal import Settings
 /// Reads a `[[source]]` that is a git repository, with the cluster's deploy keys and host keys.
 struct GitSourceProvider: SourceProvider {
     private let source: Configuration.Source
+    private let context: JobContext
     private let credentials: GitCredentialStore
 
     init(_ source: Configuration.Source, context: JobContext) {
-        (self.source, credentials) = (source, GitCredentialStore(settings: context.settings))
+        (self.source, self.context, credentials) = (source, context, GitCredentialStore(settings: context.settings))
     }
 
-    func list() async throws(SourceFailure) -> SourceListing { .heads(try await makeClient().list()) }
+    func list() async throws(SourceFailure) -> SourceListing {
+        let setup = SourceSetup(source, context: context)
+        let (heads, defaultBranch) = try await makeClient().list(withDefault: setup != nil && source.branch.isEmpty)
+        let isChanged = try await setup?.follow(defaultBranch, among: heads)
+        return isChanged == true ? .unsettled(pollAfter: source.interval) : .heads(heads)
+    }
 
     func fetch(
         _ head: SourceHead, log: @escaping @Sendable ([UInt8]) -> Void, consume: @Sendable (Int32) async -> Void
     ) async throws(SourceFailure) -> SourceRevision {
-        let recipe = GitClient.Recipe(command: source.buildCommand, folder: source.folder, timeout: source.buildTimeout)
-        return try await makeClient().fetch(head.branch, recipe, log: log, consume: consume)
+        let note = try await SourceSetup(source, context: context)?.completeBuild(of: head.branch, with: makeClient())
+        if let note { log(Array("\(note)\n".utf8)) }
+        var recipe = GitClient.Recipe(command: source.buildCommand, folder: source.folder, timeout: source.buildTimeout)
+        recipe.url = BuildURL.make(for: source.site, context.daemonState.snapshot)
+        if !recipe.command.isEmpty, let version = HugoVersion(source.hugoVersion) {
+            recipe.hugoArchive = try await HugoStore(context: context).archive(of: version)
+        }
+        do throws(SourceFailure) {
+            return try await makeClient().fetch(head.branch, recipe, log: log, consume: consume)
+        } catch {
+            guard let note, error.kind == .build else { throw error }
+            throw SourceFailure(.build, "\(note) \(error.message)").of(error.revision)
+        }
     }
 
     /// Keys can change while the source's settings don't, so each call has a new client.

@@ -145,6 +145,26 @@ add_history() {
     git index-pack --stdin >/dev/null && git update-ref HEAD "$commit" && git read-tree "$commit"
 }
 
+# Prints the files from which a new source takes its defaults, the outer ones first. Of pages and folders, only the names matter.
+inspect() {
+  local path limit names='(hugo|hugoblox|config|module|netlify|vercel|package|\.?mise|\.gitlab-ci|workflows/[^/]+)\.(toml|ya?ml|json)'
+  names+='|\.hvm|\.hugo[-_]version|\.tool-versions|build\.sh'
+  # This downloads all files in one request. They are read from git, which follows no links.
+  GIT_WORK_TREE=$tree GIT_INDEX_FILE=$work/index run git git read-tree --reset -u "$1" || return
+  paths() {
+    git -c core.quotePath=false ls-tree -r --name-only "${@:3}" | grep -E "(^|/)($2)$" | grep -vE '(^|/)(themes|_vendor|node_modules)/|.{300}' |
+      awk -F / '{ print NF, $0 }' | sort -n | head -n "$1" | cut -d ' ' -f 2-
+  }
+  [[ -z $folder || ! -d $tree/$folder ]] || printf 'file %s/\n' "$folder"
+  paths 200 'content|themes|layouts|archetypes|templates' -d "$1" | sed 's|.*|file &/|'
+  paths 200 'index\.html' "$1" | sed 's/^/file /'
+  paths 40 "$names" "$1" | while IFS= read -r path; do
+    if [ "$path" = netlify.toml ]; then limit=1M; else limit=64K; fi
+    printf 'file %s\1%s\n' "$path" "$(git cat-file blob "$1:$path" | head -c $limit | tr '\n\0' '\1 ')"
+  done
+  touch "$scratch/top"
+}
+
 fetch_branch() {
   local commit source top above
   submodule_count=0
@@ -152,6 +172,7 @@ fetch_branch() {
   source=$GIT_DIR
   commit=$(run git git rev-parse --verify 'refs/bramble/tip^{commit}') || return
   printf 'commit %s %s\n' "$commit" "$(git log --max-count=1 --no-mailmap --format=%s "$commit" | one_line)"
+  if [ "$operation" = inspect ]; then inspect "$commit"; return; fi
   check_out "$commit" "$tree" && url=$address && remove_escaping_links || return
   if [ "$operation" = checkout ]; then
     top=$tree

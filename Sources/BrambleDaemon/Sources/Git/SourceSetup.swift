@@ -1,0 +1,96 @@
+internal import ControlAPI
+internal import Deploying
+internal import Outside
+internal import Settings
+
+/// Fills in the settings that a new source leaves empty. As settings, they reach older nodes and other homes, too.
+///
+/// A source is new if a worker has seen it before its first publication. It then has a ``Record`` until it is removed,
+/// so it is completed again when a command or a file replaces its settings.
+struct SourceSetup {
+    /// The job state of a new source.
+    struct Record {
+        /// The branch that the source follows without a setting.
+        var branch = ""
+        /// The last value of `hugo_version` that wasn't empty.
+        var hugoVersion = ""
+        /// Whether the source has had a build command.
+        var hadBuild = false
+
+        init(_ bytes: [UInt8]?) {
+            let fields = String(decoding: bytes ?? [], as: UTF8.self)
+                .split(separator: "\n", omittingEmptySubsequences: false)
+            guard fields.count >= 3 else { return }
+            (branch, hugoVersion, hadBuild) = (String(fields[0]), String(fields[1]), fields[2] == "true")
+        }
+
+        var bytes: [UInt8] { Array("\(branch)\n\(hugoVersion)\n\(hadBuild)".utf8) }
+    }
+
+    private let source: Configuration.Source
+    private let state: SourceState
+    private let record: Record
+    private let context: JobContext
+
+    /// Returns nil unless the source is new.
+    init?(_ source: Configuration.Source, context: JobContext) {
+        let stored = StoredSource(source: source, node: context.daemonState.snapshot.node)
+        guard stored.node != nil, stored[.setup] != nil || stored.state.published == nil else { return nil }
+        (self.source, state, record, self.context) = (source, stored.state, Record(stored[.setup]), context)
+    }
+
+    /// Sets `branch` if an empty one wouldn't select the server's default. Returns whether it did.
+    func follow(_ defaultBranch: String?, among heads: [SourceHead]) async throws(SourceFailure) -> Bool {
+        var record = record
+        record.branch = SourceScheduler.head(of: "", among: heads)?.branch ?? ""
+        if !source.hugoVersion.isEmpty { record.hugoVersion = source.hugoVersion }
+        if !source.buildCommand.isEmpty { record.hadBuild = true }
+        await context.setState(record.bytes, for: StoredSource.Part.setup.key(of: source.name))
+        guard source.branch.isEmpty, let defaultBranch, defaultBranch != record.branch,
+            heads.contains(where: { $0.branch == defaultBranch })
+        else { return false }
+        try await store(["branch": defaultBranch])
+        return true
+    }
+
+    /// Completes the build settings, unless they have published already. Throws `.changed` if it has set any.
+    /// - Returns: Why a default wasn't taken. The build goes on without it.
+    func completeBuild(of branch: String, with client: GitClient) async throws(SourceFailure) -> String? {
+        guard branch == (source.branch.isEmpty ? record.branch : source.branch),
+            state.published?.recipe != source.recipe, source.buildCommand.isEmpty || source.hugoVersion.isEmpty
+        else { return nil }
+        let files = try await client.inspect(branch, folder: source.folder)
+        // The owner has removed a build that never worked, to publish the files as they are.
+        if record.hadBuild, source.buildCommand.isEmpty, state.published == nil, files["index.html"] != nil {
+            return nil
+        }
+        let defaults = SourceDefaults(for: source, files: files)
+        var (fields, note) = ([String: String](), defaults.note)
+        if defaults.command != source.buildCommand { fields["build"] = defaults.command }
+        if defaults.folder != source.folder { fields["folder"] = defaults.folder }
+        if defaults.usesHugo, source.hugoVersion.isEmpty {
+            let known = defaults.hugoVersion ?? HugoVersion(record.hugoVersion)
+            let version = if let known { known } else { await HugoStore.latestVersion() }
+            do throws(SourceFailure) {
+                _ = try await HugoStore(context: context).archive(of: version)
+                fields["hugo_version"] = "\(version)"
+            } catch {
+                note = "\(error.message) So this build uses the installed Hugo."
+            }
+        }
+        guard !fields.isEmpty else { return note }
+        try await store(fields)
+        throw SourceFailure(.changed, "The source has taken its build settings from the repository.")
+    }
+
+    /// Uses the queue of `bramble config`, so that a concurrent change of another field isn't lost.
+    private func store(_ fields: [String: String]) async throws(SourceFailure) {
+        guard !Task.isCancelled, var update = SettingsUpdate(.unset(path: ""), undoAfter: 0) else { return }
+        let values = fields.mapValues { TOMLNode.string($0).line }.sorted { $0.key < $1.key }
+        update.edits = values.map { .init(path: "source.\(source.name).\($0.key)", text: $0.value) }
+        guard let problem = await context.daemonState.control.execute(.settings(.update(update)), userID: 0).error
+        else { return }
+        let wanted = RemoteText.sanitized(values.map { "\($0.key) = \($0.value)" }.joined(separator: ", "))
+        throw SourceFailure(.transient, "It needs \(wanted), which can't be set. \(StatusBuilder.sentence(problem))")
+    }
+}

@@ -1,0 +1,92 @@
+internal import ControlAPI
+public import Deploying
+internal import Glibc
+public import LinuxPlatform
+internal import Outside
+internal import Releases
+public import Settings
+internal import SystemPackage
+
+/// Downloads a program from a release at GitHub, or from a mirror with the same file names.
+public struct ProgramDownload {
+    /// The folder of Cloudflare's latest release.
+    public static let latestCloudflared = "https://github.com/cloudflare/cloudflared/releases/latest/download"
+
+    private let folder: String
+    private let client = OutsideHTTPClient(userAgent: "bramble/\(Version.current)")
+
+    private static let maxRedirects = 5
+    private static let timeout = Duration.seconds(900)
+
+    /// Creates a download from the folder at this `http` or `https` URL.
+    public init(from folder: String) { self.folder = folder.hasSuffix("/") ? String(folder.dropLast()) : folder }
+
+    /// Returns cloudflared for `processor`, after checking that it is a program for it.
+    public func cloudflared(for processor: Processor) async throws(FileEditError) -> [UInt8] {
+        try await file("cloudflared-linux-\(processor.rawValue)", limit: ConnectorPackage.maxProgramSize) {
+            Processor(elfHeader: $0) == processor ? nil : "it isn't a Linux program for \(processor.rawValue)"
+        }
+    }
+
+    /// Saves Hugo's archive for `processor` in a local folder, after comparing it with the release's checksum.
+    public func saveHugo(_ version: HugoVersion, for processor: Processor, in target: String)
+        async throws(FileEditError)
+    {
+        let checksums = String(decoding: try await file(version.checksumsName, limit: 64 << 10), as: UTF8.self)
+        guard let archive = version.archive(for: processor.rawValue, in: checksums) else {
+            throw FileEditError("\(version.checksumsName) lists no archive for \(processor.rawValue).")
+        }
+        let bytes = try await file(archive.name, limit: 64 << 20) {
+            ObjectID(hashing: $0) == ObjectID(archive.sha256) ? nil : "its checksum is wrong"
+        }
+        let path = "\(target)/\(processor.archiveName)"
+        do {
+            let output = try FileDescriptor.open(path, .writeOnly, options: .create, permissions: .ownerReadWrite)
+            try output.closeAfter { _ = try output.writeAll(bytes) }
+        } catch {
+            unlink(path)
+            throw FileEditError("\(archive.name) can't be saved: \(error).")
+        }
+    }
+
+    private func file(_ name: String, limit: Int, problem: ([UInt8]) -> String? = { _ in nil })
+        async throws(FileEditError) -> [UInt8]
+    {
+        let source = "\(folder)/\(name)"
+        func failure(_ reason: String) -> FileEditError {
+            FileEditError("\(TerminalText.escape(source)) can't be downloaded: \(reason).")
+        }
+        var url = source
+        for _ in 0...Self.maxRedirects {
+            let response: OutsideHTTPResponse
+            do throws(OutsideHTTPError) {
+                response = try await client.send(
+                    OutsideHTTPRequest(url: url, timeout: Self.timeout, maxResponseSize: limit))
+            } catch {
+                throw failure("\(error)")
+            }
+            if response.status == 200 {
+                if let reason = problem(response.body) { throw failure(reason) }
+                return response.body
+            }
+            guard [301, 302, 303, 307, 308].contains(response.status), let location = response.headers["location"]
+            else {
+                throw failure("the server answered with status \(response.status)")
+            }
+            guard let next = Self.resolve(location, against: url) else {
+                throw failure("it redirects to an unsafe place")
+            }
+            url = next
+        }
+        throw failure("it redirects more than \(Self.maxRedirects) times")
+    }
+
+    /// Returns the target of a redirect; nil if it is malformed, or leads from HTTPS to plain HTTP.
+    static func resolve(_ location: String, against url: String) -> String? {
+        if location.hasPrefix("https://") || location.hasPrefix("http://") && url.hasPrefix("http://") {
+            return location
+        }
+        guard location.hasPrefix("/"), !location.hasPrefix("//") else { return nil }
+        return url.split(separator: "/", omittingEmptySubsequences: false).prefix(3).joined(separator: "/") + location
+    }
+}

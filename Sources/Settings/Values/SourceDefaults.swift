@@ -1,0 +1,69 @@
+public import Deploying
+
+/// The build settings of a new source, completed from its repository's files.
+public struct SourceDefaults: Sendable {
+    /// The source's own build command and folder, or the suggested ones. They are valid settings.
+    public private(set) var command: String, folder: String
+    /// Whether the build may run Hugo.
+    public private(set) var usesHugo = false
+    /// The version that the repository names.
+    public let hugoVersion: HugoVersion?
+    /// A sentence for the build's log about a setting that wasn't taken.
+    public private(set) var note: String?
+
+    /// Completes `source`. `files` has untrusted texts by path, and the paths of folders end with a slash.
+    public init(for source: Configuration.Source, files: [String: String]) {
+        (command, folder) = (source.buildCommand, source.folder)
+        // A folder that is in the repository has the finished site or its project. Any other is made by the build.
+        let isCommitted = files[source.folder + "/"] != nil
+        let root = isCommitted && source.buildCommand.isEmpty ? source.folder : ""
+        let netlify = files[Self.join(root, "netlify.toml")].flatMap { try? NetlifyFile(Array($0.utf8)) }
+        let base = Self.join(root, netlify?.base ?? "")
+        let hugo = HugoProject(files, folder: base)
+        hugoVersion = netlify?.environment["HUGO_VERSION"].flatMap { HugoVersion($0) } ?? hugo.version
+
+        let hasPage = files[Self.join(base, "index.html")] != nil
+        if command.isEmpty, source.app.isEmpty, !(isCommitted && hasPage) {
+            let build = netlify?.command ?? (hugo.isSite && !hasPage ? hugo.command : "")
+            let output = netlify?.publish ?? (hugo.isSite && !build.isEmpty ? hugo.outputFolder : "")
+            // Netlify once took `publish` from the repository's root.
+            let made = Self.join(output).hasPrefix(base + "/") ? Self.join(output) : Self.join(base, output)
+            adopt(
+                build.isEmpty ? "" : Self.preamble(base, netlify?.environment ?? [:]) + build,
+                folder: folder.isEmpty || isCommitted ? made : folder)
+        }
+        usesHugo = !command.isEmpty && (hugo.isSite || command.split { !$0.isLetter }.contains("hugo"))
+    }
+
+    private mutating func adopt(_ build: String, folder path: String) {
+        guard let build = try? SourceRules.parseCommand(.string(build)),
+            let path = try? Configuration.Git.parseFolder(.string(path)), build.isEmpty || !path.isEmpty
+        else {
+            note =
+                "The repository's build settings aren't used. A build needs a command of at most 4 KB, and a folder "
+                + "for the site inside the repository. Set the source's build and folder."
+            return
+        }
+        (command, folder) = (build, path)
+    }
+
+    /// The shell commands that enter the base folder and set the variables, except those that select Netlify's tools.
+    private static func preamble(_ base: String, _ environment: [String: String]) -> String {
+        func quoted(_ text: String) -> String { "'\(text.replacing("'", with: "'\\''"))'" }
+        let variables = environment.filter { name, _ in
+            name.first?.isLetter == true && !name.hasSuffix("_VERSION")
+                && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
+        }
+        let assignments = variables.map { "\($0.key)=\(quoted($0.value))" }.sorted().joined(separator: " ")
+        return (base.isEmpty ? "" : "cd \(quoted("./" + base)) && ")
+            + (variables.isEmpty ? "" : "export \(assignments) && ")
+    }
+
+    private static func join(_ paths: String...) -> String {
+        var parts: [Substring] = []
+        for part in paths.flatMap({ $0.split(separator: "/") }) where part != "." {
+            if part == "..", parts.last ?? ".." != ".." { parts.removeLast() } else { parts.append(part) }
+        }
+        return parts.joined(separator: "/")
+    }
+}

@@ -1,0 +1,41 @@
+import Settings
+import Testing
+
+@Suite struct SourceDefaultsTests {
+    private func settings(_ files: [String: String], build: String = "", folder: String = "") -> [String] {
+        var source = Configuration.Source()
+        (source.buildCommand, source.folder) = (build, folder)
+        let defaults = SourceDefaults(for: source, files: files)
+        return [defaults.command, defaults.folder]
+    }
+
+    @Test func netlifysProductionSettingsFillOnlyWhatIsEmpty() {
+        let text = """
+            build = { base = "web/", command = "make draft", publish = "/out" }
+            context.production = { command = "make", environment = { A = "it's", NODE_VERSION = "22" } }
+            """
+        var files = ["netlify.toml": text]
+        #expect(settings(files) == [#"cd './web' && export A='it'\''s' && make"#, "web/out"])
+        #expect(settings(files, build: "own", folder: "docs") == ["own", "docs"])
+        (files["docs/"], files["docs/index.html"]) = ("", "")
+        #expect(settings(files, folder: "docs") == ["", "docs"])
+    }
+
+    @Test(arguments: [".", "../out"])
+    func aBuildWithoutAFolderOfItsOwnIsNotTaken(folder: String) {
+        #expect(settings(["netlify.toml": "build = { command = 'make', publish = '\(folder)' }"]) == ["", ""])
+    }
+
+    @Test func onlyHugosUnbuiltSourcesGetItsCommand() {
+        #expect(
+            settings(["hugo.toml": "baseURL = 'https://example.org/'", "themes/": ""]) == [
+                "hugo --baseURL /", "public",
+            ])
+        #expect(
+            settings(["a/": "", "a/hugo.yaml": "publishDir: docs", "a/content/": ""], folder: "a") == [
+                "cd './a' && hugo", "a/docs",
+            ])
+        #expect(settings(["config.json": "", "content/": "", "index.html": ""]) == ["", ""])
+        #expect(settings(["config.toml": "base_url = '/'", "content/": ""]) == ["", ""])
+    }
+}
