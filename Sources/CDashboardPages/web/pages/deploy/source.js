@@ -16,7 +16,7 @@ import { pathOf, showKey, showLog, showWebhook, trustHost } from "./source-dialo
 /** @typedef {{branch: string, state: State, commit: string, release?: string}} Preview */
 /**
  * @typedef {import("./parts.js").Entry & {
- *   address: string, branch?: string, state: State, commit?: Commit, published?: Commit, webhook?: string, previews?: Preview[],
+ *   address: string, branch?: string, hugo_version?: string, state: State, commit?: Commit, published?: Commit, webhook?: string, previews?: Preview[],
  *   remedy?: {action: "key" | "trust" | "force", address?: string}, warnings?: string[],
  * }} Source
  */
@@ -32,15 +32,21 @@ const states = {
 };
 /** @type {Partial<typeof states>} */
 const previewStates = { live: ["Ready", "good"], replaced: ["No draft", "neutral"] };
-/** @type {[Record<string, string>, string][]} */
-const presets = [
-  [{ build: "", folder: "" }, "Plain files"],
-  [{ build: "hugo", folder: "public" }, "Hugo"],
-  [{ build: "jekyll build", folder: "_site" }, "Jekyll"],
-];
+/** @type {import("../settings/questions.js").Questions} */
+const questions = {
+  repository: ["Where is the repository?", "Paste its address from your browser.", "github.com/you/blog"],
+  token: ["Access token, if it is private", "Or give its SSH address above, and you get a deploy key."],
+  branch: ["Branch", "The branch that visitors see.", "Automatic"],
+  build: ["Build command", "Such as `hugo --minify`. Plain files need none."],
+  folder: ["Folder to publish", "The one that the build makes, or one in the repository."],
+  hugo_version: ["Hugo version", "Such as `0.150.0`, which is downloaded once. `installed` is the Pi's own.", "Automatic"],
+  previews: ["Branches to preview", "They become drafts. `*` stands for all."],
+  interval: ["Look for changes every", "Up to a day."],
+  time_limit: ["Time limit of a build", "Up to an hour."],
+};
 
 /** @param {string} address */
-const isSSH = (address) => !/^(https?|git|s3):\/\//.test(address);
+const isSSH = (address) => /(^|\s)(ssh:\/\/|[^\s/]+@[^\s/]+:|[^\s/:]+:(?!\/\/|\d+\/))/.test(address);
 
 /** @param {import("../../types.js").Status} status @param {Target} target @returns {Source | undefined} */
 export const findSource = (status, { site, app }) => status.sources?.find((/** @type {Source} */ source) => source.site === site && source.app === app);
@@ -48,7 +54,7 @@ export const findSource = (status, { site, app }) => status.sources?.find((/** @
 /** @param {Target} target @param {boolean} isBucket @returns {import("../settings/entries.js").Options} */
 function entry({ site, app }, isBucket) {
   const name = unusedName(app ?? site?.replace(/[^a-z0-9]+/g, "-").slice(0, 44) ?? "main-site", latest("status").sources);
-  const common = { section: "source", noun: "source", initial: { name, site, app } };
+  const common = { section: "source", noun: "source", questions, initial: { name, site, app } };
   if (isBucket) {
     const text = "Another program fills the bucket, and the cluster publishes what is in it.";
     return { ...common, title: "Follow a bucket", text, keys: [[...bucketKeys[0], "marker"], [...bucketKeys[1], "interval"]] };
@@ -56,9 +62,8 @@ function entry({ site, app }, isBucket) {
   return {
     ...common,
     title: "Follow a repository",
-    text: "For a private one, give a token, or its SSH address. You then get a deploy key.",
-    presets: app ? undefined : presets,
-    keys: [["repository", "branch", "build", "folder", "token", ...(app ? [] : ["previews"])], ["interval", "time_limit"]],
+    text: app ? undefined : "Bramble finds its default branch, and builds it if it has a Hugo site or a netlify.toml.",
+    keys: [["repository", "token"], ["branch", "build", "folder", ...(app ? [] : ["hugo_version", "previews"]), "interval", "time_limit"]],
   };
 }
 
@@ -130,6 +135,7 @@ export function sourceCard(status, target, previewActions) {
     facts([
       commit && commit.id !== published?.id && [state === "building" ? "Building" : `Latest ${noun}`, describe(commit)],
       ["Published", published ? describe(published) : "Nothing yet"],
+      source.hugo_version && ["Built with", `Hugo ${source.hugo_version}`],
       !isBucket && ["Finds new commits", source.webhook ? "By its webhook, and by polling" : "By polling"],
     ]),
     session.isAdmin &&
