@@ -73,11 +73,11 @@ def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
             bench.wait_until(lambda guest=guest: serves(guest), "the old card serves", BOOT)
             succeed(guest, f"echo {guest.port} >/data/apps/guestbook/entry")
             reach(guest)
-            owner.paste(block("restore.md", "tar --create") + f"mv old-pi.tar {guest.port}.tar")
+            owner.paste(block("earlier-versions.md", "tar --create") + f"mv old-pi.tar {guest.port}.tar")
 
         owner.paste(f".build/debug/bramble image customize {new} --ssh-key key.pub")
-        owner.paste(f"cp {first.port}.tar old-pi.tar\n" + block("pis.md", "mcopy"))
-        owner.paste(block("pis.md", "--key-file -"))
+        owner.paste(f"cp {first.port}.tar old-pi.tar\n" + block("earlier-versions.md", "mcopy"))
+        owner.paste(block("earlier-versions.md", "--key-file -"))
         for guest in bench.guests:
             guest.kill()
             # Over the old contents, as a flash does.
@@ -89,7 +89,7 @@ def test_old_cards_get_their_last_flash(tmp_path: Path) -> None:
 
         for guest in bench.guests:
             reach(guest)
-            restore = block("pis.md", "--assign").replace("bramble-4f1c2d", guest.run("hostname"))
+            restore = block("earlier-versions.md", "--assign").replace("bramble-4f1c2d", guest.run("hostname"))
             owner.paste(f"cp {guest.port}.tar old-pi.tar\n{restore}")
             bench.wait_until(lambda guest=guest: entry(guest) == guest.port, "its app's state is back", BOOT)
         for guest in bench.guests:

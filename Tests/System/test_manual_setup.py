@@ -84,5 +84,5 @@ def test_a_node_gets_a_key_forgets_it_and_gets_one_on_a_card(plain, deb, tmp_pat
     assert plain.run("touch", "/boot/firmware/new").returncode != 0, "it's read-only again"
 
     add_build(reader)
-    reader.paste(block("pis.md", "--key-file -"))
+    reader.paste(block("earlier-versions.md", "--key-file -"))
     assert key_in(on_image(reader, "bramble.toml")) == key_in(plain.run("cat", "/boot/firmware/bramble.toml").stdout)

@@ -35,17 +35,17 @@ def test_the_old_settings_reach_the_image_and_the_apps_state_a_running_cluster(s
     shutil.copytree(node.data_path, root / "var/lib/bramble")
     write(f"{root}/{CARD}", SETTINGS)
     fill_state(f"{root}/{STATE}", "entries")
-    make_tar(root, block("restore.md", "tar --create"))
+    make_tar(root, block("earlier-versions.md", "tar --create"))
 
     image = ".build/arm64/bramble-1-arm64.img"
     paste(f"mkdir -p .build/arm64; truncate -s 8M {image}; touch {image}.xz; mformat -T 8192 -i {image}@@4M ::")
-    paste(block("pis.md", "mcopy"))
+    paste(block("earlier-versions.md", "mcopy"))
     assert paste(f"mtype -i {image}@@4M ::bramble.toml") == SETTINGS
 
     with StorageHelper(node) as helper:
         start_blank(node, helper.environment)
         publish(node, {"index.html": "current"})
         ssh = f'ssh() {{ shift 2; {shlex.join(node.command())} "$@" --config {node.config_path}; }}\n'
-        paste(ssh + block("pis.md", "--assign").replace("bramble-4f1c2d", node.name))
+        paste(ssh + block("earlier-versions.md", "--assign").replace("bramble-4f1c2d", node.name))
         assert state(helper.state_of("guestbook")) == state(f"{root}/{STATE}")
     assert page(node) == b"current"

@@ -50,12 +50,12 @@ def test_the_manuals_commands_move_a_single_pi(single, program, place):
     write(f"{root}/var/lib/bramble/apps/shop/current/run", "#!/bin/sh\n")
     fill_state(f"{root}/{STATE}", "entries")
     write(f"{root}/{STATE}/store/format", "of the app")
-    make_tar(root, block("restore.md", "tar --create"))
+    make_tar(root, block("earlier-versions.md", "tar --create"))
 
     with StorageHelper(node) as helper:
         start_blank(node, helper.environment)
         ssh = f'ssh() {{ shift 2; {shlex.join(node.command())} "$@" --config {node.config_path}; }}\n'
-        script = ssh + block("restore.md", "bramble restore - --yes")
+        script = ssh + block("earlier-versions.md", "root@new-pi.local")
         done = subprocess.run(
             ["bash", "-ec", script], cwd=single.directory, capture_output=True, text=True, check=False
         )
