@@ -62,6 +62,7 @@ struct DNSInputs: Equatable, Sendable {
         (settings.ownName, settings.ttl) = (ownName, UInt32(clamping: dns.ttl.components.seconds))
         settings.failBackDelay = dns.failBackDelay
         settings.hasWitness = dns.provider != .duckdns && dns.provider != .dyndns2
+        settings.namesExpire = dns.provider == .dyndns2
         return settings
     }
 }

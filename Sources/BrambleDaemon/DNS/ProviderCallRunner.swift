@@ -51,7 +51,8 @@ struct ProviderCallRunner: Sendable {
             return .texts(try await provider.values(named: OwnerRecord.recordName(for: name), type: .txt))
         case .readAddresses(let name): return .addresses(try await addresses(of: name))
         case .write(let name, let texts, let addresses):
-            try await provider.apply(changes(name, texts, addresses))
+            let peers = settings.names.contains(name) ? settings.names : []
+            try await provider.apply(changes(name, texts, addresses), peers: peers)
         case .updateRoute53(let name, let isPrimary, let addresses):
             guard let route53 else { throw .refused("its owner record is for Route 53. Delete that TXT record") }
             _ = try await route53.setUp(name: name, targets: targets(isPrimary: isPrimary, addresses), ttl: ttl)
@@ -83,7 +84,11 @@ struct ProviderCallRunner: Sendable {
             changes.append(DNSChange(name: recordName, type: .txt, ttl: ttl, values: texts.new, expected: texts.old))
         }
         guard let addresses else { return changes }
-        let written = texts.flatMap { OwnerRecord(among: $0.new) }?.addresses.all ?? []
+        var written = texts.flatMap { OwnerRecord(among: $0.new) }?.addresses.all ?? []
+        // A write that changes nothing is a refresh.
+        if texts == nil, Set(addresses.old) == Set(addresses.new) {
+            written = addresses.new.filter { settings.records != ($0.isIPv4 ? .ipv6 : .ipv4) }
+        }
         for (type, isIPv4) in [(DNSRecordType.a, true), (.aaaa, false)] {
             let (old, new) = (
                 addresses.old.filter { $0.isIPv4 == isIPv4 }, addresses.new.filter { $0.isIPv4 == isIPv4 }

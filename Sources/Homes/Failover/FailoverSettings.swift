@@ -26,6 +26,8 @@ public struct FailoverSettings: Hashable, Sendable {
     public var failBackDelay = Duration.seconds(600)
     /// Whether the provider can keep an ``OwnerRecord``. If not, failover is best effort.
     public var hasWitness = true
+    /// Whether the provider deletes names that get no updates. It only counts without a witness.
+    public var namesExpire = false
 
     /// Creates settings with defaults for the rest.
     public init(own: HomeID, homes: [HomeID], names: [String]) {

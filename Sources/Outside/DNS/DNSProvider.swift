@@ -14,12 +14,21 @@ public protocol DNSProvider: Sendable {
     /// the order of their first change, so put the change that guards the others first.
     func apply(_ changes: [DNSChange]) async throws(DNSProviderError)
 
+    /// Applies the changes of one name. A provider that limits the requests for a zone may also apply them to those of
+    /// `peers` that have the same records.
+    func apply(_ changes: [DNSChange], peers: [String]) async throws(DNSProviderError)
+
     /// Waits until the provider reports that its name servers have the last change. Most providers report nothing, and
     /// return at once; `DNSClient` can ask the name servers themselves.
     func waitForPropagation(timeout: Duration) async throws(DNSProviderError)
 }
 
 extension DNSProvider {
+    /// Leaves the peers alone.
+    public func apply(_ changes: [DNSChange], peers: [String]) async throws(DNSProviderError) {
+        try await apply(changes)
+    }
+
     /// Returns at once.
     public func waitForPropagation(timeout: Duration) async throws(DNSProviderError) {}
 

@@ -1,4 +1,5 @@
 """Stand-ins for DNS providers: "cloudflare", "route53", "duckdns" and "dyndns2". RFC 2136 needs none: it has Knot.
+"desec" and "ovh" are dialects of dyndns2. `on` makes deSEC reachable over IPv6 only.
 
     with FakeProvider.on(internet, "cloudflare") as fake:   # HTTPS on a host of its own; Knot mirrors its records
         ...                                                 # give the daemon fake.url and fake.credentials
@@ -42,7 +43,7 @@ def new_credentials(kind: str) -> dict[str, str]:
     if kind == "route53":
         secret = f"{secrets.token_hex(19)}/+"
         return {"access_key_id": f"AKIA{secrets.token_hex(8).upper()}", "secret_access_key": secret}
-    if kind == "dyndns2":
+    if kind in ("dyndns2", "desec", "ovh"):
         return {"username": "me@example.org", "password": f"{secrets.token_hex(8)}:&"}
     return {"token": secrets.token_hex(20)}
 
@@ -88,9 +89,10 @@ class FakeProvider:
     def on(cls, internet: "Internet", kind: str, zones: list[str] | None = None) -> "FakeProvider":
         """Starts a stand-in on a new host of the lab's Internet. `internet.cut(fake)` cuts its line."""
         name, dns = f"{kind}.example.net", internet.dns
-        host = internet.add_host(kind, name)
+        host = internet.add_host(kind, name, ipv6=kind == "desec")
+        address = host.address6 if kind == "desec" else host.address
         mirror = Mirror(dns.address, dns.key_name, dns.secret)
-        fake = cls(kind, host.namespace, host.address, zones, mirror, (name, *internet.certificate(name)))
+        fake = cls(kind, host.namespace, address, zones, mirror, (name, *internet.certificate(name)))
         fake.line = host.line
         return fake
 

@@ -178,3 +178,31 @@ def test_a_name_server_is_not_misread_where_a_wildcard_answers(internet):
     home = start_home(internet, at_knot(internet, names=names))
     wait_points_to(internet, home, names)
     assert internet.dns.records("other.lan.example.org") == ["192.0.2.1"]
+
+
+def test_desec_adds_no_aaaa_record_and_its_limit_delays_no_name(internet):
+    names = [NAME, f"www.{NAME}", f"blog.{NAME}", f"shop.{NAME}"]
+    with FakeProvider.on(internet, "desec") as fake:
+        home = start_home(internet, at_fake(fake, provider="dyndns2", names=names, records="A"), ipv6=True)
+        internet.wait_until(fake.requests, "an update arrives", PATIENCE)
+        assert not any(fake.records(name, "AAAA") for name in names)
+        assert all(fake.records(name) == [home.public_address] for name in names)
+        internet.stays_true(lambda: len(fake.requests()) == 1, "no request follows", 10)
+
+
+def test_ovh_gets_each_address_by_itself(internet):
+    with FakeProvider.on(internet, "ovh") as fake:
+        fake.put(NAME, "A", "192.0.2.1")
+        fake.put(NAME, "AAAA", "2001:db8::1")
+        home = start_home(internet, at_fake(fake, provider="dyndns2", names=[NAME]), ipv6=True)
+        wanted = [home.public_address, home.public_address6]
+        internet.wait_until(lambda: fake.records(NAME) + fake.records(NAME, "AAAA") == wanted, "both are set", PATIENCE)
+
+
+@pytest.mark.parametrize("kind", ["cloudflare", "route53"])
+def test_a_zone_with_an_umlaut_is_found(internet, kind):
+    names, host = ["xn--mller-kva.org", "*.xn--mller-kva.org"], internet.add_host(kind)
+    with FakeProvider(kind, host.namespace, host.address, [NAME, names[0]]) as fake:
+        home = start_home(internet, at_fake(fake, names=names))
+        wanted = [home.public_address]
+        internet.wait_until(lambda: all(fake.records(name) == wanted for name in names), "both are set", PATIENCE)

@@ -127,4 +127,19 @@ struct CloudflareProviderTests {
         #expect(
             await providerError { try await provider(http).apply([change(["ours"], expected: ["old"])]) }?.kind == kind)
     }
+
+    @Test(
+        "names in replies may be in Unicode",
+        arguments: [
+            ("Bücher-Müller.de.", "xn--bcher-mller-thbg.de"), ("пример.рф", "xn--e1afmkfd.xn--p1ai"),
+            ("例え.jp", "xn--r8jz45g.jp"),
+        ])
+    func unicode(listed: String, name: String) async throws {
+        let http = ScriptedHTTP([
+            Self.success(#"[{"id":"y","name":"öl.de"},{"id":"z","name":"\#(listed)"}]"#),
+            Self.success(#"[{"id":"r","name":"\#(listed)","type":"A","content":"192.0.2.1"}]"#),
+        ])
+        #expect(try await provider(http).values(named: name, type: .a) == ["192.0.2.1"])
+        #expect(http.urls[1].contains("/zones/z/"))
+    }
 }

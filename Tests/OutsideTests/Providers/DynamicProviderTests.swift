@@ -7,6 +7,8 @@ struct DynamicProviderTests {
     private struct FixedReader: RecordSetReader {
         var values: [DNSRecordType: String] = [.a: "192.0.2.1", .aaaa: "2001:db8::1", .txt: ""]
 
+        func zoneName(of name: String) -> String? { DNSName.candidateZones(of: name).last }
+
         func recordSet(named name: String, type: DNSRecordType, zoneMember: String) -> DNSRecordSet? {
             values[type].map { DNSRecordSet(name: name, type: type, ttl: 60, values: [$0]) }
         }
@@ -79,7 +81,8 @@ struct DynamicProviderTests {
     func update(endpoint: String, path: String) async throws {
         let http = ScriptedHTTP([.text("good 192.0.2.2\r\nnochg 2001:db8::1\r\n")])
         try await dyndns2(http, endpoint: endpoint).apply([change(.a, "192.0.2.2")])
-        #expect(http.urls == ["https://example.org\(path)?hostname=\(Self.host)&myip=192.0.2.2,2001:db8::1"])
+        #expect(
+            http.urls == ["https://example.org\(path)?system=dyndns&hostname=\(Self.host)&myip=192.0.2.2,2001:db8::1"])
         #expect(http.requests[0].headers["Authorization"] == "Basic bWU6aHVudGVyMg==")
     }
 
@@ -87,7 +90,7 @@ struct DynamicProviderTests {
         "dyndns2's final answers stop further requests, for the account or for the host",
         arguments: [
             ("badauth", "badCredentials", 1), ("abuse", "badCredentials", 1), ("nohost", "refused", 2),
-            ("911", "throttled", 1), ("<html>", "transient", 3), ("", "transient", 3),
+            ("badsys", "refused", 3), ("911", "throttled", 1), ("<html>", "transient", 3), ("", "transient", 3),
         ])
     func finalAnswers(body: String, kind: String, requestCount: Int) async {
         let http = ScriptedHTTP(Array(repeating: .text(body), count: 3))
@@ -97,5 +100,32 @@ struct DynamicProviderTests {
                 await providerError { try await provider.apply([change(.a, "192.0.2.2", name: name)]) }?.kind == kind)
         }
         #expect(http.requests.count == requestCount)
+    }
+
+    @Test("deSEC is told about both families, and gets one request for the equal names of a zone")
+    func deSEC() async throws {
+        let http = ScriptedHTTP([.text("good"), .text("good")])
+        let provider = dyndns2(http, endpoint: "https://update.dedyn.io")
+        let names = ["a.org", "*.a.org", "b.org"]
+        for name in names.prefix(2) {
+            let change = DNSChange(name: name, type: .a, ttl: 60, values: ["192.0.2.2"], expected: ["192.0.2.1"])
+            try await provider.apply([change], peers: names)
+        }
+        try await provider.apply([change(.aaaa, name: "a.org")], peers: names)
+        #expect(
+            http.urls.map { String($0.drop { $0 != "&" }) } == [
+                "&hostname=a.org,%2A.a.org&myipv4=192.0.2.2&myipv6=preserve", "&hostname=a.org&myipv4=preserve&myipv6=",
+            ])
+    }
+
+    @Test("a missing AAAA record at OVH doesn't stop the updates of the A record")
+    func ovh() async {
+        let http = ScriptedHTTP([.text("good"), .text("nohost"), .text("good")])
+        let provider = dyndns2(http, endpoint: "https://dns.eu.ovhapis.com")
+        for address in ["192.0.2.2", "192.0.2.3"] {
+            let error = await providerError { try await provider.apply([change(.a, address), change(.aaaa, "::2")]) }
+            #expect(error?.description.contains("AAAA") == true)
+        }
+        #expect(http.urls.map { $0.split(separator: "=").last } == ["192.0.2.2", "::2", "192.0.2.3"])
     }
 }

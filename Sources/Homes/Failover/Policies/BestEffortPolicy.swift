@@ -10,7 +10,7 @@ struct BestEffortPolicy: FailoverPolicy {
     private static let takeoverDelay = Duration.seconds(30)
     /// How much longer a home waits for each preferred home that may go first.
     private static let stagger = Duration.seconds(30)
-    /// The time between two updates of a name. deSEC allows two in two minutes.
+    /// The time between two updates of a name. deSEC allows a zone two in two minutes.
     private static let updateInterval = Duration.seconds(60)
     /// How often a failed update is repeated without waiting for `updateInterval`.
     private static let maxQuickRetries = 2
@@ -18,6 +18,9 @@ struct BestEffortPolicy: FailoverPolicy {
     private static let propagationTime = Duration.seconds(120)
     /// Providers block clients that repeat an update without need.
     private static let holdTime = Duration.seconds(3600)
+    /// How often a name that can expire is updated without a change. A new worker doesn't know when that last happened,
+    /// so it begins after `holdTime`.
+    private static let refreshInterval = Duration.seconds(25 * 86400)
 
     /// The shared names, and then the home's own one.
     private var states: [NameState]
@@ -148,7 +151,11 @@ struct BestEffortPolicy: FailoverPolicy {
         // An address of the other version is only kept along with this home's own, and not with another home's.
         let isOthers = view.settings.others.contains { view.reports[$0]?.report.addresses == current }
         if isOthers, wanted != current { wanted = view.addresses }
-        guard view.addresses.probed != nil, wanted != current,
+        let isIdle =
+            updatedAt[state.name].map { view.hasElapsed(Self.refreshInterval, since: $0) }
+            ?? view.hasElapsed(Self.holdTime, since: view.startedAt)
+        let needsRefresh = view.settings.namesExpire && isIdle && current.probed == view.addresses.probed
+        guard view.addresses.probed != nil, wanted != current || needsRefresh,
             updatedAt[state.name].map({ view.hasElapsed(Self.updateInterval, since: $0) }) ?? true
         else { return }
         guard !state.addressReading.isDue(after: .seconds(5), at: view.now) else {

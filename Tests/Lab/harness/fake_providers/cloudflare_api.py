@@ -48,7 +48,7 @@ class Cloudflare(Provider):
         if request.headers["Authorization"] != f"Bearer {self.credentials['token']}":
             return self.failure("denied")
         if (request.method, request.path) == ("GET", "/client/v4/zones"):
-            zones = [zone for zone in self.zones if request.query.get("name", zone) == zone]
+            zones = [zone for zone in self.zones if request.query.get("name") in (None, self._zone(zone)["name"])]
             return self._page(request, [self._zone(zone) for zone in zones], {"name"}, max_size=50)
         match = re.fullmatch(r"/client/v4/zones/(\w+)/dns_records(/batch)?", request.path)
         zone = next((zone for zone in self.zones if match and zone_id(zone) == match[1]), None)
@@ -90,7 +90,7 @@ class Cloudflare(Provider):
         times = {"created_on": timestamp(), "modified_on": timestamp(), "activated_on": timestamp()}
         objects = {"account": {"id": zone_id("")}, "meta": {}, "owner": {}, "plan": {"name": "Free Website"}}
         settings = {"status": "active", "type": "full", "development_mode": 0, "name_servers": [f"ns.{zone}"]}
-        return {"id": zone_id(zone), "name": zone} | times | objects | settings
+        return {"id": zone_id(zone), "name": zone.encode().decode("idna")} | times | objects | settings
 
     def _page(self, request: Request, items: list[dict], filters: set[str], max_size: int) -> Response:
         page, size = int(request.query.get("page", 1)), int(request.query.get("per_page", 20))

@@ -22,6 +22,8 @@ PROVIDERS = {
     "route53": ("route53_api", "Route53"),
     "duckdns": ("dynamic_apis", "DuckDNS"),
     "dyndns2": ("dynamic_apis", "DynDNS2"),
+    "desec": ("dynamic_apis", "DeSEC"),
+    "ovh": ("dynamic_apis", "OVH"),
 }
 
 
@@ -43,6 +45,7 @@ class Service:
         module, name = PROVIDERS[kind]
         self.provider = getattr(importlib.import_module(module), name)(zones, credentials)
         self.mirror = mirror
+        Server.address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
         server = Server((address, 443 if tls else 80), Handler)
         server.service = self
         if tls:

@@ -66,7 +66,9 @@ struct CloudflareProvider: DNSProvider {
 
     private func records(named name: String, in zone: String) async throws(DNSProviderError) -> [CloudflareRecord] {
         let records = try await api.records(named: name, in: zone)
-        if let alias = records.first(where: { $0.type == "CNAME" }) { throw .cname(at: name, target: alias.content) }
+        if let alias = records.first(where: { $0.type == "CNAME" }) {
+            throw .cname(at: name, target: alias.content.map(Punycode.ascii))
+        }
         return records
     }
 

@@ -5,6 +5,8 @@ protocol RecordSetReader: Sendable {
     /// The record set, from the servers of the zone that contains `zoneMember`; nil if it doesn't exist.
     func recordSet(named name: String, type: DNSRecordType, zoneMember: String) async throws(DNSProviderError)
         -> DNSRecordSet?
+    /// The name of the zone that contains `name`; nil if it can't be looked up.
+    func zoneName(of name: String) async -> String?
 }
 
 /// Reads record sets from a zone's authoritative servers, so that no resolver's cache is in the way.
@@ -28,6 +30,8 @@ final class AuthoritativeReader: RecordSetReader {
         if let alias = response.records(named: name, kind: .cname).first { throw .cname(at: name, target: alias.value) }
         return response.recordSet(named: name, type: type)
     }
+
+    func zoneName(of name: String) async -> String? { try? await zone(of: name).name }
 
     private func zone(of name: String) async throws(DNSQueryError) -> DNSZone {
         if let entry = zones.withLock({ $0[name] }), entry.expiry > .now { return entry.zone }

@@ -29,6 +29,12 @@ enum DynDNS2Response: Hashable, Sendable {
             self = .pause(.seconds(1800))
         } else if response.status == 200, failure == nil, !codes.isEmpty {
             self = .success
+        } else if failure == "badsys" || [400, 403, 404].contains(response.status) {
+            // deSEC and OVH answer with a sentence or JSON instead of a return code.
+            self = .otherFailure(
+                .refused(
+                    "the dyndns2 service refuses to update \(host) (HTTP \(response.status)). Check its URL, that the "
+                        + "record exists there, and that this login may change it"))
         } else {
             self = .otherFailure(.transient("the dyndns2 service gave an unknown answer (HTTP \(response.status))"))
         }
