@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import ControlAPI
 internal import LinuxPlatform
+internal import Outside
 internal import Settings
 internal import Synchronization
 internal import Wire
@@ -66,7 +67,18 @@ final class NightlyRunner: Sendable {
         let series = try context.backups.checkReadiness().key.fingerprint
         let store = try settings.store(at: place)
         let (sizes, partial) = try await store.list()
-        for name in partial where NightlyName(name)?.series == series { try await store.delete(name, isPartial: true) }
+        let delete = { (names: [String], isPartial: Bool) async -> [UnfreedSpace] in
+            var unfreed: [UnfreedSpace] = []
+            for name in names where !Task.isCancelled {
+                do { try await store.delete(name, isPartial: isPartial) } catch {
+                    let text = "Older backups weren't deleted. \(settings.explain(error, at: place))"
+                    unfreed.append((error as? S3Error)?.isLocked == true ? .locked : .failed(text))
+                    if (error as? S3Error)?.kind != .denied { break }
+                }
+            }
+            return unfreed
+        }
+        var unfreed = await delete(partial.filter { NightlyName($0)?.series == series }, true)
         let existing = sizes.keys.compactMap { NightlyName($0) }.filter { $0.series == series }
         // With two sticks that take turns, the last backup isn't on this one.
         let state = NightlyState(context.state(NightlyState.key))
@@ -76,21 +88,28 @@ final class NightlyRunner: Sendable {
             day: WallClock.localSeconds.map { Int($0 / 86400) }, tag: .random(in: 0 ... .max))
         let time = WallClock.unixMilliseconds.map { UInt64(clamping: $0 / 1000) }
 
+        // A backup that somebody else has deleted stays recoverable for as long as it would have been kept.
+        let policy = RetentionPolicy(daily: settings.daily, weekly: settings.weekly)
+        let lastComplete = state.lastComplete.flatMap { NightlyName($0) }
+        if let latest = existing.max(by: { $0.number < $1.number }) {
+            // A bucket that has reached its cap takes no backup before this.
+            let pinned = context.records.records.values(of: StateBackups.self).values.flatMap(\.pinned)
+            _ = await store.freeSpace(of: series) { deleted in
+                policy.expired(among: existing + deleted, after: latest, pinned: pinned + [lastComplete ?? latest])
+            }
+        }
         let created = try await writeVerified(name, to: store)
         var warnings = created.missingStates
         let isComplete = warnings.isEmpty
-        do {
-            let policy = RetentionPolicy(daily: settings.daily, weekly: settings.weekly)
-            let lastComplete = state.lastComplete.flatMap { NightlyName($0) }
-            var pinned = await recordStates(in: created.summary, named: name, lastComplete: lastComplete)
-            if !isComplete, let lastComplete { pinned.append(lastComplete) }
-            for old in policy.expired(among: existing, after: name, pinned: pinned) {
-                try Task.checkCancellation()
-                try await store.delete(old.description, isPartial: false)
-            }
-        } catch {
-            warnings.append("Older backups weren't deleted. \(settings.explain(error, at: place))")
+        var pinned = await recordStates(in: created.summary, named: name, lastComplete: lastComplete)
+        if !isComplete, let lastComplete { pinned.append(lastComplete) }
+        let expired = policy.expired(among: existing, after: name, pinned: pinned)
+        unfreed += await delete(expired.map(\.description), false)
+        let hidden = await store.freeSpace(of: series) { deleted in
+            expired + policy.expired(among: existing + deleted, after: name, pinned: pinned)
         }
+        if let hidden { unfreed.append(hidden) }
+        if case .failed(let text)? = unfreed.first(where: { $0 != .locked }) { warnings.append(text) }
         var backup = NightlyStatus.Backup(
             name: name.description, destination: settings.displayName(of: place),
             node: context.daemonState.snapshot.configuration.node.name, bytes: created.bytes, time: time)
@@ -101,6 +120,11 @@ final class NightlyRunner: Sendable {
             backup.note =
                 "It lacks \(count == 1 ? "an earlier release or a draft" : "\(count) earlier releases or drafts") "
                 + "that \(backup.node) doesn't have. The current releases are complete."
+        }
+        if unfreed.contains(.locked) {
+            let text =
+                "Older backups are locked in the bucket, and take up space. Bramble deletes them when the lock ends."
+            backup.note = backup.note.map { "\($0) \(text)" } ?? text
         }
         if !created.summary.warnings.isEmpty {
             backup.inconsistency = NightlyState.shorten(created.summary.warnings.joined(separator: " "))

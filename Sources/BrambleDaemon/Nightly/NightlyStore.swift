@@ -18,9 +18,22 @@ protocol NightlyStore: Sendable {
     func commit(_ name: String) async throws
     /// Deletes a file.
     func delete(_ name: String, isPartial: Bool) async throws
+    /// Frees the space that deleted and unfinished backups of a series still take up.
+    /// - Parameter expired: Chooses the deleted backups that nobody should be able to bring back.
+    func freeSpace(of series: String, expired: ([NightlyName]) -> [NightlyName]) async -> UnfreedSpace?
+}
+
+/// Why old backups still take up space.
+enum UnfreedSpace: Hashable {
+    /// The owner has locked them for some time.
+    case locked
+    /// The owner has to act, as these sentences say.
+    case failed(String)
 }
 
 extension NightlyStore {
+    func freeSpace(of series: String, expired: ([NightlyName]) -> [NightlyName]) async -> UnfreedSpace? { nil }
+
     /// Splits the files of a place into finished and partial backups, and drops all others.
     func classify(_ sizes: [String: UInt64]) -> (sizes: [String: UInt64], partial: [String]) {
         let suffix = NightlyName.partialSuffix

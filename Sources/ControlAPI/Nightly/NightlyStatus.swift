@@ -30,7 +30,7 @@ public struct NightlyStatus: Codable, Hashable, Sendable {
         public var complete = true
         /// Which apps' state it lacks, and what else has gone wrong, in full sentences; nil if nothing has.
         public var warning: String?
-        /// That it lacks earlier releases or drafts, in full sentences; nil if it has all. This raises no alert.
+        /// That it lacks earlier releases or drafts, or that old ones are locked, in full sentences. It raises no alert.
         public var note: String?
         /// Which state folders changed while they were copied, in full sentences; nil if none did.
         public var inconsistency: String?

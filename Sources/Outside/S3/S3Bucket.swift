@@ -81,6 +81,13 @@ public struct S3Error: Error, Hashable, Sendable, CustomStringConvertible {
     /// A clause such as "the bucket doesn't exist". It has no secret, and is safe for a terminal.
     public let description: String
 
+    /// Whether the provider names a retention period or a legal hold as the reason.
+    public var isLocked: Bool {
+        ["object lock", "objectlock", "worm protected", "retention", "legal hold"].contains {
+            description.lowercased().contains($0)
+        }
+    }
+
     /// Creates an error.
     public init(_ kind: Kind, _ description: String) { (self.kind, self.description) = (kind, description) }
 }

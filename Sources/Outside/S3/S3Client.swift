@@ -1,6 +1,3 @@
-internal import Crypto
-internal import FoundationEssentials
-
 /// A client for one S3 bucket. Keys are relative to the bucket's prefix. Calls may run in parallel.
 ///
 /// Every call retries, so an error is final. Large objects move in parts, so memory doesn't grow with their size.
@@ -20,6 +17,9 @@ public struct S3Client: Sendable {
     }
 
     init(_ connection: S3Connection) { self.connection = connection }
+
+    /// What takes up space without being listed.
+    public var leftovers: S3Leftovers { S3Leftovers(connection: connection) }
 
     /// Lists all objects whose keys start with `prefix`, in the order of their keys. More than `maxCount` are an error.
     public func list(prefix: String = "", maxCount: Int) async throws(S3Error) -> [S3Object] {
@@ -113,9 +113,7 @@ public struct S3Client: Sendable {
         let prefix = connection.bucket.prefix
         let objects = keys.map { XMLTree("Object", children: [XMLTree("Key", prefix + $0)]) }
         let body = Array(XMLTree("Delete", children: [XMLTree("Quiet", "true")] + objects).serialized().utf8)
-        let headers = [
-            "Content-MD5": Data(Insecure.MD5.hash(data: body)).base64EncodedString(), "Content-Type": "application/xml",
-        ]
+        let headers = ["Content-Type": "application/xml"]
         let response: OutsideHTTPResponse
         do {
             response = try await connection.send(

@@ -1,3 +1,4 @@
+internal import Crypto
 internal import FoundationEssentials
 internal import Synchronization
 
@@ -14,6 +15,8 @@ final class S3Connection: Sendable {
         /// The SHA-256 of the body in hexadecimal, if the caller has it.
         var digest: String?
         var maxResponseSize = S3Response.maxDocumentSize
+        /// Headers that a provider's proxy may rewrite.
+        var unsignedHeaders: [String: String] = [:]
     }
 
     private struct State {
@@ -22,6 +25,7 @@ final class S3Connection: Sendable {
         var clockOffset = 0.0
         /// Whether a request has succeeded, so that the region is right.
         var isVerified = false
+        var keepsVersions = false
         /// No request is sent before this time, because the server has asked for fewer.
         var pausedUntil = ContinuousClock.now
     }
@@ -45,8 +49,14 @@ final class S3Connection: Sendable {
 
     var isVerified: Bool { state.withLock { $0.isVerified } }
 
+    /// Whether a response has shown that deleting only hides an object.
+    var keepsVersions: Bool { state.withLock { $0.keepsVersions } }
+
     /// Returns a response with a 2xx status, or with one of `accepted`.
     func send(_ request: Request, accepting accepted: Set<Int> = []) async throws(S3Error) -> OutsideHTTPResponse {
+        var request = request
+        // Bulk deletes need it, and so does each write to a bucket with Object Lock.
+        request.headers["Content-MD5"] = request.body.map { Data(Insecure.MD5.hash(data: $0)).base64EncodedString() }
         let digest = request.digest ?? SigV4Signer.hexDigest(request.body ?? [])
         var (failures, throttled, corrections) = (0, 0, 0)
         while true {
@@ -54,7 +64,9 @@ final class S3Connection: Sendable {
             let (region, date) = state.withLock { ($0.region, Date() + $0.clockOffset) }
             let response: OutsideHTTPResponse
             do {
-                response = try await http.send(message(for: request, digest: digest, region: region, at: date))
+                var message = message(for: request, digest: digest, region: region, at: date)
+                message.headers.merge(request.unsignedHeaders) { $1 }
+                response = try await http.send(message)
             } catch {
                 failures += 1
                 guard failures < Self.maxAttempts else {
@@ -65,6 +77,7 @@ final class S3Connection: Sendable {
             }
             guard let failure = S3Response.failure(of: response, mayFailLate: request.method == "POST") else {
                 state.withLock { $0.isVerified = true }
+                if response.headers["x-amz-delete-marker"] == "true" { state.withLock { $0.keepsVersions = true } }
                 return response
             }
             if accepted.contains(response.status) { return response }

@@ -39,6 +39,17 @@ public enum S3Response {
             let words = [String(status), code, message].filter { !$0.isEmpty }.joined(separator: " ")
             let detail = RemoteText.sanitized(words, hiding: [secret])
             if code == "NoSuchBucket" { return S3Error(.noSuchBucket, "the bucket doesn't exist") }
+            if code == "InvalidObjectState" {
+                return S3Error(
+                    .denied, "the object is archived, and must first be restored at the provider (\(detail))")
+            }
+            if status == 507 || ["cap exceeded", "quota"].contains(where: { words.lowercased().contains($0) }),
+                !isTransient
+            {
+                return S3Error(
+                    status == 403 ? .denied : .rejected,
+                    "a cap or quota is used up, and must be raised at the provider (\(detail))")
+            }
             if isTransient { return S3Error(.unavailable, "the provider is busy or broken (\(detail))") }
             return switch status {
             case 401, 403: S3Error(.denied, "the key is wrong or lacks a permission (\(detail))")

@@ -131,4 +131,32 @@ struct S3ClientTests {
         #expect(http.requests.map(\.method) == ["POST", "PUT", "PUT", "POST", "DELETE"])
         #expect(http.requests[1...2].map(\.body?.count) == [S3Upload.partSize, 1])
     }
+
+    @Test("only deleted objects have leftovers, and a delete marker stays while its version does")
+    func leftovers() async throws {
+        func entry(_ kind: String, _ key: String, _ id: Int, isLatest: Bool) -> String {
+            "<\(kind)><Key>p/\(key)</Key><VersionId>\(id)</VersionId><IsLatest>\(isLatest)</IsLatest></\(kind)>"
+        }
+        let first = [
+            entry("DeleteMarker", "a", 1, isLatest: true), entry("Version", "a", 2, isLatest: false),
+            entry("Version", "b", 3, isLatest: true),
+            "<IsTruncated>true</IsTruncated><NextKeyMarker>p/b</NextKeyMarker>",
+        ]
+        let pages = [first.joined(), entry("Version", "b", 4, isLatest: false)].map {
+            OutsideHTTPResponse.text("<ListVersionsResult>\($0)</ListVersionsResult>")
+        }
+        let (client, http) = client(pages + [error(403, "AccessDenied")])
+        let deleted = try await client.leftovers.deletedObjects(prefix: "")
+        #expect(Array(deleted.keys) == ["a"] && http.urls[1].hasSuffix("key-marker=p%2Fb"))
+        #expect(await failure { try await client.leftovers.delete(deleted["a"] ?? []) }?.kind == .denied)
+        #expect(http.urls.count == 3 && http.urls[2].hasSuffix("/p/a?versionId=2"))
+    }
+
+    @Test(
+        "archives and caps aren't blamed on the key",
+        arguments: [("InvalidObjectState", "is archived"), ("QuotaExceeded", "is used up")])
+    func causes(code: String, words: String) async {
+        let refusal = await failure { try await client([error(403, code)]).0.put("a", []) }
+        #expect(refusal?.description.contains(words) == true)
+    }
 }
