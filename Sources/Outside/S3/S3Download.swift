@@ -9,6 +9,10 @@ public struct S3Download: Sendable {
     private var offset = 0
     /// The size of the object in bytes; nil before the first chunk. The server chooses it, so the caller limits it.
     public private(set) var size: Int?
+    /// The `Content-Encoding` of the chunks; empty if they have none.
+    public private(set) var contentEncoding = ""
+    /// Whether to ask the provider not to decompress an object that is stored with gzip.
+    public var acceptsGzip = false
 
     init(_ connection: S3Connection, key: String, etag: String?) {
         (self.connection, self.key, self.etag) = (connection, key, etag?.isEmpty == true ? nil : etag)
@@ -18,7 +22,8 @@ public struct S3Download: Sendable {
     public mutating func next() async throws(S3Error) -> [UInt8]? {
         guard offset != size else { return nil }
         let headers = ["Range": "bytes=\(offset)-\(offset + Self.chunkSize - 1)"]
-        let request = S3Connection.Request(method: "GET", key: key, headers: headers, maxResponseSize: Self.chunkSize)
+        var request = S3Connection.Request(method: "GET", key: key, headers: headers, maxResponseSize: Self.chunkSize)
+        if acceptsGzip { request.unsignedHeaders["Accept-Encoding"] = "gzip" }
         let response = try await connection.send(request, accepting: [416])
         let changed = S3Error(.changed, "the object has changed while it was read")
         if response.status == 416 {
@@ -36,6 +41,7 @@ public struct S3Download: Sendable {
         guard let total = isWhole ? count : S3Response.objectSize(contentRange: range, offset: offset, count: count)
         else { throw S3Error(.invalidResponse, "the provider sends another part of the object than was asked for") }
         guard size ?? total == total else { throw changed }
+        contentEncoding = response.headers["content-encoding"] ?? ""
         (etag, size, offset) = (tag, total, offset + count)
         return count == 0 ? nil : response.body
     }

@@ -1,5 +1,6 @@
 import Deploying
 import Outside
+import Releases
 
 extension FuzzTarget {
     /// A status and a body from S3. Keys keep their limit, and errors are short and printable and hide the secret.
@@ -16,6 +17,11 @@ extension FuzzTarget {
                 "<DeleteResult><Error><Key>p/a</Key><Code>AccessDenied</Code><Message>hunter2</Message></Error></DeleteResult>"
             ),
             (1, "<Error><Code>AuthorizationHeaderMalformed</Code><Message>hunter2</Message><Region>r</Region></Error>"),
+            (
+                0,
+                "<ListVersionsResult><Version><Key>p/a</Key><VersionId>1</VersionId></Version>"
+                    + "<IsTruncated>true</IsTruncated><NextKeyMarker>p/a</NextKeyMarker></ListVersionsResult>"
+            ),
             (0, "bytes 4-5/9"), (0, "1-af-0"),
         ]
         return bodies.map { [$0] + Array($1.utf8) }
@@ -32,8 +38,27 @@ extension FuzzTarget {
             try require(object.key.utf8.count <= S3Response.maxKeySize && object.size >= 0, "an object exceeds a limit")
             try require(isPrintable(object.etag), "an entity tag isn't printable")
         }
+        for item in S3Leftovers.page(response.body, prefix: "p/")?.items ?? [] {
+            try require(!item.id.isEmpty, "a version has no ID")
+        }
         let size = S3Response.objectSize(contentRange: response.text, offset: 4, count: 2)
         try require(size ?? 6 >= 6, "a range ends after its object")
         try require(MirrorMark(response.text)?.text ?? response.text == response.text, "a mark has two spellings")
+    }
+
+    /// An object with a `Content-Encoding`. Decoding ends, and keeps its limit.
+    static let encodedObject = FuzzTarget("encoded-object", maxLength: 2000) {
+        [
+            [31, 139, 8, 0, 0, 0, 0, 0, 2, 3, 203, 72, 205, 201, 201, 7, 0, 134, 166, 16, 54, 5, 0, 0, 0],
+            [11, 2, 128, 104, 101, 108, 108, 111, 3],
+            [40, 181, 47, 253, 4, 88, 41, 0, 0, 104, 101, 108, 108, 111, 163, 109, 159, 136],
+        ]
+    } check: { bytes throws(Violation) in
+        for format in StreamDecoder.Format.allCases {
+            let decoder = try? StreamDecoder(format, limit: 200_000)
+            var (input, count) = (bytes[...], 0)
+            while let output = try? decoder?.next(from: &input) { count += output.count }
+            try require(count <= 200_000, "the output exceeds its limit")
+        }
     }
 }

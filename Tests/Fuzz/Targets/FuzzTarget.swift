@@ -33,7 +33,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         stun, natpmp, ssdp, upnp, probeRequest,
         body, frames, headerBlocks, certificateFile, listLine, certificateRequest, streamFrame,
         siteMessage, keptSite, siteReplication, exchange, sitePaths, redirects, headers, netlify,
-        dnsMessage, xmlDocument, providerResponse, bucketResponse,
+        dnsMessage, xmlDocument, providerResponse, bucketResponse, encodedObject,
         appRequest, appAnswer, requestFraming, answerFraming, upstreamReports, appNotes, settingEdit,
         connectorReports, tunnelInputs, pastedInput, uploadParts,
         restoreInputs,

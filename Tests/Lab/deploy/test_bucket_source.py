@@ -1,17 +1,19 @@
 """A source that is a bucket, which the tests fill as another program would."""
 
+import gzip
 import os
 import time
 from collections.abc import Iterator
 from urllib.parse import quote
 
+import brotli
 import pytest
 from deploy.bucket_sources import MARKER, add_source, downloads, source, upload
 from harness.commands import command
 from harness.garage import Garage, Request, error, garage
 from harness.programs import ask
 from harness.published_programs import cluster
-from lab import Lab
+from lab import Answer, Lab
 
 
 @pytest.fixture
@@ -119,3 +121,44 @@ def test_a_bucket_can_hold_the_program_of_an_app(single, program):
         add_source(node, server.fields(marker=MARKER, app="guestbook"))
         single.wait_until(lambda: single.http("/guestbook/").status == 200, "the program runs")
         assert ask(single)["app"] == "one"
+
+
+GZIP = {"content-encoding": "gzip"}
+
+
+def test_encoded_objects_are_unpacked_and_a_bomb_leaves_the_site(single, server):
+    node, archive, large = single.nodes[0], gzip.compress(b"tar"), os.urandom(5 << 20)
+    files = {"": b"one", "a.css": b"p{}", "a.tar.gz": archive, "large": large, "r2.txt": b"by the provider"}
+    for key in ("", "large", "r2.txt"):
+        server.put(key or "index.html", gzip.compress(files[key]), GZIP)
+    server.put("a.css", brotli.compress(b"p{}"), {"content-encoding": "br"})
+    server.put("a.tar.gz", archive, GZIP)
+    unpacked = Answer(200, {"etag": "W/" + server.get("r2.txt").headers["etag"]}, files["r2.txt"])
+    server.proxy.fault = lambda request: unpacked if request.key == "r2.txt" else None
+    upload(server, {})
+    add_source(node, server.fields(marker=MARKER))
+    wait_page(single, "one")
+    assert [key for key, content in files.items() if single.http(f"/{key}").body != content] == []
+
+    downloads(server)
+    server.put("z.txt", gzip.compress(bytes(70 << 20)), GZIP)
+    upload(server, {})
+    single.wait_until(lambda: "unpacks to more" in source(node).get("problem", ""), "it is reported")
+    assert downloads(server) == ["z.txt"] and single.http("/").body == b"one"
+
+
+def test_a_release_with_undecoded_objects_is_built_again_once(single, server):
+    node, packed = single.nodes[0], gzip.compress(b"one")
+    server.put("index.html", packed, GZIP)
+    upload(server, {})
+    # Without the header, the release is that of a version that ignores it.
+    bare = [Answer(200, {"etag": server.get("index.html").headers["etag"]}, packed)]
+    server.proxy.fault = lambda request: bare.pop() if bare and request.key == "index.html" else None
+    add_source(node, server.fields(marker=MARKER))
+    wait_page(single, "one")
+    single.wait_until(lambda: source(node)["state"] == "live", "the status says so")
+    assert node.stop() == 0 and not bare
+    downloads(server)
+    node.start()
+    single.wait_until(lambda: len(server.proxy.requests) > 5, "the source is polled")
+    assert downloads(server) == []

@@ -8,11 +8,8 @@ struct BucketArchive: Sendable {
     /// The reader of the pipe has stopped.
     struct ReaderIsGone: Error {}
 
-    /// A file whose first bytes are at hand.
-    private enum Content: Sendable {
-        case stored(StoredObject)
-        case download(S3Download, first: [UInt8]?)
-    }
+    /// A file whose first bytes are at hand, with its `Content-Encoding`; nil if it comes from the store.
+    private typealias Content = (file: BucketFile, encoding: String?)
 
     let client: S3Client
     let cache: BucketCache
@@ -22,6 +19,7 @@ struct BucketArchive: Sendable {
 
     /// The number of files that are requested together. Each holds one chunk in memory.
     private static let batchSize = 4
+    private static let resized = S3Error(.changed, "an object has another size")
 
     /// Writes all files, and returns how many were downloaded.
     /// - Parameter base: The release in which to look for files that are the same.
@@ -34,12 +32,14 @@ struct BucketArchive: Sendable {
         for start in stride(from: 0, to: files.count, by: Self.batchSize) {
             let batch = Array(files[start...].prefix(Self.batchSize))
             let contents = await NodeRPC.map(batch) { await open($0, sameAs: manifest?.entries[$0.key]) }
-            for (file, content) in zip(batch, contents) {
+            for (object, content) in zip(batch, contents) {
+                let (raw, encoding) = try content.get()
+                let file = try await raw.decoded(contentEncoding: encoding ?? "")
                 try await send(TarHeader.encode(name: file.key, size: UInt64(file.size), mode: mode, time: 0))
-                switch try content.get() {
-                case .stored(let object): try await object.read { try await send($0) }
-                case .download(let download, let first):
-                    try await write(file, from: download, first: first)
+                if encoding == nil {
+                    try await file.read { try await send($0) }
+                } else {
+                    cache.remember(object, as: try await send(file))
                     downloadCount += 1
                 }
                 try await send([UInt8](repeating: 0, count: TarHeader.padding(after: UInt64(file.size))))
@@ -52,25 +52,49 @@ struct BucketArchive: Sendable {
     func finish() async throws { try await send(TarHeader.endOfArchive) }
 
     private func open(_ file: BucketContents.Object, sameAs entry: Manifest.Entry?) async -> Result<Content, S3Error> {
-        if let object = await cache.find(file, candidate: entry) { return .success(.stored(object)) }
-        var download = client.download(file.key, etag: file.etag)
+        if let stored = await cache.find(file, candidate: entry) { return .success((stored, nil)) }
         do {
-            let first = file.size == 0 ? nil : try await download.next()
-            return .success(.download(download, first: first))
+            return .success(try await download(file, acceptsGzip: false))
         } catch {
-            return .failure(error)
+            // R2 and Google decompress for other clients and then ignore ranges, so a large object fails. It isn't the
+            // default, because proxies then compress ranges on the fly.
+            guard error.kind == .unavailable, let content = try? await download(file, acceptsGzip: true) else {
+                return .failure(error)
+            }
+            return .success(content)
         }
     }
 
-    private func write(_ file: BucketContents.Object, from download: S3Download, first: [UInt8]?) async throws {
-        guard download.size ?? 0 == file.size else { throw S3Error(.changed, "an object has another size") }
-        var (download, next, hasher) = (download, first, ObjectHasher())
-        while let chunk = next {
+    private func download(_ object: BucketContents.Object, acceptsGzip: Bool) async throws(S3Error) -> Content {
+        var download = client.download(object.key, etag: object.etag)
+        download.acceptsGzip = acceptsGzip
+        let first = object.size == 0 ? nil : try await download.next()
+        let (afterFirst, size) = (download, download.size ?? 0)
+        // An archive must not lose its own compression.
+        if size != object.size, !acceptsGzip { return try await self.download(object, acceptsGzip: true) }
+        // If the provider has decompressed it, only the entity tag is as listed.
+        guard size == object.size || size == first?.count ?? 0 && !object.etag.isEmpty else { throw Self.resized }
+        let file = BucketFile(key: object.key, size: size) { sink in
+            var (rest, next) = (afterFirst, first)
+            while let chunk = next {
+                try await sink(chunk)
+                next = try await rest.next()
+            }
+        }
+        return (file, download.contentEncoding)
+    }
+
+    /// Sends exactly the size that the file's header has named, and returns the content's ID.
+    private func send(_ file: BucketFile) async throws -> ObjectID? {
+        var (hasher, remaining) = (ObjectHasher(), file.size)
+        try await file.read { chunk in
+            remaining -= chunk.count
+            guard remaining >= 0 else { throw Self.resized }
             hasher.update(chunk)
             try await send(chunk)
-            next = try await download.next()
         }
-        cache.remember(file, as: hasher.id)
+        guard remaining == 0 else { throw Self.resized }
+        return hasher.id
     }
 
     private func send(_ bytes: [UInt8]) async throws {

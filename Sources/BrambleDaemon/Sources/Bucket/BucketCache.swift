@@ -43,16 +43,33 @@ final class BucketCache: Sendable {
     /// Returns the object's content if the store has it undamaged.
     /// - Parameter candidate: The site's file at the same path. It counts if its MD5 is the entity tag, so that a
     ///   restart or a takeover causes no downloads.
-    func find(_ file: BucketContents.Object, candidate: Manifest.Entry?) async -> StoredObject? {
+    func find(_ file: BucketContents.Object, candidate: Manifest.Entry?) async -> BucketFile? {
         let knownID = known.withLock { $0[Tag(file)] }
-        guard let id = knownID ?? candidate?.object, let object = await StoredObject.open(id, in: store),
-            object.size == UInt64(file.size)
+        guard let id = knownID ?? candidate?.object, let object = await open(id, as: file.key),
+            knownID != nil || object.size == file.size
         else { return nil }
         var hasher = ObjectHasher()
         do { try await object.read { hasher.update($0) } } catch { return nil }
         guard hasher.id == id, knownID != nil || hasher.etag == file.etag else { return nil }
+        if knownID == nil, await object.looksEncoded { return nil }
         remember(file, as: id)
         return object
+    }
+
+    /// Whether a release seems to have undecoded objects. Uploaders compress by file type, and some only above a size,
+    /// so this reads the largest file of each type.
+    func hasEncodedFiles(_ manifest: Manifest) async -> Bool {
+        for suffix in [".html", ".css", ".js", ".json", ".xml", ".svg", ".txt", ".wasm"] {
+            let entries = manifest.entries.lazy.filter { $0.path.hasSuffix(suffix) && !$0.path.hasPrefix(".") }
+            guard let entry = entries.max(by: { $0.size < $1.size }) else { continue }
+            if await open(entry.object, as: entry.path)?.looksEncoded == true { return true }
+        }
+        return false
+    }
+
+    private func open(_ id: ObjectID, as key: String) async -> BucketFile? {
+        guard let object = await StoredObject.open(id, in: store) else { return nil }
+        return BucketFile(key: key, size: Int(object.size)) { try await object.read($0) }
     }
 }
 

@@ -17,6 +17,8 @@ final class BucketSource: SourceProvider {
     private let client: S3Client
     private let cache: BucketCache
     private let settling = Mutex(BucketSettling())
+    /// Whether the published release was examined, and its revision if it has undecoded objects.
+    private let undecoded = Mutex<(isKnown: Bool, id: String?)>((false, nil))
 
     init(_ source: Configuration.Source, context: JobContext) {
         (self.source, self.context, client) = (source, context, S3Client(settings: source.bucket))
@@ -24,12 +26,13 @@ final class BucketSource: SourceProvider {
     }
 
     func list() async throws(SourceFailure) -> SourceListing {
+        await findUndecodedRelease()
         let contents = try await contents(prefix: source.marker)
         guard source.marker.isEmpty else { return .heads([SourceHead(id: try id(of: contents))]) }
         if isNew { try requireFiles(in: contents) }
         if let remaining = remainingTime(contents) { return .unsettled(pollAfter: min(remaining, source.interval)) }
         try requireFiles(in: contents)
-        return .heads([SourceHead(id: contents.id)])
+        return .heads([SourceHead(id: try id(of: contents))])
     }
 
     func fetch(
@@ -93,19 +96,35 @@ final class BucketSource: SourceProvider {
     }
 
     /// Whether the source has published nothing yet, so that a mistake in its settings is likely.
-    private var isNew: Bool {
-        StoredSource(source: source, node: context.daemonState.snapshot.node).state.published == nil
-    }
+    private var isNew: Bool { stored.state.published == nil }
+
+    private var stored: StoredSource { StoredSource(source: source, node: context.daemonState.snapshot.node) }
 
     private func id(of contents: BucketContents) throws(SourceFailure) -> String {
-        guard !source.marker.isEmpty else { return contents.id }
+        guard !source.marker.isEmpty else { return headID(contents.id) }
         // Some programs delete the marker while they upload, so this is only reported at once for a new source.
         guard let marker = contents.marker else {
             throw SourceFailure(
                 isNew ? .refused : .transient,
                 "\(source.address) has no marker \(Self.quoted(source.marker)). Write it after all other files.")
         }
-        return marker.version
+        return headID(marker.version)
+    }
+
+    /// Gives a revision that was published without decoding a second ID, so that it is built once more. A new ID for
+    /// all revisions would undo rollbacks.
+    private func headID(_ id: String) -> String {
+        let second = String(id.reversed())
+        let isRebuilt = stored.state.published.map { second.hasPrefix($0.revision.id) } == true
+        return isRebuilt || undecoded.withLock({ $0.id }).map(id.hasPrefix) == true ? second : id
+    }
+
+    private func findUndecodedRelease() async {
+        guard !undecoded.withLock({ $0.isKnown }), let published = stored.state.published,
+            stored.target.live == published.release, let manifest = await cache.manifest(published.release)
+        else { return }
+        let id = await cache.hasEncodedFiles(manifest) ? published.revision.id : nil
+        undecoded.withLock { $0 = (true, id) }
     }
 
     private func remainingTime(_ contents: BucketContents) -> Duration? {
@@ -131,7 +150,8 @@ final class BucketSource: SourceProvider {
 
     private static let changed = SourceFailure(.changed, "The bucket has changed while it was read.")
 
-    private static func quoted(_ key: String) -> String {
+    /// Formats an untrusted key for a message.
+    static func quoted(_ key: String) -> String {
         "\"\(TerminalText.escape(String(key.unicodeScalars.prefix(100))))\""
     }
 }
