@@ -31,8 +31,7 @@ extension HostName {
     static func parse(_ text: String) throws -> HostName {
         guard let host = HostName(Pasted.host(text)) else {
             throw ValidationError(
-                "Write the name of a host, such as blog.example.org, without a path or a port. One with umlauts or "
-                    + "accents begins with xn--: your DNS shows how it is written.")
+                "Write the name of a host, such as blog.example.org, without a path or a port.")
         }
         return host
     }

@@ -108,6 +108,7 @@ struct PastedSettingsTests {
         arguments: [
             ("https.names", "['https://example.org/about']", #"["example.org"]"#),
             ("dns.names", "['example.org/', '*.example.org']", #"["example.org", "*.example.org"]"#),
+            ("https.names", "['*.bücher.de']", #"["*.xn--bcher-kva.de"]"#),
             ("floating.mdns", "'http://Blog.local/'", #""blog""#),
             ("alerts.heartbeat", "'hc-ping.com/1'", #""https://hc-ping.com/1""#),
             ("sites.'https://a.example/'.names", "['http://b.example']", #"{ names = ["b.example"] }"#),
@@ -124,4 +125,12 @@ struct PastedSettingsTests {
         let message = Sample.message { try Sample.editor("").set(path, to: "me:hush@example.org/a") }
         #expect(message.contains("must be") && !message.contains("hush"))
     }
+
+    @Test(
+        "a host gets its ASCII form, unless it needs normalization",
+        arguments: [
+            ("https://www.Bücher.de/", "www.xn--bcher-kva.de"), ("faß.de", "xn--fa-hia.de"),
+            ("пример.рф", "xn--e1afmkfd.xn--p1ai"), ("u\u{308}.de", "u\u{308}.de"), ("ａ.de", "ａ.de"),
+        ])
+    func hosts(typed: String, stored: String) { #expect(Pasted.host(typed) == stored) }
 }

@@ -23,5 +23,10 @@ export function slug(text) {
  */
 export function hostOf(text) {
   const name = lowered(text);
-  return name.match(/^(?:https?:\/\/)?([a-z0-9.-]+?)\.?(?::\d+)?\/*(?:[?#].*)?$/)?.[1] ?? name;
+  const host = name.match(/^(?:https?:\/\/)?([\p{L}\p{M}0-9.-]+?)\.?(?::\d+)?\/*(?:[?#].*)?$/u)?.[1];
+  try {
+    return host ? new URL(`http://${host}`).hostname : name;
+  } catch {
+    return name;
+  }
 }

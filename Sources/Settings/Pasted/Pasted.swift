@@ -44,13 +44,15 @@ public enum Pasted {
 
     /// Returns the host of any URL.
     static func domain(_ text: String) -> String {
-        guard text.contains("/"), let url = PastedURL(text), url.userInfo == nil else { return text }
+        guard text.contains("/") else { return Punycode.host(text) }
+        guard let url = PastedURL(text), url.userInfo == nil else { return text }
         return url.origin.host
     }
 
     /// Returns the host and the path of a URL.
     static func route(_ text: String) -> String {
-        guard text.contains("://"), HostName(text.prefix { $0 != "/" }) == nil, let url = PastedURL(text),
+        guard text.contains("://") || text.contains("/") && !text.prefix(while: { $0 != "/" }).allSatisfy(\.isASCII),
+            HostName(text.prefix { $0 != "/" }) == nil, let url = PastedURL(text),
             url.userInfo == nil
         else { return text }
         return url.origin.host + "/" + url.segments.joined(separator: "/")
@@ -58,7 +60,7 @@ public enum Pasted {
 
     /// Returns `blog` for `http://blog.local/`.
     static func mdnsLabel(_ text: String) -> String {
-        let host = host(text).lowercased()
+        let host = (text.contains("/") ? host(text) : text).lowercased()
         let label = String(host.dropLast(host.hasSuffix(".local") ? 6 : 0))
         return label.contains(".") || label.isEmpty ? text : name(label)
     }

@@ -20,7 +20,9 @@ struct PastedURL {
         let authority = rest.prefix { !"/?#".contains($0) }
         let tail = rest[authority.endIndex...]
         let at = authority.lastIndex(of: "@")
-        let server = at.map { authority[$0...].dropFirst() } ?? authority
+        let typed = at.map { authority[$0...].dropFirst() } ?? authority
+        let host = typed.prefix { $0 != ":" }
+        let server = Punycode.host(host) + String(typed[host.endIndex...])
         userInfo = at.map { authority[..<$0] }
         // An unescaped `#` in a password, a single word, or an e-mail address.
         guard !tail.drop(while: { $0 != "#" }).contains("@"),

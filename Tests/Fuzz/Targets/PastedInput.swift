@@ -8,7 +8,7 @@ extension FuzzTarget {
         [
             "Jörg's Blog", "me:pw@gitlab.com/a/b/-/blob/main/docs/index.html?at=b#c", "arn:aws:s3:::site/*",
             "https://site.s3.fr-par.scw.cloud/a", "dash.cloudflare.com/0a/r2/eu/buckets/site", "nas:9001/browser/site",
-            "https://ntfy.sh/t?bramble-login&auth=QmFzaWMgWVRwaQ",
+            "https://ntfy.sh/t?bramble-login&auth=QmFzaWMgWVRwaQ", "bücher.рф",
         ].map { Array($0.utf8) }
     } check: { bytes throws(Violation) in
         let text = String(decoding: bytes, as: UTF8.self)
