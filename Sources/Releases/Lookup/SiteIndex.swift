@@ -49,8 +49,6 @@ public struct SiteIndex: Sendable {
     private let allEntries: Manifest.Entries
     private let unicodePaths: UnicodePathIndex
     private let caseFoldedPaths: UnicodePathIndex
-    /// Bounds the work for a site with countless spellings of one path.
-    private static let maxSpellings = 64
     /// The byte length of the longest directory path with a 404 page. Longer paths need not be searched.
     private let maxNotFoundDirectoryLength: Int?
 
@@ -82,18 +80,20 @@ public struct SiteIndex: Sendable {
         guard path.utf8.count <= 3 * Manifest.maximumPathBytes else { return nil }
         let name = path.lowercased().split(separator: "/").joined(separator: "/")
         let (pages, indexPages) = ([".html", ".htm"], ["index.html", "index.htm"])
-        var locations: [String] = []
+        var match: String?
         for suffix in path.hasSuffix("/") ? indexPages + pages : [""] + pages + indexPages {
             let wanted = name + (indexPages.contains(suffix) && !name.isEmpty ? "/" : "") + suffix
-            var positions = caseFoldedPaths.candidates(for: wanted, atMost: Self.maxSpellings)
+            var positions = caseFoldedPaths.candidates(for: wanted)
             if let lowercase = files.position(ofPath: wanted) { positions.append(lowercase) }
-            for file in positions.map(file(at:)) where file.path.lowercased() == wanted {
+            for file in positions.lazy.map(file(at:)) where file.path.lowercased() == wanted {
                 // `Index.html` and `a.HTML` are served only at their full paths.
                 let location = "/" + String(file.path.dropLast(file.path.hasSuffix(suffix) ? suffix.count : 0))
-                if location != path, isVisible(file, location) { locations.append(location) }
+                guard location != path, isVisible(file, location) else { continue }
+                if let match, match.split(separator: "/") != location.split(separator: "/") { return nil }
+                match = match ?? location
             }
         }
-        return Set(locations.map { $0.split(separator: "/") }).count == 1 ? Self.percentEncoded(locations[0]) : nil
+        return match.map(Self.percentEncoded)
     }
 
     /// Returns the 404 page for a missing `path`, or nil if the site has none that applies.

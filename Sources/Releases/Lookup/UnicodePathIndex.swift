@@ -32,10 +32,10 @@ struct UnicodePathIndex: Sendable {
     }
 
     /// Returns the positions of the files whose indexed path has the hash of `path`.
-    func candidates(for path: String, atMost limit: Int = .max) -> [Int] {
+    func candidates(for path: String) -> [Int] {
         let hash = Self.hash(path)
         let first = partitionPoint(of: items.count) { items[$0].hash < hash }
-        return items[first...].prefix(limit).prefix { $0.hash == hash }.map { Int($0.position) }
+        return items[first...].prefix { $0.hash == hash }.map { Int($0.position) }
     }
 
     // Strings are equal, and have the same hash, when they are canonically equivalent.
