@@ -232,7 +232,8 @@ struct Responder: Sendable {
         responder.draftOptions = draft.host.map(site.options)
         let isPage = RequestPurpose(head, in: bytes) == .navigation
         var head = head
-        if isPage { head.acceptEncoding = nil }
+        // A 304 would let the browser show its unmarked copy of an identical live page.
+        if isPage { (head.acceptEncoding, head.ifNoneMatch) = (nil, []) }
         let response = responder.serveRelease(head, in: bytes, from: content, at: path, for: client)
         return isPage ? DraftBanner.adding(to: response) : response
     }

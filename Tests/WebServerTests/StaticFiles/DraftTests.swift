@@ -52,7 +52,7 @@ struct DraftTests {
             server.site.setDrafts([ServedSite.Draft(key: Self.key, site: site)])
             let browser = ["Accept: text/html", "Accept-Encoding: gzip", "Cookie: bramble-draft=\(Self.key)"]
             for (path, text) in [("/", "draft"), ("/large.html", large), ("/gone", "none")] {
-                let reply = try await server.get(path, browser)
+                let reply = try await server.get(path, browser + ["If-None-Match: *"])
                 let isMarked =
                     reply.text.hasPrefix(text + "<a href=\"/.bramble/draft\"") && reply.text.hasSuffix("</a>")
                 #expect(isMarked && reply["ETag"] == nil, "\(path)")
