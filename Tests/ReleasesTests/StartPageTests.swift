@@ -36,4 +36,15 @@ struct StartPageTests {
         #expect(paths == ["Home.html", "b/c", "index.html", "netlify.toml"])
         #expect(throws: ImportError.startPageMissing(path: "a")) { try StartPage("a").select(from: files) { _, _ in } }
     }
+
+    @Test("is refused if another page would lose its password")
+    func movedPassword() throws {
+        let files = try site("_headers", "a/index.html", "a/b/c").files
+        func check(_ pattern: String) throws {
+            let rules = HeaderRules(Array("\(pattern)\n  Basic-Auth: a:b".utf8))
+            try StartPage("a/index.html").checkPasswords(of: files) { _ in rules }
+        }
+        for pattern in ["/*", "/b/*"] { try check(pattern) }
+        #expect(throws: ImportError.passwordLost(path: "a/b/c", newPath: "b/c")) { try check("/a/b/*") }
+    }
 }

@@ -16,7 +16,7 @@ public enum PublishErrorMessage {
             case .empty(let site, let skipped):
                 "there's no file to serve in \(site) (\(skipped) left out: hidden files, special files and links that "
                     + "lead out of the site are never served)"
-            case .startPageMissing: TerminalText.escape(error.summary)
+            case .startPageMissing, .passwordLost: TerminalText.escape(error.summary)
             default: error.summary
             }
         return "\(summary). \(advice(error))"
@@ -60,6 +60,7 @@ public enum PublishErrorMessage {
         switch error {
         case .missing, .notADirectory: "Write the path of your site's folder."
         case .startPageMissing: "Write its path within the site, such as dist/index.html."
+        case .passwordLost: "Change the rule in _headers to the new address, then publish again."
         case .empty: "Put your site into it, with an index.html at the top level."
         case .unreadable:
             "Visitors can read it now, so the site isn't published without it. Make it readable (chmod a+rX), or use "

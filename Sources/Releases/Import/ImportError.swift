@@ -26,6 +26,8 @@ public enum ImportError: Error, Equatable, Sendable {
     case brokenPasswordRule(RuleProblem)
     /// The page that the user has chosen as the start page isn't among the files.
     case startPageMissing(path: String)
+    /// The chosen start page would move a file out of its Basic-Auth rule.
+    case passwordLost(path: String, newPath: String)
     /// The caller cancelled the import.
     case cancelled
 
@@ -71,6 +73,7 @@ extension ImportError: CustomStringConvertible {
         case .store(let error): error.summary
         case .brokenPasswordRule(let problem): "\(problem)".last == "." ? String("\(problem)".dropLast()) : "\(problem)"
         case .startPageMissing(let path): "the start page \(path) isn't among the files"
+        case .passwordLost(let path, let newPath): "\(path) would move to /\(newPath), where it has no password"
         case .cancelled: "reading the site was interrupted"
         }
     }
@@ -81,7 +84,7 @@ extension ImportError: CustomStringConvertible {
             "Create it (mkdir -p \(directory)) and put your site into it, with an index.html at the top level. Or set "
                 + "a different [site] directory in bramble.toml."
         case .notADirectory: "In bramble.toml, set [site] directory to the folder that your site is in."
-        case .empty, .startPageMissing: "Put your site into it, with an index.html at the top level."
+        case .empty, .startPageMissing, .passwordLost: "Put your site into it, with an index.html at the top level."
         case .unreadable: "Allow the user that runs bramble to read it (chmod a+rX), or remove it from the site."
         case .fileKeptChanging:
             "When nothing is writing to it, run `sudo systemctl reload bramble`. Keep files that always change out of "

@@ -1,3 +1,4 @@
+internal import SiteRules
 internal import SystemPackage
 
 /// Builds a release from files that are supplied one by one, by a command or from an archive.
@@ -65,8 +66,9 @@ public struct SiteAssembler: ~Copyable {
     /// Narrows the received files to the site of the ``StartPage`` at `path`. Does nothing for nil.
     public mutating func selectStartPage(_ path: String?) throws(ImportError) {
         guard let path else { return }
-        let files = try importer.finish().files
-        try StartPage(path).select(from: files) { path, file throws(ImportError) in
+        let (site, page, store) = (try importer.finish(), StartPage(path), importer.store)
+        try page.checkPasswords(of: site.files) { HeaderRules((try? store.readRulesFile($0, of: site)) ?? []) }
+        try page.select(from: site.files) { path, file throws(ImportError) in
             try importer.addEntry(path, file.object, file.size)
         }
     }

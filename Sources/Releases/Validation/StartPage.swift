@@ -1,3 +1,5 @@
+internal import SiteRules
+
 /// A page that is to be served at `/`, so that its folder becomes the site's root.
 public struct StartPage: Hashable, Sendable {
     /// The path within the published folder or archive.
@@ -44,6 +46,21 @@ public struct StartPage: Hashable, Sendable {
         let ancestors: [String] = [""] + folder.indices.filter { folder[$0] == "/" }.map { String(folder[...$0]) }
         for name in ["netlify.toml", "_netlify.toml", "_headers"] where files[prefix + name] == nil {
             if let file = ancestors.compactMap({ files[$0 + name] }).last { try add(name, file) }
+        }
+    }
+
+    /// Throws if a file that the top-level `_headers` protects would be public at its new path.
+    func checkPasswords(of files: Manifest.Entries, rules: (String) -> HeaderRules) throws(ImportError) {
+        let before = rules("_headers")
+        guard before.hasPasswords else { return }
+        var moves: [(from: String, to: String)] = []
+        try select(from: files) { path, file in moves.append((file.path, path)) }
+        let after = rules(moves.first { $0.to == "_headers" }?.from ?? "_headers")
+        func isPrivate(_ path: String, _ rules: HeaderRules) -> Bool {
+            rules.credentials(for: "/" + path, path: "/" + path) != nil
+        }
+        for move in moves where isPrivate(move.from, before) && !isPrivate(move.to, after) {
+            throw .passwordLost(path: move.from, newPath: move.to)
         }
     }
 }
