@@ -129,7 +129,7 @@ struct ClusterPublisher: Sendable {
             return reject(manifest.id, Self.clientGoneMessage)
         }
         releaseManager.recordSkippedFiles(site.skippedFiles, of: manifest.id)
-        if options.isDraft != true, isSiteFolder { setFolderBaseline(manifest.id) }
+        if options.isDraft != true, isSiteFolder, options.startPage == nil { setFolderBaseline(manifest.id) }
         if let node = daemonState.snapshot.node, let served = node.site.served, served.release == manifest.id,
             !node.site.isChanging
         {

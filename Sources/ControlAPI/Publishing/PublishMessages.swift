@@ -204,6 +204,10 @@ public struct PublishRequest: Codable, Hashable, Sendable {
         case hostFolder = "host_folder"
         /// `archive` for a virtual host.
         case hostArchive = "host_archive"
+        /// `folder` with a start page. Older daemons reject it, instead of publishing all files.
+        case folderPart = "folder_part"
+        /// `archive` with a start page.
+        case archivePart = "archive_part"
         /// The live release, with its offered rules from `netlify.toml`. The descriptor isn't read.
         case netlifyRules = "netlify_rules"
 
@@ -219,9 +223,10 @@ public struct PublishRequest: Codable, Hashable, Sendable {
     /// Whether the folder has no index page, so that the daemon can reject it before reading all files.
     public var lacksIndexPage: Bool?
 
-    /// Creates a request; the source becomes its host variant if the options name a site.
+    /// Creates a request; the source becomes its variant if the options name a site or a start page.
     public init(source: Source, name: String, options: PublishOptions, lacksIndexPage: Bool? = nil) {
         self.source = options.site == nil ? source : source.hostVariant
+        if options.startPage != nil { self.source = [.folder: .folderPart, .archive: .archivePart][source] ?? source }
         self.name = name
         self.options = options
         self.lacksIndexPage = lacksIndexPage

@@ -106,7 +106,8 @@ struct Publish: ParsableCommand {
         if let builder { try build(usingSocket: builder) }
         let client = PublishClient(controlPath: options.controlPath)
         var publishOptions = PublishOptions(
-            isForced: force, isSiteFolder: self.site == nil, path: site == "-" ? nil : RealPath.resolve(site),
+            isForced: force, isSiteFolder: self.site == nil && startPage == nil,
+            path: site == "-" ? nil : RealPath.resolve(site),
             isDraft: draft, origin: origin ?? PublishOrigin.describe(site), site: host)
         publishOptions.startPage = startPage
         let progressLine = ProgressLine()

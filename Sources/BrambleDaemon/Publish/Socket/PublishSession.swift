@@ -143,8 +143,9 @@ struct PublishSession {
                 case .importFailed(let reason): throw .importFailed(reason)
                 }
             }
-        case .folder, .hostFolder: try receiveFolder(into: &assembler, unless: earlyRejectionReason(in: header))
-        case .archive, .hostArchive: try receiveArchive(source, into: &assembler)
+        case .folder, .hostFolder, .folderPart:
+            try receiveFolder(into: &assembler, unless: earlyRejectionReason(in: header))
+        case .archive, .hostArchive, .archivePart: try receiveArchive(source, into: &assembler)
         }
         let site: ImportedSite
         do throws(ImportError) {
