@@ -15,6 +15,8 @@ struct LinkCheckTests {
     private static let mistakes: [(String, String)] = [
         ("<a href=/garden/><a href=/garden/about/>", "`/garden/* /:splat 200`"),
         ("<script src='/a/b/app.js?v=1'></script>", "made for /a/b/,"),
+        ("<meta http-equiv=refresh content='0; url=/garden/about/'>", "made for /garden/,"),
+        ("<a href='&#x2F;garden&#x2F;about&#x2F;'>", "made for /garden/,"),
         ("<base href=/garden/><a href=about/>", "<base href=\"/garden/\">"),
         ("<a href=http://localhost:1313/about/>", "made for localhost:1313/,"),
         ("<a href=https://example.org/about/>", "made for example.org/,"),

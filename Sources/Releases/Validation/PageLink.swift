@@ -18,10 +18,10 @@ struct PageLink: Hashable {
     private static let maxCount = 1000
 
     /// Returns nil for fragments, other schemes, the placeholders of client-side templates, and character references
-    /// other than `&amp;`.
+    /// other than `&amp;` and `&#x2F;`, which Zola writes for each slash.
     init?(_ written: String, isAsset: Bool, base: PageLink? = nil) {
         guard written.utf8.count <= 2048 else { return nil }
-        text = written.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        text = written.split(whereSeparator: \.isWhitespace).joined(separator: " ").replacing("&#x2F;", with: "/")
         self.isAsset = isAsset
         // Browsers take a backslash for a slash.
         let whole = text.replacing("&amp;", with: "&").replacing("\\", with: "/")
@@ -56,7 +56,7 @@ struct PageLink: Hashable {
         var seen = Set<PageLink>()
         var links: [PageLink] = []
         for tag in tags {
-            let isAsset = !["a", "area", "iframe", "frame"].contains(tag.name)
+            let isAsset = !["a", "area", "iframe", "frame", "meta"].contains(tag.name)
             for case let url? in urls(of: tag) where links.count < maxCount {
                 if let link = PageLink(url, isAsset: isAsset, base: base), seen.insert(link).inserted {
                     links.append(link)
@@ -69,6 +69,11 @@ struct PageLink: Hashable {
     private static func urls(of tag: HTMLTag) -> [String?] {
         switch tag.name {
         case "a", "area": return [tag.attributes["href"]]
+        case "meta" where tag.attributes["http-equiv"]?.lowercased() == "refresh":
+            let content = tag.attributes["content"] ?? ""
+            let parts = content.split(separator: "=", maxSplits: 1)
+            guard parts.count == 2, parts[0].lowercased().hasSuffix("url") else { return [] }
+            return [parts[1].filter { !"'\"".contains($0) }]
         case "link":
             let relations = (tag.attributes["rel"] ?? "").lowercased().split(separator: " ")
             return assetRelations.isDisjoint(with: relations) ? [] : [tag.attributes["href"]]
