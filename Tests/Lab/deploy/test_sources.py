@@ -297,6 +297,20 @@ def test_adding_a_private_repository_leads_through_its_key_and_webhook(one):
     cluster.wait_state("live", builds.push("two"))
 
 
+def test_the_advice_for_a_start_page_in_a_folder_works_as_printed(one):
+    cluster, gitea = one
+    repository = gitea.repository("blog")
+    repository.push({"README.md": "notes", "my site/index.html": "one"})
+    cluster.start()
+    cluster.lab.wait_formed()
+    cluster.run("source", "add", repository.url)
+    command = re.search(r"publish only my site: run `bramble ([^`]*)`", cluster.source()["problem"])
+    assert command, cluster.source()
+    cluster.bramble(*shlex.split(command[1]))
+    cluster.wait_state("live")
+    assert cluster.page() == "one"
+
+
 def test_a_password_in_the_address_works_and_is_never_shown(one):
     cluster, gitea = one
     builds, token = Builds(gitea.repository("blog", private=True)), gitea.token()

@@ -4,8 +4,9 @@ import json
 import re
 import shlex
 import shutil
+from pathlib import Path
 
-from harness.cluster_settings import run
+from harness.cluster_settings import config, run
 from harness.dashboard import expect, open_dashboard
 from harness.dashboard_uploads import drop, make_folder, zipped
 
@@ -64,3 +65,31 @@ def test_the_dashboard_publishes_what_it_has_found(single, tmp_path):
             publish(path, "Publish “dist”", kind.encode())
         (tmp_path / "My Page.html").write_bytes(b"lone")
         publish(tmp_path / "My Page.html", "Replace the site", b"lone")
+
+
+def test_the_site_folder_names_its_start_page(single, tmp_path):
+    single.start()
+    node = single.wait_formed()
+    assert run(node, "publish", str(make_folder(tmp_path / "a", {"index.html": b"first"}))).returncode == 0
+    folder = make_folder(Path(node.site_path), PROJECT | {"dist/index.html": b"built"})
+    (folder / "index.html").unlink(missing_ok=True)
+    node.reload()
+    option = "--start-page=dist/index.html"
+    single.wait_until(lambda: f"`bramble publish {option}`" in str(node.status().report), "the status names it")
+    assert run(node, "publish", option).returncode == 0
+    assert single.http("/").body == b"built"
+
+
+def test_links_to_an_app_or_the_fallback_page_get_no_warning(single, tmp_path):
+    single.start()
+    node = single.wait_formed()
+    site = str(make_folder(tmp_path / "a", {"index.html": b"<img src=/shop/a.png><a href=/users/7>"}))
+
+    def warnings():
+        return str(json.loads(run(node, "publish", "--json", site).stdout).get("warnings"))
+
+    assert "have: /shop/a.png, /users/7." in warnings()
+    config(node, "set", "app.shop", "{ path = '/shop', port = 8000 }")
+    assert "have: /users/7." in warnings()
+    config(node, "set", "site.fallback", "index.html")
+    assert "/users/7" not in warnings()
