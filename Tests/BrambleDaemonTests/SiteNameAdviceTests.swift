@@ -30,5 +30,6 @@ struct SiteNameAdviceTests {
     func unchecked() throws {
         #expect(try messages("blog.example.org").map { $0.contains("hasn't checked") } == [true, false])
         #expect(try messages("blog.local").map { $0.contains("--outside") } == [false])
+        #expect(try messages("bramble.local").isEmpty)
     }
 }

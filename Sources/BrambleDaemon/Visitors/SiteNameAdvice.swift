@@ -17,7 +17,8 @@ struct SiteNameAdvice {
     /// - Parameter includesUnchecked: Whether to mention the DNS record of names that aren't looked up.
     func messages(for site: HostName, includesUnchecked: Bool = true) -> [String] {
         let (hosts, checked) = (hosts(of: site), names.publicNames)
-        let unchecked = hosts.filter { includesUnchecked && !checked.contains($0) }
+        let announced = names.configuration.floating.mdnsName.flatMap { HostName($0 + ".local") }
+        let unchecked = hosts.filter { includesUnchecked && !checked.contains($0) && $0 != announced }
         // The names in `[dns]` have their own conditions.
         let managed = names.configuration.dns.hasProvider ? names.configuration.dns.names : []
         let missing = hosts.filter { checked.contains($0) && unresolved.contains($0) && !$0.isCovered(by: managed) }
