@@ -38,7 +38,7 @@ struct HomeTests {
         cluster.otherHomes = try throughHub { ($0.activity, $0.installing) = (.running, try version("2")) }
         try cluster.update()
         cluster.settle()
-        #expect(cluster.versions == ["1", "1"] && cluster.summary.reason == "The home \"Attic\" updates first.")
+        #expect(cluster.versions == ["1", "1"] && cluster.summary.reason == "\"Attic\" updates first.")
         let block = BlockedVersion(try version("2"), cause: .failed, reason: "It crashed.")
         cluster.otherHomes = try throughHub { $0.blocked = hasFailed ? [block] : [] }
         cluster.settle()
@@ -65,7 +65,7 @@ struct HomeTests {
             { ($0.activity, $0.installing) = (.running, try version("2")) }, isReachable: false)
         try cluster.update()
         cluster.settle()
-        #expect(cluster.summary.reason == "The home \"Attic\" went offline while it installed this version.")
+        #expect(cluster.summary.reason == "\"Attic\" went offline while it installed this version.")
     }
 
     @Test("a home waits while another one updates, also one that only follows")
@@ -73,7 +73,7 @@ struct HomeTests {
         let cluster = try cluster(beside: { $0.activity = .running }, followsOnly: true)
         try cluster.update()
         cluster.settle()
-        #expect(cluster.versions == ["1", "1"] && cluster.summary.reason == "The home \"Attic\" updates first.")
+        #expect(cluster.versions == ["1", "1"] && cluster.summary.reason == "\"Attic\" updates first.")
         cluster.otherHomes = [.init(id: 9, name: "Attic", report: HomeReport(), isReachable: true)]
         cluster.settle()
         #expect(cluster.versions == ["2", "2"])
@@ -87,7 +87,7 @@ struct HomeTests {
         let cluster = try cluster(beside: { $0.blocked = [block] }, followsOnly: followsOnly)
         try cluster.update()
         cluster.settle()
-        #expect(cluster.summary.reason == (followsOnly ? nil : "In the home \"Attic\": It crashed."))
+        #expect(cluster.summary.reason == (followsOnly ? nil : "In \"Attic\": It crashed."))
         #expect(cluster.homeReport?.blocked ?? [] == [])
         if !followsOnly { try cluster.update(retries: true) }
         cluster.settle()

@@ -48,7 +48,7 @@ struct JobForwarder: Sendable {
             var reply = try? JSONCoding.decode(ControlReply.self, from: bytes)
         else {
             return .failure(
-                "the home \"\(home.name)\" does this work, and didn't answer. Try again in a minute, or there")
+                "\"\(home.name)\" does this work, and didn't answer. Try again in a minute, or there")
         }
         reply.error = reply.error.map { LogLine.sanitize($0) }
         return reply

@@ -86,7 +86,7 @@ struct NameDiagnosis {
     }
 
     private func explain(_ probe: OutsideFacts.Probe, _ start: String) -> Finding? {
-        if let home = probe.linkedHome { return .good(Self.subject, "\(start), where the home \"\(home)\" serves it") }
+        if let home = probe.linkedHome { return .good(Self.subject, "\(start), where \"\(home)\" serves it") }
         switch probe.result {
         case .serving where facts.ipv4 == nil: return .good(Self.subject, "\(start), which leads here")
         case .serving: return .good(Self.subject, "\(start), a CDN, proxy or tunnel that leads here")

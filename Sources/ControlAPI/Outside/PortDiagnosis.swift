@@ -88,7 +88,7 @@ struct PortDiagnosis {
             if let probe, probe.result.hasArrived {
                 return .good(
                     subject,
-                    probe.prober.map { "the home \"\($0)\" reaches this one at \(address)" }
+                    probe.prober.map { "\"\($0)\" reaches this home at \(address)" }
                         ?? "your router forwards it. Only another home could tell whether your provider blocks it")
             }
             guard let probe, let prober = probe.prober else {
@@ -102,7 +102,7 @@ struct PortDiagnosis {
             let fault = facts.isOnInterface ? "is closed" : "isn't forwarded to this home"
             return Finding(
                 severity: needsIPv4 && isEssential(port, at: address) ? .problem : .warning, subject: subject,
-                message: "it \(fault): when the home \"\(prober)\" tries \(address), \(probe.result.clause)",
+                message: "it \(fault): when \"\(prober)\" tries \(address), \(probe.result.clause)",
                 advice: (probe.result == .otherServer && !facts.isOnInterface
                     ? "That may be your router's own page: move its remote access to another port. " : "")
                     + openAdvice(port))
@@ -157,13 +157,13 @@ struct PortDiagnosis {
         }
         let blocked = probes.filter { !$0.result.hasArrived }
         guard let first = blocked.first else {
-            return .good("IPv6", "the home \"\(prober)\" reaches this one at \(address)")
+            return .good("IPv6", "\"\(prober)\" reaches this home at \(address)")
         }
         let isProblem = needsIPv6 && blocked.contains { isEssential($0.port, at: address) }
         return Finding(
             severity: isProblem ? .problem : .warning, subject: "IPv6",
             message:
-                "it is blocked: when the home \"\(first.prober ?? prober)\" tries \(portList(blocked.map(\.port))) of "
+                "it is blocked: when \"\(first.prober ?? prober)\" tries \(portList(blocked.map(\.port))) of "
                 + "\(address), \(first.result.clause)",
             unaffected: isOpen(facts.ipv4) ? "IPv4" : nil,
             advice: allow

@@ -33,13 +33,13 @@ public struct HomeCertificate: RecordValue {
     public func warning(about name: String, own: HomeCertificate, at time: Int64?) -> String? {
         guard isConfigured else {
             guard own.isConfigured else { return nil }
-            return "The home \"\(name)\" has no certificate that browsers trust, because its settings ask for none. "
+            return "\"\(name)\" has no certificate that browsers trust, because its settings ask for none. "
                 + "A certificate of your own stays in its home: run `sudo bramble certificate set` there, too."
         }
-        if !problem.isEmpty { return "The home \"\(name)\" says: \(problem)" }
+        if !problem.isEmpty { return "\"\(name)\" says: \(problem)" }
         guard let expires, let time, expires <= time else { return nil }
         return
-            "The last certificate that the home \"\(name)\" reported has expired. A home renews its own while it runs "
+            "The last certificate that \"\(name)\" reported has expired. A home renews its own while it runs "
             + "and can reach the Internet. `sudo bramble home list` shows whether it can be reached."
     }
 

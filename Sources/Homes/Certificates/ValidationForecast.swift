@@ -21,7 +21,7 @@ public struct ValidationForecast: Sendable {
     /// - Parameter answeringHomes: The homes that answered a request for the name.
     public func obstacle(for name: String, answeringHomes: [String]) -> FailedName? {
         if let home = answeringHomes.first(where: unreachedHomes.contains) {
-            return FailedName(name, .homeUnreachable, detail: "\(name) leads to the home \"\(home)\"")
+            return FailedName(name, .homeUnreachable, detail: "\(name) leads to \"\(home)\"")
         }
         let hasFailed = history.failedNames.contains {
             $0.name == name && [.validationFailed, .homeUnreachable].contains($0.reason)
@@ -30,6 +30,6 @@ public struct ValidationForecast: Sendable {
             failure.time > time - Self.retrySeconds
         else { return nil }
         let homes = unreachedHomes.map { "\"\($0)\"" }.joined(separator: " or ")
-        return FailedName(name, .homeUnreachable, detail: "\(name) doesn't answer, and may lead to the home \(homes)")
+        return FailedName(name, .homeUnreachable, detail: "\(name) doesn't answer, and may lead to \(homes)")
     }
 }

@@ -114,7 +114,7 @@ public struct RolloutSummary: Hashable, Sendable {
             .map { (node: $0, obstacle: cluster.obstacle(for: $0.id, in: plan)) }
         if pending.contains(where: { $0.obstacle == nil }) {
             guard let homes = cluster.view.homes, homes.own.activity == .requesting else { return (.running, nil) }
-            let other = homes.ahead.first.map { "The home \"\($0.name)\" updates first." }
+            let other = homes.ahead.first.map { "\"\($0.name)\" updates first." }
             return (.waiting, other ?? "This home checks that no other home is updating.")
         }
         if let (node, obstacle) = pending.first {

@@ -114,11 +114,11 @@ struct Coordinator: Sendable {
         guard !plan.isRollback, !plan.isRetry else { return nil }
         let reported = homes.others.flatMap { home in
             home.report.blocked.filter { $0.version == plan.version }.map {
-                "In the home \"\(home.name)\": \($0.reason)"
+                "In \"\(home.name)\": \($0.reason)"
             }
         }
         let suspected = lost.filter { $0.report.installing == plan.version }
-            .map { "The home \"\($0.name)\" went offline while it installed this version." }
+            .map { "\"\($0.name)\" went offline while it installed this version." }
         return (reported + suspected).first.map { BlockedVersion(plan.version, cause: .otherHome, reason: $0) }
     }
 

@@ -37,16 +37,16 @@ struct HomeCertificateTests {
         let none = HomeCertificate(isConfigured: false)
         #expect(good.warning(about: "b", own: good, at: 99) == nil && none.warning(about: "b", own: none, at: 0) == nil)
         #expect(good.warning(about: "b", own: good, at: 100)?.contains("has expired") == true)
-        #expect(none.warning(about: "b", own: good, at: 0)?.hasPrefix("The home \"b\" has no certificate") == true)
+        #expect(none.warning(about: "b", own: good, at: 0)?.hasPrefix("\"b\" has no certificate") == true)
         let failing = HomeCertificate(isConfigured: true, problem: "no\u{1B}[31m")
-        #expect(failing.warning(about: "b", own: good, at: 0) == "The home \"b\" says: no?[31m")
+        #expect(failing.warning(about: "b", own: good, at: 0) == "\"b\" says: no?[31m")
     }
 
     @Test("a name is ordered unless it leads to a home that doesn't have the challenge")
     func knownTarget() {
         let forecast = ValidationForecast(unreachedHomes: ["b"], history: IssuanceHistory(spec: Self.spec), at: 0)
         #expect(forecast.obstacle(for: "a.org", answeringHomes: ["c"]) == nil)
-        #expect(forecast.obstacle(for: "a.org", answeringHomes: ["c", "b"])?.detail == "a.org leads to the home \"b\"")
+        #expect(forecast.obstacle(for: "a.org", answeringHomes: ["c", "b"])?.detail == "a.org leads to \"b\"")
     }
 
     @Test("a name that nobody answers for is tried, and after a failure only every six hours")

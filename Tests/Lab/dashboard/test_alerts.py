@@ -251,7 +251,7 @@ def test_a_home_that_is_gone_is_reported_once_and_a_local_target_stays_in_its_ho
         link = 'The link to "cabin" is'
         story = ['The home "cabin" has joined.', f"{link} up.", f"{link} down.", f"{link} up."]
         texts = [event["text"] for event in vps.json("events", "--kind", "home")["events"] if "cabin" in event["text"]]
-        assert sorted(texts) == sorted([*story, 'The home "cabin" was removed.'])
+        assert sorted(texts) == sorted([*story, '"cabin" was removed from the linked homes.'])
 
 
 def test_a_pasted_url_with_a_password_signs_in(single):

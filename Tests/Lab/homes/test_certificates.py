@@ -137,10 +137,10 @@ def test_a_follower_gets_its_certificate_through_the_home_that_the_name_leads_to
     internet.cut(home)
     wait_warned(parents, "can't reach this cluster by name", timeout=240)
     internet.restore()
-    wait_warned(home, 'The home "parents" says: The certificate for www.example.org')
+    wait_warned(home, '"parents" says: The certificate for www.example.org')
     parents.bramble("certificate", "renew")
     wait_valid(parents, other_than=first)
-    internet.wait_until(lambda: 'The home "parents"' not in warnings(home.nodes[0]), "the warning ends")
+    internet.wait_until(lambda: '"parents" says' not in warnings(home.nodes[0]), "the warning ends")
 
 
 def test_nothing_is_ordered_while_the_name_leads_to_a_home_without_a_link(internet):
@@ -155,7 +155,7 @@ def test_nothing_is_ordered_while_the_name_leads_to_a_home_without_a_link(intern
     home.nodes[0].stop()
     parents.bramble("config", "set", "https.names", f'["{NAME}"]')
     home.nodes[0].start(write=False)
-    wait_warned(parents, f'{NAME} leads to the home "home"')
+    wait_warned(parents, f'{NAME} leads to "home"')
     assert pebble.orders() == 0
     home.bramble("config", "set", "https.port", "443")
     assert wait_valid(parents, timeout=300) != wait_valid(home) and pebble.orders() == 2
@@ -169,7 +169,7 @@ def test_a_follower_without_credentials_gets_all_names_but_the_wildcard(internet
     internet.start()
     internet.link(home, parents, "--follow-only")
     assert wait_valid(home) == wait_valid(home, "other.example.org") != wait_valid(parents)
-    wait_warned(home, 'The home "parents" says: There is no certificate for *.example.org')
+    wait_warned(home, '"parents" says: There is no certificate for *.example.org')
     wait_warned(home, "this home has no credentials")
 
 

@@ -143,7 +143,7 @@ def test_another_home_finds_closed_ports_and_blocked_ipv6(internet):
     link(internet, vps, home)
     for node in home.nodes:
         status, faults, texts = check(node, NAME)
-        assert (status, faults) == (0, {}) and "reaches this one" in texts["port 443"] and "reaches" in texts["IPv6"]
+        assert (status, faults) == (0, {}) and "reaches this home" in texts["port 443"] and "reaches" in texts["IPv6"]
 
     node = home.nodes[0]
     home.router.allow_ipv6()
@@ -187,7 +187,7 @@ def test_a_check_survives_a_link_that_reconnects(internet):
         checked = pool.submit(check, home.nodes[0], NAME)
         internet.wait_until(lambda: sockets("state", "syn-sent", "dport", "=", ":80"), "the probe of port 80 hangs")
         assert sockets("--kill", "state", "established")
-        assert 'when the home "vps" tries' in checked.result()[2]["port 80"]
+        assert 'when "vps" tries' in checked.result()[2]["port 80"]
 
 
 def test_another_home_probes_no_address_but_the_one_that_it_sees(internet):

@@ -207,7 +207,7 @@ def test_a_refused_setting_is_shown_and_retried_and_the_rest_crosses(internet):
     wait_page(parents, "second")
     assert status_at(parents.nodes[0]) == 401
     wait_warning(parents, "can't take the setting app.shop")
-    wait_warning(home, 'The home "parents" reports')
+    wait_warning(home, '"parents" reports')
     config(parents.nodes[0], "unset", "https.port")
     internet.wait_until(lambda: "/shop" in config(parents.nodes[0], "show"), "the app has crossed", 120)
     internet.wait_until(lambda: "app.shop" not in warnings(home.nodes[0]), "the warning is gone")

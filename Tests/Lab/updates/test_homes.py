@@ -74,4 +74,4 @@ def test_a_version_that_fails_in_one_home_is_not_tried_in_the_other(both):
     messages = [wait_state(card.node.lab, "failed")["message"] for card in both]
     assert sorted(card.sent("install") for card in both) == [0, 1]
     assert all("with the wrong content" in message for message in messages)
-    assert sum(message.startswith("In the home") for message in messages) == 1
+    assert sum(message.startswith('In "') for message in messages) == 1

@@ -131,7 +131,7 @@ struct HomeCommands {
             return .success("The invitation for \(name) is withdrawn.")
         }
         context.logger.notice("the home \"\(name)\" was removed")
-        context.daemonState.events.record(.home, "The home \"\(name)\" was removed.")
+        context.daemonState.events.record(.home, "\"\(name)\" was removed from the linked homes.")
         let isOwn = context.links.homes?.own.id == home.id
         let isTold = await waitUntil { context.links.homes?.list[home.id]?.membership == .removalConfirmed }
         let text =

@@ -27,7 +27,7 @@ struct FollowerRule {
 
     private var otherHomes: String {
         let names = homes.others.filter { !$0.followsOnly }.map { "\"\($0.name)\"" }
-        return names.isEmpty ? "another home" : "the home " + HumanFormat.list(names, "or")
+        return names.isEmpty ? "another home" : HumanFormat.list(names, "or")
     }
 
     /// Why nothing can be published here, starting in lower case.

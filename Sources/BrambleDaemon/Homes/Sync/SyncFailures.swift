@@ -32,7 +32,7 @@ struct SyncFailures {
     /// - Parameter reason: Full sentences without secrets.
     mutating func add(_ update: SyncUpdate, from home: String, reason: String, at now: Instant) {
         let message =
-            "This home can't take \(update.key.subject) from the home \"\(home)\", and keeps trying. \(reason)"
+            "This home can't take \(update.key.subject) from \"\(home)\", and keeps trying. \(reason)"
         add(update, message: TerminalText.escape(message), at: now)
     }
 

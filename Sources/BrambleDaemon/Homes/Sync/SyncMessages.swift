@@ -19,11 +19,11 @@ enum SyncMessages {
         for (home, plan) in plans {
             if plan.isReleaseHeld, !failures.isEmpty {
                 problems.append(
-                    "A new release from the home \"\(home.name)\" waits until this home has its private pages.")
+                    "A new release from \"\(home.name)\" waits until this home has its private pages.")
             }
             guard !plan.heldPaths.isEmpty else { continue }
             problems.append(
-                "The home \"\(home.name)\" has opened \(list(plan.heldPaths)). Those pages stay private here until "
+                "\"\(home.name)\" has opened \(list(plan.heldPaths)). Those pages stay private here until "
                     + "both homes serve the same releases.")
         }
         let unshared = local.replica.isJoining ? [] : local.replica.unsharedPrivatePaths
@@ -36,17 +36,17 @@ enum SyncMessages {
 
     /// Returns the warning for a problem that another home reports.
     static func problem(_ text: String, of home: Home) -> String {
-        "The home \"\(home.name)\" reports: \"\(TerminalText.escape(text))\" `bramble status` there says more."
+        "\"\(home.name)\" reports: \"\(TerminalText.escape(text))\" `bramble status` there says more."
     }
 
     static func unreadableState(of home: Home) -> String {
-        "The home \"\(home.name)\" has sent settings or releases that can't be read. This home keeps what it has. "
+        "\"\(home.name)\" has sent settings or releases that can't be read. This home keeps what it has. "
             + "Update both homes."
     }
 
     /// Returns the log message for a path that is private again.
     static func restored(_ path: String, by home: Home) -> String {
-        "\(list([path])) is private again, because the home \"\(home.name)\" has published while it was private there"
+        "\(list([path])) is private again, because \"\(home.name)\" has published while it was private there"
     }
 
     /// Returns the log message for a stored token or release; nil if nothing has changed.
@@ -54,10 +54,10 @@ enum SyncMessages {
         guard update.changesValue else { return nil }
         let site = update.key.host.map(AppSite.displayName) ?? "the site"
         guard let release = update.entry.value?.release?.edition.release else {
-            return "the home \"\(home.name)\" has \(update.key.isSite ? "removed \(site)" : "changed a token")"
+            return "\"\(home.name)\" has \(update.key.isSite ? "removed \(site)" : "changed a token")"
         }
         return update.key.isSite
-            ? "release \(release.short) of \(site) has come from the home \"\(home.name)\""
+            ? "release \(release.short) of \(site) has come from \"\(home.name)\""
             : "release \(release.short) of \(site) lost against one that was published meanwhile. It's in the list"
     }
 
@@ -65,7 +65,7 @@ enum SyncMessages {
     static func superseded(by update: SyncUpdate, from home: Home) -> String? {
         guard let release = update.supersededRelease else { return nil }
         let site = update.key.host.map(AppSite.displayName) ?? "the site"
-        return "release \(release.short) of \(site) lost against a change that the home \"\(home.name)\" made "
+        return "release \(release.short) of \(site) lost against a change that \"\(home.name)\" made "
             + "meanwhile. It stays in the list of releases, so you can roll back to it"
     }
 

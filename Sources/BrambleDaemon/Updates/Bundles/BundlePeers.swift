@@ -150,7 +150,7 @@ private struct HomeSource: BundleSource {
     let digest: ObjectID
     let size: UInt64
 
-    var name: String { "the home \"\(home.name)\"" }
+    var name: String { "\"\(home.name)\"" }
 
     /// Makes one request, so the caller continues after it.
     func read(from offset: UInt64, to sink: BundleSink) async throws {
