@@ -58,7 +58,7 @@ def test_homes_that_linked_at_the_shared_name_are_told_a_fix_that_works(internet
 
 def test_an_upload_above_the_limit_arrives_in_parts(internet, tmp_path):
     Cloudflare(internet)
-    home = internet.add_home("home", 2, forward=())
+    home = internet.add_home("home", 3, forward=())
     internet.start()
     (tmp_path / "public").mkdir()
     (tmp_path / "public/index.html").write_text("in parts", encoding="ascii")
@@ -77,12 +77,14 @@ def test_an_upload_above_the_limit_arrives_in_parts(internet, tmp_path):
         assert "is live" in run(block("upload.md", "split -b"))
         assert home.http().body == b"in parts"
 
-        def send(number, retries=5):
+        def send(number, retries=5, api=API):
             checksum = hashlib.sha256(b"something else").hexdigest()
-            return run(f"{curl} --retry {retries} -T part {API}/parts/{checksum}/{number}/2")
+            return run(f"{curl} --retry {retries} -T part {api}/parts/{checksum}/{number}/2")
 
         (tmp_path / "part").write_bytes(bytes(1000))
         assert "doesn't have the earlier parts" in send(2, retries=0)
-        assert "Part 1 of 2" in send(1) and "don't match the checksum" in send(2)
+        assert "Part 1 of 2" in send(1)
+        assert "checksum" not in send(2, api=f"{API}/files"), "another destination has its own parts"
+        assert "don't match the checksum" in send(2)
         home.bramble("config", "set", "http.max_upload", "1KB")
         assert "Part 1 of 2" in send(1) and "together are larger" in send(2)

@@ -21,7 +21,8 @@ struct TokenUpload: Sendable {
         guard let part = request.part else { return process(body) }
         do throws(UploadSession.Failure) {
             let whole = try service.parts.receive(
-                part, from: token.name, body: body, in: service.store, limit: service.maxUploadSize)
+                part, from: UploadPartStore.sender(of: request, token: token.name), body: body, in: service.store,
+                limit: service.maxUploadSize)
             if let whole { return process(whole) }
             body.reply(UploadResponse(.ok, "Part \(part.number) of \(part.count) received."))
         } catch {

@@ -38,6 +38,11 @@ final class UploadPartStore: Sendable {
         "This node doesn't have the earlier parts. Send this part again, which may reach the node that has them. "
             + "If that keeps failing, start again with part 1.", retryAfter: 1)
 
+    /// Identifies the token and the destination, because one archive may go to two sites at once.
+    static func sender(of request: UploadRequest, token name: String) -> String {
+        "\(name) \(request.app ?? request.site ?? "") \(request.path)"
+    }
+
     /// Returns the parts before this one; nil if this node lacks one.
     func files(before part: UploadPart, from sender: String) -> [File]? {
         let key = Self.key(part, sender)
@@ -47,12 +52,20 @@ final class UploadPartStore: Sendable {
 
     func removeExpired(at now: Instant) { pending.withLock { $0.removeAll { $0.until <= now } } }
 
+    /// Frees all parts when the disk is full, so that abandoned ones don't block the next attempt or replication.
+    func removeAll() { pending.withLock { $0.removeAll() } }
+
     /// Stores a part, and returns the whole upload if it is the last one. Blocks.
     func receive(_ part: UploadPart, from sender: String, body: any UploadInput, in store: ObjectStore, limit: Int)
         throws(UploadSession.Failure) -> File?
     {
         guard var files = files(before: part, from: sender) else { throw .rejected(Self.partsMissing, nil) }
-        files.append(try Self.spool(in: store) { Self.read(body, into: $0) })
+        do throws(UploadSession.Failure) {
+            files.append(try Self.spool(in: store) { Self.read(body, into: $0) })
+        } catch {
+            if case .rejected = error { removeAll() }
+            throw error
+        }
         let (key, fits) = (Self.key(part, sender), files.reduce(0) { $0 + $1.size } <= limit)
         let until = MonotonicClock.now().advanced(by: UploadService.retentionTime)
         pending.withLock { [files] all in

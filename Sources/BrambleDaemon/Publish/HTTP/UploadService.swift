@@ -132,10 +132,12 @@ final class UploadService: Service {
         } else if token.scope != .sites, token.scope != .site(request.site.flatMap({ HostName($0) })) {
             return .reject(UploadErrorResponses.outOfScope(token.scope))
         }
-        if let part = request.part, parts.files(before: part, from: token.name) == nil {
+        let sender = UploadPartStore.sender(of: request, token: token.name)
+        if let part = request.part, parts.files(before: part, from: sender) == nil {
             return .reject(UploadPartStore.partsMissing)
         }
         if let length = request.contentLength, let freeBytes = Directory.freeBytes(in: store.path), length > freeBytes {
+            parts.removeAll()
             return .reject(UploadErrorResponses.response(.store(.noSpace(path: store.path))))
         }
         guard state.withLock({ $0.activeUploads < PublishSocketServer.maxSessions }) else { return .reject(Self.busy) }
