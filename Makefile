@@ -17,7 +17,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
             PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$(abspath Tests/Lab)"
 SOURCES  := Package.swift Sources Tests
 
-.PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures unit scenarios simulate simulate-failover simulate-update fuzz \
+.PHONY: help setup setup-run setup-lab setup-tools setup-bench setup-cross setup-deb setup-image setup-dist setup-qemu setup-system setup-here build program release run smoke test test-all pictures reference unit scenarios simulate simulate-failover simulate-update fuzz \
         lab conformance test-slow test-homes test-dashboard test-deploy test-update test-soak test-year test-mixed cross test-cross deb image image-base dist dist-github dist-publish test-dist card-test card-test-old system-test bench-web bench-profile bench-instructions bench-balance bench-publish bench-settings bench-alerts bench-mirror bench-homes bench-dashboard bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
@@ -94,6 +94,12 @@ pictures: setup-lab program ## the pictures in the README, of `make run`, its pa
 	@.ci/setup-tools browser
 	@$(PYTHON) -B Tests/Manual/pictures.py
 	@exec $(LAB) $(PYTHON) -m tools.dashboard_picture
+
+reference: setup-run program ## regenerate the manual's tables of commands, API operations and settings (BRAMBLE=file: no build, and no settings)
+	@$(LAB) $(PYTHON) -m tools.reference
+ifeq ($(BRAMBLE),)
+	@BRAMBLE_RECORD=1 $(MAKE) --no-print-directory unit PART=Settings ONLY=SettingsTableTests
+endif
 
 # $(call build-tests,TARGET): builds the test program with only this test target, or with all.
 build-tests = $(if $(1),BRAMBLE_TEST_TARGET=$(1)) $(BUILD) --product bramblePackageTests
