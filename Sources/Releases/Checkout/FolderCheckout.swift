@@ -158,7 +158,10 @@ public struct FolderCheckout: ~Copyable {
     /// Removes and counts a file, and removes any parent directories that become empty.
     private mutating func remove(_ components: [String]) throws(CheckoutError) {
         let path = components.joined(separator: "/")
-        guard unlinkat(root.fd, path, 0) == 0 || errno == ENOENT else { throw CheckoutError(path, errno) }
+        // No release has this file's build settings and comments, so it is only hidden from the next import.
+        let result =
+            path == "netlify.toml" ? renameat(root.fd, path, root.fd, ".netlify.toml.old") : unlinkat(root.fd, path, 0)
+        guard result == 0 || errno == ENOENT else { throw CheckoutError(path, errno) }
         outcome.removed += 1
         for length in stride(from: components.count - 1, to: 0, by: -1) {
             guard unlinkat(root.fd, components.prefix(length).joined(separator: "/"), AT_REMOVEDIR) == 0 else { return }
