@@ -138,7 +138,7 @@ struct HeaderParser {
             return parts.count == 2 && !parts[0].isEmpty && !parts[1].isEmpty && !"\"'".contains(pair.first ?? " ")
                 && pair.last != ","
         }
-        if valid.isEmpty || valid.count < pairs.count {
+        if valid.isEmpty || valid.count < pairs.count, value != HeaderRules.closedValue {
             reject(
                 line,
                 "Basic-Auth needs a name and a password for each person, with only a space between two: Basic-Auth: name:password other:secret"

@@ -9,6 +9,9 @@ public struct HeaderRules: Sendable {
     /// Whether any block requires a password.
     public let hasPasswords: Bool
 
+    /// The Basic-Auth value that admits nobody. Older nodes find no valid pair in it, and fail closed.
+    public static let closedValue = "(closed)"
+
     /// Creates an empty rule set.
     public init() { self.init([]) }
 

@@ -26,7 +26,7 @@ final class NetlifyImportTests {
         _ files: [String: String], over live: ImportedSite? = nil, isAdding: Bool = false, translates: Bool = true
     ) throws -> ImportedSite {
         var assembler = SiteAssembler(of: "site", into: store)
-        for (path, text) in files.merging(["index.html": "home"], uniquingKeysWith: { $1 }) {
+        for (path, text) in files.merging(["index.html": "home"], uniquingKeysWith: { own, _ in own }) {
             if let file = try assembler.pinStoredFile(store.put(Array(text.utf8))) { try assembler.add(file, at: path) }
         }
         let site = try assembler.finish(translating: translates ? translator(over: live, isAdding: isAdding) : nil)
@@ -50,7 +50,8 @@ final class NetlifyImportTests {
     func translation() throws {
         let file = Self.redirect + Self.password
         let site = try publish([
-            "netlify.toml": file, "netlify.toml.gz": "x", "a/netlify.toml.bak": file, "_redirects": "/old/own /mine",
+            "netlify.toml": file, "netlify.toml.gz": "x", "a/netlify.toml.bak": file,
+            "a/Netlify (1).toml": file, "a/Netlify (1).toml.gz": "x", "_redirects": "/old/own /mine",
         ])
         #expect(site.manifest.files.map(\.path) == ["_headers", "_redirects", "index.html"])
         #expect(try decision(site) == .redirect(to: "/new", status: 301))
@@ -81,12 +82,35 @@ final class NetlifyImportTests {
         }
     }
 
+    @Test("another site's redirects apply at once", arguments: ["netlify.toml", "_netlify.toml"])
+    func unrelatedSite(name: String) throws {
+        let other = ["netlify.toml": Self.redirect.replacing("old", with: "other"), "robots.txt": "x"]
+        let stored = try publish(other, translates: false)
+        let files = [name: Self.redirect, "index.html": "new", "a.html": "a", "robots.txt": "x"]
+        for live in [try publish([:]), stored, try publish(other, over: stored)] {
+            #expect(try decision(publish(files, over: live)) != nil)
+        }
+    }
+
     @Test(
-        "a mistake near a password refuses the site",
+        "a mistake near a password closes its pages",
         arguments: [
-            ("'/*'", "'/*"), ("for", "fro"), ("[headers.values]", ""), ("ann:plum", "plum"), ("'ann:plum'", "[]"),
-            ("Basic-Auth", "Basic_Auth"), ("headers", "header"), ("'/*'", "'ftp://a/*'"), ("'/*'", "'/*/:a'"),
+            ("*'", "*"), ("[headers.values]", ""), ("ann:plum", "plum"), ("'ann:plum'", "[]"),
+            ("Basic-Auth", "Basic_Auth"), ("'", "“"),
         ])
+    func closedPages(old: String, new: String) throws {
+        let files = ["netlify.toml": Self.password.replacing("/*", with: "/a/*").replacing(old, with: new)]
+        let site = try publish(files)
+        #expect(try headers(site).credentials(for: "/a/b", path: nil) != nil)
+        #expect(try headers(site).credentials(for: "/", path: nil) == nil)
+        #expect("\(site.warnings)".contains("are closed"))
+        #expect(try !(text("_headers", site) + "\(site.warnings)").contains("plum"))
+        #expect(try publish(files, over: site).manifest == site.manifest)
+    }
+
+    @Test(
+        "a password without a usable path refuses the site",
+        arguments: [("for =", ""), ("for", "fro"), ("headers", "header"), ("'/*'", "'ftp://a/*'"), ("'/*'", "'/*/:a'")])
     func brokenPassword(old: String, new: String) {
         let error = #expect(throws: ImportError.self) {
             try self.publish(["netlify.toml": Self.password.replacing(old, with: new)])
@@ -102,7 +126,7 @@ final class NetlifyImportTests {
         let site = try publish(files, over: live)
         #expect(site.manifest == live.manifest && site.warnings.count == 1)
         let protected = try publish(["netlify.toml": Self.password])
-        #expect(throws: ImportError.self) { try self.publish(files, over: protected) }
+        #expect(try publish(files, over: protected).manifest == protected.manifest)
     }
 
     @Test("values stay in their fields, roles close their pages, and warnings name the line")

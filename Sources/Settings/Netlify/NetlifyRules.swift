@@ -11,7 +11,7 @@ public struct NetlifyRules: Sendable {
     public private(set) var headers: [String] = []
     /// What those lines can't express.
     public private(set) var problems: [RuleProblem] = []
-    /// The problem that may leave pages without their password.
+    /// The problem with a password whose pages are unknown, so that they can't be closed.
     public private(set) var brokenPasswordRule: RuleProblem?
     /// Whether the file could be parsed.
     public private(set) var isReadable = true
@@ -30,10 +30,7 @@ public struct NetlifyRules: Sendable {
         do throws(NetlifyFile.Unreadable) { file = try NetlifyFile(content) } catch {
             (line, isReadable) = (error.line, false)
             report("The file can't be read, so none of it counts: \(error.reason).")
-            if passwordLine != nil || HeaderRules.mentionsBasicAuth(Array(content.dropFirst(NetlifyFile.maxBytes - 20)))
-            {
-                brokenPasswordRule = problems.last
-            }
+            if !closePasswordPaths(in: content) { brokenPasswordRule = problems.first }
             return
         }
         func tables(_ key: String, inProduction: Bool) -> [(line: Int, table: Table)] {
@@ -81,6 +78,41 @@ public struct NetlifyRules: Sendable {
         problems.append(RuleProblem(file: NetlifyFile.name, line: line, reason: reason))
     }
 
+    private mutating func close(_ path: String) {
+        headers += [path, "  Basic-Auth: \(HeaderRules.closedValue)"]
+        report(
+            "The password for \(path) can't be used, so those pages are closed. Correct the file: "
+                + "it needs Basic-Auth = \"name:password other:secret\" under [headers.values].")
+    }
+
+    /// Closes the path above each password of a file that isn't TOML. Returns false if a password has none.
+    private mutating func closePasswordPaths(in content: [UInt8]) -> Bool {
+        var (path, isIgnored): (String?, Bool) = (nil, false)
+        // Without its zero bytes, UTF-16 is readable enough.
+        let lines = content.filter { $0 != 0 }.split(
+            separator: 0x0A, maxSplits: 20_000, omittingEmptySubsequences: false)
+        for (index, bytes) in lines.enumerated() {
+            if bytes.contains(0x0A) { return !HeaderRules.mentionsBasicAuth(Array(bytes)) }
+            let text = String(decoding: bytes, as: UTF8.self).trimmed
+            if text.hasPrefix("[") {
+                if !text.contains("values") { path = nil }
+                let name = text.prefix { $0 != "]" }
+                isIgnored =
+                    Self.otherSettings.contains { name.contains($0) }
+                    || name.contains("context.") && !name.contains("production")
+            } else if text.hasPrefix("for") {
+                let value = text.dropFirst(3).drop { " \t=\"'“‘".contains($0) }
+                let prefix = value.prefix { $0.isASCII && ($0.isLetter || $0.isNumber || "/-_.".contains($0)) }
+                path = prefix.first == "/" ? "\(prefix)*" : nil
+            }
+            guard !isIgnored, !text.hasPrefix("#"), HeaderRules.mentionsBasicAuth(Array(bytes)) else { continue }
+            guard let path else { return false }
+            line = index + 1
+            close(path)
+        }
+        return true
+    }
+
     private mutating func addRedirect(_ rule: Table) {
         guard let from = (rule["from"] ?? rule["origin"])?.text.flatMap(Self.address) else {
             return report("This redirect has no \"from\", so it is left out.")
@@ -109,31 +141,46 @@ public struct NetlifyRules: Sendable {
     }
 
     private mutating func addHeaders(_ rule: Table) {
-        guard let path = rule["for"]?.text.flatMap(Self.address), HeaderRules.isPathLine(path),
-            let values = rule["values"]?.fields
-        else { return report("These headers need a path in \"for\", and [headers.values]. They are left out.") }
+        guard let path = rule["for"]?.text.flatMap(Self.address), HeaderRules.isPathLine(path) else {
+            return report("These headers need a path in \"for\". They are left out.")
+        }
+        let values = rule["values"]?.fields ?? [:]
+        if values.isEmpty { report("These headers need [headers.values]. They are left out.") }
+        var unusablePasswords = Self.countPasswords(.table(rule))
+        translatedPasswords += unusablePasswords
         headers += [MergedRuleFile.origin(line: line), path]
         for (name, value) in values.sorted(by: { $0.key < $1.key }) {
             guard HeaderField.isValidName(name), name.first?.isLetter == true else {
                 report("One of these headers has an invalid name, so it is left out.")
                 continue
             }
-            let isPassword = name.lowercased() == "basic-auth"
-            if isPassword { translatedPasswords += 1 }
             let texts = Self.texts(value).map { text in
                 text.utf8.split { $0 <= 0x20 || $0 == 0x7F }.map { String(decoding: $0, as: UTF8.self) }.joined(
                     separator: " ")
             }
             // The parser joins repeated fields as each of them requires.
-            headers += (texts.isEmpty ? [""] : texts).map { "  \(name): \($0)" }
+            let fields = (texts.isEmpty ? [""] : texts).map { "  \(name): \($0)" }
+            if HeaderRules.mentionsBasicAuth(Array(name.utf8)) {
+                guard HeaderRules(Array((["/"] + fields).joined(separator: "\n").utf8)).problems.isEmpty else {
+                    continue
+                }
+                unusablePasswords -= 1
+                if texts.contains(where: { $0.contains(":$") }) {
+                    report("A password starts with $. Variables aren't filled in, so it counts exactly as written.")
+                }
+            }
+            headers += fields
         }
+        if unusablePasswords > 0 { close(path) }
     }
+
+    private static let otherSettings = ["environment", "functions", "plugins", "command"]
 
     /// Counts the keys that look like Basic-Auth, apart from environment variables and the settings of other services.
     private static func countPasswords(_ node: TOMLNode) -> Int {
         var count = (node.elements ?? []).map(countPasswords).reduce(0, +)
         if node.text?.lowercased().contains("basic-auth:") == true { count += 1 }
-        for (key, value) in node.fields ?? [:] where !["environment", "functions", "plugins", "command"].contains(key) {
+        for (key, value) in node.fields ?? [:] where !otherSettings.contains(key) {
             count += HeaderRules.mentionsBasicAuth(Array(key.utf8)) ? 1 : countPasswords(value)
         }
         return count

@@ -4,18 +4,13 @@ from pathlib import Path
 
 import pytest
 from backups.restoring import command, page, publish
-from harness.cluster_settings import run, status_at
+from harness.cluster_settings import run
 from harness.dashboard import open_dashboard
 from harness.git_clone import Clone
+from harness.netlify import IN_FORCE, PAGES, PROJECT, REDIRECT, RULES, answers
 from harness.releases import write
 from lab import Lab
 from node import Node
-
-REDIRECT = "[[redirects]]\nfrom = '/old/*'\nto = '/'\n"
-RULES = REDIRECT + "[[headers]]\nfor = '/members/*'\n[headers.values]\nBasic-Auth = 'ann:plum'\n"
-PAGES = {"index.html": "home", "members/index.html": "secret"}
-PROJECT = {"netlify.toml": RULES, **{f"public/{path}": text for path, text in PAGES.items()}}
-IN_FORCE = [301, 401, 404, 404]
 
 
 @pytest.fixture
@@ -24,22 +19,35 @@ def node(single: Lab) -> Node:
     return single.wait_formed()
 
 
-def answers(node: Node) -> list[int]:
-    return [status_at(node, path) for path in ("/old/x", "/members/", "/netlify.toml", "/_netlify.toml")]
-
-
 def fill(folder: str, files: dict[str, str]) -> None:
     for path, text in files.items():
         write(f"{folder}/{path}", text)
 
 
-def test_a_push_brings_the_file_from_the_root_and_a_broken_one_is_refused(node):
+def test_a_push_brings_the_file_from_the_root_and_a_broken_one_keeps_the_rules(node):
     clone = Clone(node)
     clone.commit(PROJECT | {"public/config.php": "<?php", "public/.htaccess": "Deny from all"})
     said = clone.push("-o", "folder=public", "main")
     assert answers(node) == IN_FORCE and "config.php" in said and "the rules in .htaccess" in said
     clone.commit({"netlify.toml": RULES + "["})
-    assert "netlify.toml, line 8" in clone.fail("-o", "folder=public", "main")
+    assert "netlify.toml, line 8" in clone.push("-o", "folder=public", "main")
+    assert answers(node) == IN_FORCE
+
+
+def test_a_second_site_has_its_own_rules_and_its_own_offer(node):
+    def at(host: str) -> list[int]:
+        paths = ("/old/x", "/members/", "/netlify.toml", "/_netlify.toml")
+        return [node.lab.http(path, node.address, headers={"Host": host}).status for path in paths]
+
+    publish(node, PAGES)
+    publish(node, PAGES | {"netlify.toml": RULES}, "--site", "new.test")
+    assert at("new.test") == IN_FORCE
+    publish(node, PAGES, "--site", "blog.test")
+    fill(f"{node.directory}/project", PROJECT)
+    command(node, "publish", f"{node.directory}/project/public", "--site", "blog.test")
+    assert at("blog.test") == [404, 401, 404, 404]
+    command(node, "publish", "--netlify-rules", "--site", "blog.test")
+    assert at("blog.test") == IN_FORCE and answers(node) == [404, 200, 404, 404]
 
 
 @pytest.mark.parametrize("way", ["command", "dashboard"])
@@ -70,4 +78,5 @@ def test_a_checkout_keeps_the_site_folder_from_dropping_a_newer_password(node):
     assert run(node, "checkout").returncode == 0 and Path(node.site_path, "netlify.toml").exists()
     publish(node, files | {"netlify.toml": RULES})
     assert run(node, "checkout").returncode == 0
+    assert Path(node.site_path, ".netlify.toml.old").read_text(encoding="utf-8") == REDIRECT
     assert command(node, "publish")["outcome"]["unchanged"] and answers(node) == IN_FORCE

@@ -28,38 +28,41 @@ struct NetlifyImport: SiteTranslator {
     private static let maxProblems = 20
 
     func edits(to site: Manifest, skipping skippedFiles: SkipSummary) throws(ImportError) -> SiteEdits {
-        if skippedFiles.problems.files.contains(where: { Self.inputs.contains($0.path) }) { throw Self.unreadable }
         var edits = try removals(from: site)
-        let (inner, outer) = (try read(NetlifyFile.name, of: site), try projectFile(of: site))
+        let project = try projectFile(of: site)
+        let isSkipped = project == nil || skippedFiles.problems.files.contains { Self.inputs.contains($0.path) }
+        if isSkipped { edits.warnings.append(.ruleProblem(Self.unreadable)) }
+        let (inner, outer) = (try read(NetlifyFile.name, of: site), project ?? [])
         let sources = (inner == outer ? [inner] : [outer, inner]).filter { !$0.isEmpty }.map(NetlifyRules.init)
         let own = try Self.ruleFiles.map { name throws(ImportError) in MergedRuleFile(try read(name, of: site)) }
-        guard !sources.isEmpty || isAdding || own[0].isOffered else { return edits }
+        guard !sources.isEmpty || isAdding || isSkipped || own[0].isOffered else { return edits }
 
         // A damaged release must not keep the owner from replacing it.
         let previous = live.flatMap { try? store.manifest($0) }
         let old = Self.ruleFiles.map { name in MergedRuleFile(previous.flatMap { try? read(name, of: $0) } ?? []) }
-        for source in sources {
-            if let problem = source.brokenPasswordRule { throw .brokenPasswordRule(problem) }
-            if !source.isReadable, HeaderRules(Array(old[1].section.joined(separator: "\n").utf8)).hasPasswords {
-                throw .brokenPasswordRule(source.problems[0])
-            }
-        }
+        if let problem = sources.compactMap(\.brokenPasswordRule).first { throw .brokenPasswordRule(problem) }
         var new = own
-        if sources.contains(where: \.isReadable) {
-            (new[0].section, new[1].section) = (sources.flatMap(\.redirects), sources.flatMap(\.headers))
+        let headers = sources.flatMap(\.headers)
+        if !isSkipped, sources.contains(where: \.isReadable) {
+            (new[0].section, new[1].section) = (sources.flatMap(\.redirects), headers)
         } else {
-            // Neither a syntax error nor an added rule file takes the live rules away.
+            // Neither an unreadable file nor an added rule file takes the live rules away.
             for index in new.indices where new[index].section.isEmpty { new[index].section = old[index].section }
+            if new[1].section.firstRange(of: headers) == nil { new[1].section += headers }
         }
         if acceptsOffer {
             new[0].isOffered = false
-        } else if old.contains(where: { !$0.section.isEmpty }) {
-            new[0].isOffered = old[0].isOffered
-        } else if let previous, !sources.isEmpty {
-            // A file above the folder has left no trace in earlier releases.
-            new[0].isOffered =
-                previous.files[NetlifyFile.name] != nil
-                || !outer.isEmpty && isPublished && Self.isUpdate(site, of: previous)
+        } else if let previous {
+            let stored = (try? read(NetlifyFile.name, of: previous)) ?? []
+            let known = Set(old[0].section + NetlifyRules(stored).redirects)
+            let isSameSite =
+                new[0].section.contains { $0.first != "#" && known.contains($0) } || Self.isUpdate(site, of: previous)
+            if old.contains(where: { !$0.section.isEmpty }) {
+                new[0].isOffered = isSameSite && old[0].isOffered
+            } else if !sources.isEmpty {
+                // A file above the folder has left no trace in earlier releases.
+                new[0].isOffered = isSameSite && (!stored.isEmpty || !outer.isEmpty && isPublished)
+            }
         }
         for index in new.indices where new[index].content != own[index].content {
             edits.files[Self.ruleFiles[index]] = new[index].content
@@ -73,18 +76,21 @@ struct NetlifyImport: SiteTranslator {
         return edits
     }
 
-    /// Removes the inputs, their sidecars, and copies with a password: `netlify.toml.bak`, `old/netlify.toml`.
+    /// Removes the inputs, their sidecars, and copies with a password: `netlify (1).toml`, `old/netlify.toml`.
     private func removals(from site: Manifest) throws(ImportError) -> SiteEdits {
         var edits = SiteEdits()
-        for path in Self.inputs + [".gz", ".br", ".zst"].map({ NetlifyFile.name + $0 }) where site.files[path] != nil {
-            edits.files[path] = []
+        func remove(_ path: String) {
+            for suffix in ["", ".gz", ".br", ".zst"] where site.files[path + suffix] != nil {
+                edits.files[path + suffix] = []
+            }
         }
+        for path in Self.inputs { remove(path) }
         for path in site.files.lazy.map(\.path) where edits.files[path] == nil {
-            let name = path.lowercased()
-            guard Self.copyNames.contains(where: name.hasSuffix),
+            let name = path.split(separator: "/").last?.lowercased() ?? ""
+            guard name.contains("netlify"), Self.copySuffixes.contains(where: name.hasSuffix),
                 HeaderRules.mentionsBasicAuth(try read(path, of: site))
             else { continue }
-            edits.files[path] = []
+            remove(path)
             let reason =
                 "The file is left out, because it has a password. It protects no page: only netlify.toml at the top level counts."
             if edits.warnings.count < Self.maxProblems {
@@ -94,30 +100,42 @@ struct NetlifyImport: SiteTranslator {
         return edits
     }
 
-    private static let copyNames = ["", "~", ".txt", ".bak", ".old", ".orig"].map { NetlifyFile.name + $0 }
+    private static let copySuffixes = ["", "~", "#", ".txt", ".bak", ".backup", ".old", ".orig", ".save"].map {
+        ".toml" + $0
+    }
 
-    private func projectFile(of site: Manifest) throws(ImportError) -> [UInt8] {
+    /// Returns the file above the site's folder: empty if there is none, and nil if it can't be opened.
+    private func projectFile(of site: Manifest) throws(ImportError) -> [UInt8]? {
         guard let path = folder.flatMap(NetlifyProject.file) else {
             return try read(NetlifyProject.importName, of: site)
         }
-        guard let content = try? WholeFile.read(path, limit: Int(RuleProblem.maxFileSize)) else {
-            throw Self.unreadable
-        }
-        return content
+        return try? WholeFile.read(path, limit: Int(RuleProblem.maxFileSize))
     }
 
     private func read(_ name: String, of site: Manifest) throws(ImportError) -> [UInt8] {
         do throws(StoreError) { return try store.readRulesFile(name, of: site) } catch { throw .store(error) }
     }
 
-    private static let unreadable = ImportError.brokenPasswordRule(
-        RuleProblem(file: NetlifyFile.name, line: 1, reason: "The file can't be opened. Make it readable (chmod a+r)."))
+    private static let unreadable = RuleProblem(
+        file: NetlifyFile.name, line: 1,
+        reason:
+            "The file can't be opened, so its new redirects and passwords have no effect. Make it readable (chmod a+r)."
+    )
 
-    /// Whether `site` looks like the next version of `previous`: it keeps a file, or most paths.
+    /// Whether `site` looks like the next version of `previous`: it keeps a page, or they share most pages' paths.
     private static func isUpdate(_ site: Manifest, of previous: Manifest) -> Bool {
-        !PlaceholderSite.isEntireContent(of: previous)
-            && (previous.files.contains { site.files[$0.path] == $0 }
-                || 2 * previous.files.count { site.files[$0.path] != nil } > previous.files.count)
+        guard !PlaceholderSite.isEntireContent(of: previous) else { return false }
+        func isPage(_ path: String) -> Bool {
+            (path.hasSuffix(".html") || path.hasSuffix(".htm")) && path != "404.html"
+        }
+        var (pages, shared) = (0, 0)
+        for page in previous.files where isPage(page.path) {
+            pages += 1
+            guard let next = site.files[page.path] else { continue }
+            if next.object == page.object { return true }
+            shared += 1
+        }
+        return 2 * shared > max(pages, site.files.count { isPage($0.path) })
     }
 }
 
