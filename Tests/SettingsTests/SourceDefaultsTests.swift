@@ -21,6 +21,15 @@ import Testing
         #expect(settings(files, folder: "docs") == ["", "docs"])
     }
 
+    @Test(arguments: [
+        ("command = 'npm run build', publish = 'dist'", true), ("base = 'web'", true), ("publish = '.'", false),
+    ])
+    func aStartPageAtTheTopIsPublishedAsItIs(fields: String, warns: Bool) {
+        let files = ["netlify.toml": "build = { \(fields) }", "index.html": ""]
+        #expect(settings(files) == ["", ""])
+        #expect((SourceDefaults(for: Configuration.Source(), files: files).note != nil) == warns)
+    }
+
     @Test(arguments: [".", "../out"])
     func aBuildWithoutAFolderOfItsOwnIsNotTaken(folder: String) {
         #expect(settings(["netlify.toml": "build = { command = 'make', publish = '\(folder)' }"]) == ["", ""])

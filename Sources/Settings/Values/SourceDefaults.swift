@@ -8,7 +8,7 @@ public struct SourceDefaults: Sendable {
     public private(set) var usesHugo = false
     /// The version that the repository names.
     public let hugoVersion: HugoVersion?
-    /// A sentence for the build's log about a setting that wasn't taken.
+    /// A warning about a setting that wasn't taken.
     public private(set) var note: String?
 
     /// Completes `source`. `files` has untrusted texts by path, and the paths of folders end with a slash.
@@ -22,15 +22,21 @@ public struct SourceDefaults: Sendable {
         let hugo = HugoProject(files, folder: base)
         hugoVersion = netlify?.environment["HUGO_VERSION"].flatMap { HugoVersion($0) } ?? hugo.version
 
-        let hasPage = files[Self.join(base, "index.html")] != nil
-        if command.isEmpty, source.app.isEmpty, !(isCommitted && hasPage) {
+        if command.isEmpty, source.app.isEmpty {
+            let hasPage = files[Self.join(base, "index.html")] != nil
             let build = netlify?.command ?? (hugo.isSite && !hasPage ? hugo.command : "")
             let output = netlify?.publish ?? (hugo.isSite && !build.isEmpty ? hugo.outputFolder : "")
             // Netlify once took `publish` from the repository's root.
             let made = Self.join(output).hasPrefix(base + "/") ? Self.join(output) : Self.join(base, output)
-            adopt(
-                build.isEmpty ? "" : Self.preamble(base, netlify?.environment ?? [:]) + build,
-                folder: folder.isEmpty || isCommitted ? made : folder)
+            if files[Self.join(folder, "index.html")] == nil {
+                adopt(
+                    build.isEmpty ? "" : Self.preamble(base, netlify?.environment ?? [:]) + build,
+                    folder: folder.isEmpty || isCommitted ? made : folder)
+            } else if !build.isEmpty || made != root {
+                note =
+                    "The files are published as they are, because they have an index.html. To use the build settings "
+                    + "in netlify.toml, copy them to the source's build and folder."
+            }
         }
         usesHugo = !command.isEmpty && (hugo.isSite || command.split { !$0.isLetter }.contains("hugo"))
     }

@@ -40,6 +40,13 @@ def test_a_new_source_follows_the_default_branch_also_when_it_is_added_again(one
         assert cluster.page() == "pages" and cluster.source()["webhook"]
 
 
+def test_a_start_page_at_the_top_is_published_without_netlifys_build(one):
+    cluster, blog = one
+    blog.push({"index.html": "plain", "netlify.toml": '[build]\ncommand = "npm run build"\npublish = "dist"\n'})
+    assert "Warning: The files are published as they are" in cluster.bramble("source", "add", blog.url)
+    assert cluster.page() == "plain"
+
+
 def test_the_named_hugo_is_downloaded_once_for_all_nodes_and_is_kept(lab, tmp_path):
     with Gitea(lab) as gitea, cluster_of(lab) as cluster:
         blog, host = gitea.repository("blog"), "blog.example.org"

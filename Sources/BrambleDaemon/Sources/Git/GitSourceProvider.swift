@@ -23,7 +23,8 @@ struct GitSourceProvider: SourceProvider {
         _ head: SourceHead, log: @escaping @Sendable ([UInt8]) -> Void, consume: @Sendable (Int32) async -> Void
     ) async throws(SourceFailure) -> SourceRevision {
         let note = try await SourceSetup(source, context: context)?.completeBuild(of: head.branch, with: makeClient())
-        if let note { log(Array("\(note)\n".utf8)) }
+        // Only the end of a log is kept.
+        defer { if let note { log(Array("\n\(BuildLog.warningPrefix)\(note)\n".utf8)) } }
         var recipe = GitClient.Recipe(command: source.buildCommand, folder: source.folder, timeout: source.buildTimeout)
         recipe.url = BuildURL.make(for: source.site, context.daemonState.snapshot)
         if !recipe.command.isEmpty, let version = HugoVersion(source.hugoVersion) {
@@ -33,7 +34,7 @@ struct GitSourceProvider: SourceProvider {
             return try await makeClient().fetch(head.branch, recipe, log: log, consume: consume)
         } catch {
             guard let note, error.kind == .build else { throw error }
-            throw SourceFailure(.build, "\(note) \(error.message)").of(error.revision)
+            throw SourceFailure(.build, "\(error.message) \(note)").of(error.revision)
         }
     }
 
