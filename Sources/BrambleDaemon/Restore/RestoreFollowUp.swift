@@ -40,6 +40,7 @@ struct RestoreFollowUp {
             let editor = SettingsEditor(file: settings.file, oldestFirst: settings.store.orderedValues)
             edits = SettingsRestore.droppingInvalid(additions.keepingEdits, in: editor, notes: &notes)
         }
+        await SourceSetup.markRestored(edits, context: context)
         try await submit(edits)
         if let identity = held.leaseIdentity.flatMap(LANIdentity.init(seed:)) {
             context.mailbox.post(.adoptLeaseIdentity(identity))

@@ -82,7 +82,7 @@ final class SourceJob: Job {
 }
 
 extension Configuration.Source {
-    fileprivate var withoutWebhook: Self {
+    var withoutWebhook: Self {
         var source = self
         source.webhookSecret = ""
         return source

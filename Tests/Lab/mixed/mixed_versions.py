@@ -8,7 +8,10 @@ import subprocess
 
 import pytest
 from backups import creating as backups
+from backups.restoring import back_up
 from deploy.bucket_sources import HOOK, MARKER, add_source, source, upload, webhook
+from deploy.hugo_releases import LATEST, add_release, serving
+from deploy.sources import cluster_of
 from deploy.webhook_samples import github
 from dhcp import Dnsmasq
 from harness.button import Button
@@ -19,6 +22,7 @@ from harness.dashboard_access import new_cluster, power_on, role, scoped_token, 
 from harness.first_password import assert_closed, gather
 from harness.floating import neighbour
 from harness.garage import garage
+from harness.gitea import USER, Gitea
 from harness.leases import lease, wait_leased
 from harness.pairing import KEYLESS, close, one_cluster, pairing
 from harness.programs import SETTINGS as APP
@@ -129,6 +133,35 @@ def test_pages_that_were_private_before_the_update_stay_closed(single, has_clust
     assert statuses(single) == {200}
     assert command(node, "rollback").returncode == 0
     assert statuses(single) == {401}
+
+
+def test_a_source_keeps_its_branch_and_its_hugo_after_an_update_and_a_restore(single, tmp_path):
+    node = single.nodes[0]
+    node.program = os.environ["BRAMBLE_OLD"]
+    if "\n  source " not in node.run_command("--help").stdout:
+        pytest.skip("the earlier version has no sources")
+    with Gitea(single) as gitea, cluster_of(single) as cluster, serving(tmp_path, gitea) as url:
+        add_release(tmp_path, LATEST)
+        blog = gitea.repository("blog")
+        for branch in ("main", "gh-pages"):
+            blog.push({"hugo.toml": "", "layouts/index.html": branch}, branch=branch)
+        gitea.api("PATCH", f"/repos/{USER}/blog", {"default_branch": "gh-pages"})
+        cluster.start()
+        single.wait_formed()
+        cluster.bramble("source", "add", blog.url, "--build", "hugo", "--folder", "public")
+        assert node.stop() == 0
+        node.program = BRAMBLE
+        cluster.start(BRAMBLE_HUGO_RELEASES=url)
+        single.wait_formed()
+        cluster.bramble("source", "deploy")
+        assert cluster.page().strip() == "main"
+
+        arguments = back_up(node)
+        cluster.bramble("source", "remove", "main-site")
+        cluster.bramble("restore", *arguments, "--yes")
+        cluster.bramble("restore", "confirm")
+        cluster.bramble("source", "deploy")
+        assert cluster.page().strip() == "main"
 
 
 def test_settings(mixed, has_cluster_settings):

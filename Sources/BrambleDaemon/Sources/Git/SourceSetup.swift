@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import ControlAPI
 internal import Deploying
 internal import Outside
@@ -14,17 +15,15 @@ struct SourceSetup {
         var branch = ""
         /// The last value of `hugo_version` that wasn't empty.
         var hugoVersion = ""
-        /// Whether the source has had a build command.
-        var hadBuild = false
 
         init(_ bytes: [UInt8]?) {
             let fields = String(decoding: bytes ?? [], as: UTF8.self)
                 .split(separator: "\n", omittingEmptySubsequences: false)
-            guard fields.count >= 3 else { return }
-            (branch, hugoVersion, hadBuild) = (String(fields[0]), String(fields[1]), fields[2] == "true")
+            guard fields.count >= 2 else { return }
+            (branch, hugoVersion) = (String(fields[0]), String(fields[1]))
         }
 
-        var bytes: [UInt8] { Array("\(branch)\n\(hugoVersion)\n\(hadBuild)".utf8) }
+        var bytes: [UInt8] { Array("\(branch)\n\(hugoVersion)".utf8) }
     }
 
     private let source: Configuration.Source
@@ -32,10 +31,21 @@ struct SourceSetup {
     private let record: Record
     private let context: JobContext
 
+    /// Stands in place of the record of a source that was restored without its job states.
+    private static let restoredMarker: [UInt8] = [0]
+
+    /// Keeps the sources that these edits restore from counting as new. One with `hugo_version` is complete anyway.
+    static func markRestored(_ edits: [SettingEdit], context: JobContext) async {
+        for edit in edits where edit.key.parts.first == "source" && edit.value?.contains("hugo_version") == false {
+            await context.setState(restoredMarker, for: StoredSource.Part.setup.key(of: edit.key.parts.last ?? ""))
+        }
+    }
+
     /// Returns nil unless the source is new.
     init?(_ source: Configuration.Source, context: JobContext) {
         let stored = StoredSource(source: source, node: context.daemonState.snapshot.node)
-        guard stored.node != nil, stored[.setup] != nil || stored.state.published == nil else { return nil }
+        let isNew = stored[.setup].map { $0 != Self.restoredMarker } ?? (stored.state.published == nil)
+        guard stored.node != nil, isNew else { return nil }
         (self.source, state, record, self.context) = (source, stored.state, Record(stored[.setup]), context)
     }
 
@@ -44,7 +54,6 @@ struct SourceSetup {
         var record = record
         record.branch = SourceScheduler.head(of: "", among: heads)?.branch ?? ""
         if !source.hugoVersion.isEmpty { record.hugoVersion = source.hugoVersion }
-        if !source.buildCommand.isEmpty { record.hadBuild = true }
         await context.setState(record.bytes, for: StoredSource.Part.setup.key(of: source.name))
         guard source.branch.isEmpty, let defaultBranch, defaultBranch != record.branch,
             heads.contains(where: { $0.branch == defaultBranch })
@@ -60,10 +69,6 @@ struct SourceSetup {
             state.published?.recipe != source.recipe, source.buildCommand.isEmpty || source.hugoVersion.isEmpty
         else { return nil }
         let files = try await client.inspect(branch, folder: source.folder)
-        // The owner has removed a build that never worked, to publish the files as they are.
-        if record.hadBuild, source.buildCommand.isEmpty, state.published == nil, files["index.html"] != nil {
-            return nil
-        }
         let defaults = SourceDefaults(for: source, files: files)
         var (fields, note) = ([String: String](), defaults.note)
         if defaults.command != source.buildCommand { fields["build"] = defaults.command }
@@ -83,13 +88,19 @@ struct SourceSetup {
         throw SourceFailure(.changed, "The source has taken its build settings from the repository.")
     }
 
-    /// Uses the queue of `bramble config`, so that a concurrent change of another field isn't lost.
+    /// Sets the fields, unless the source has been changed or removed meanwhile. That ends its worker.
     private func store(_ fields: [String: String]) async throws(SourceFailure) {
-        guard !Task.isCancelled, var update = SettingsUpdate(.unset(path: ""), undoAfter: 0) else { return }
+        guard var update = SettingsUpdate(.unset(path: ""), undoAfter: 0) else { return }
         let values = fields.mapValues { TOMLNode.string($0).line }.sorted { $0.key < $1.key }
         update.edits = values.map { .init(path: "source.\(source.name).\($0.key)", text: $0.value) }
-        guard let problem = await context.daemonState.control.execute(.settings(.update(update)), userID: 0).error
+        let revision = await context.settings.store.shared.number
+        update.revision = revision
+        guard !Task.isCancelled,
+            context.daemonState.snapshot.configuration.sources.map(\.withoutWebhook).contains(source),
+            let problem = await context.daemonState.control.execute(.settings(.update(update)), userID: 0).error
         else { return }
+        // A new webhook is a conflict too, but the worker goes on.
+        guard await context.settings.store.shared.number == revision else { return try await store(fields) }
         let wanted = RemoteText.sanitized(values.map { "\($0.key) = \($0.value)" }.joined(separator: ", "))
         throw SourceFailure(.transient, "It needs \(wanted), which can't be set. \(StatusBuilder.sentence(problem))")
     }
