@@ -2,8 +2,10 @@
 
 import json
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
+from deploy.hugo_releases import LATEST, add_release, serving
 from harness.gitea import Gitea
 from harness.hugo_site import HUGO_SITE, HUGO_THEME
 from machine import Machine
@@ -51,6 +53,18 @@ def test_hugo_builds_with_a_deploy_key_and_polls_leave_no_trace(installed: Machi
     wait_for_polls(2)
     assert traces() == before
     assert installed.run("stat", "--format=%U %a", "/run/bramble-fetch.sock").stdout == "bramble 600\n"
+
+
+def test_the_daemon_downloads_hugo_and_the_build_unit_runs_it(installed: Machine, gitea: Gitea, tmp_path: Path) -> None:
+    add_release(tmp_path, LATEST, Path(installed.path("/usr/bin/hugo")).read_bytes())
+    blog = gitea.repository("blog")
+    blog.push({"hugo.toml": "", "layouts/index.html": '{{ "built" | title }}'})
+    with serving(tmp_path, gitea) as url:
+        installed.systemctl("set-environment", f"BRAMBLE_HUGO_RELEASES={url}")
+        installed.systemctl("restart", "bramble")
+        installed.lab.wait_formed()
+        source(installed, "add", blog.url, "--build", "hugo && command -v hugo >public/path.txt", "--folder", "public")
+    assert has(installed, "/", b"Built") and has(installed, "/path.txt", b"/var/tmp/")
 
 
 def test_jekyll_builds_a_site(installed: Machine, gitea: Gitea) -> None:
