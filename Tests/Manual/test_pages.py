@@ -50,4 +50,4 @@ def test_the_readme_is_short() -> None:
 def test_the_first_page_has_the_manuals_commands() -> None:
     first = (PROJECT / "overlays/rootfs/usr/share/bramble/site/index.html").read_text(encoding="utf-8")
     shown = [html.unescape(text) + "\n" for text in re.findall("<pre><code>(.*?)</code></pre>", first, re.DOTALL)]
-    assert shown == Page(PROJECT / "docs/reference/publish.md").commands("On Pis with")
+    assert shown == Page(PROJECT / "docs/guides/publish-a-site.md").commands("On Pis with")

@@ -23,7 +23,7 @@ def test_a_site_is_sent_copied_and_pushed(tmp_path: Path) -> None:
         floating = floating_address(bench)
         owner.connect(bench.client, next(address for address in guest.addresses() if address != floating))
         bench.wait_until(lambda: owner.try_to("ssh root@oak.local true").returncode == 0, "SSH lets its owner in", BOOT)
-        send, = manual("publish.md").commands("On Pis with the card image")
+        send, = manual("publish-a-site.md").commands("On Pis with the card image")
         push, = manual("publish.md").commands("With git push")
         write(site, "Sent")
         owner.paste(send)

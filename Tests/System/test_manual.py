@@ -20,8 +20,8 @@ def test_a_site_is_published_and_taken_back(computer: Computer, heading: str) ->
     machine, site = computer.machine, computer.folder / "public"
     if "package" in heading:
         make_user(computer, "pi")
-    commands, = page("publish.md").commands(heading)
-    undo, = page("publish.md").commands("Undo it")
+    commands, = page("publish-a-site.md").commands(heading)
+    undo, = page("undo-a-release.md").commands("With commands")
     write(site / "gone.html", "Soon gone")
     write(site / "1.0" / "index.html", "Version 1")
     (site / "latest").symlink_to("1.0")
@@ -44,7 +44,7 @@ def test_a_site_is_published_and_taken_back(computer: Computer, heading: str) ->
 def test_who_is_not_in_the_group_can_not_publish(computer: Computer) -> None:
     computer.machine.run("useradd", "--create-home", "--shell", "/bin/bash", "pi", check=True)
     computer.let_in("pi", "/home/pi")
-    commands, = page("publish.md").commands("On Pis with the package")
+    commands, = page("publish-a-site.md").commands("On Pis with the package")
     refused = computer.try_to(commands)
     assert refused.returncode != 0 and "group" in refused.stderr, refused.stdout + refused.stderr
     assert not has(computer.machine, "/", b"The first")

@@ -8,7 +8,7 @@ pytestmark = pytest.mark.short
 
 def test_the_guestbook_is_published_in_both_languages(installed, tmp_path):
     reader = Reader(installed, tmp_path)
-    reader.add_settings(block("apps.md", "# where your program listens"))
+    reader.add_settings(block("run-an-app.md", "# where your program listens"))
     reader.on_pi("sudo systemctl reload bramble")
     installed.lab.wait_until(lambda: installed.status().report.get("apps"), "it knows the app")
     for run, name, program, greeting in [
@@ -17,5 +17,5 @@ def test_the_guestbook_is_published_in_both_languages(installed, tmp_path):
     ]:
         reader.write_on_pi("guestbook-folder/run", run)
         reader.write_on_pi(f"guestbook-folder/{name}", program)
-        reader.on_pi(block("apps.md", "chmod +x"))
+        reader.on_pi(block("run-an-app.md", "chmod +x"))
         installed.lab.wait_until(lambda words=greeting: reader.sees(words, "/guestbook"), f"{name} answers")

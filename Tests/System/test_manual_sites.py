@@ -23,16 +23,16 @@ def login(name_and_password: str) -> dict[str, str]:
 def test_a_site_is_published_over_ssh_and_rolled_back(reader):
     for text in ("The first", "A mistake"):
         reader.write("public/index.html", text)
-        assert "live" in reader.paste(block("publish.md", "ssh root@"))
+        assert "live" in reader.paste(block("publish-a-site.md", "ssh root@"))
         assert reader.sees(text)
-    listed = reader.on_pi(block("publish.md", "bramble rollback"))
+    listed = reader.on_pi(block("undo-a-release.md", "bramble rollback"))
     assert listed.index("2 (") < listed.index("1 (") and reader.sees("The first")
 
     reader.write("public/index.html", "The second")
-    status, refusal = reader.try_to(block("publish.md", "ssh pi@"))
+    status, refusal = reader.try_to(block("publish-a-site.md", "ssh pi@"))
     assert status != 0 and "group" in refusal and reader.sees("The first"), refusal
     reader.on_pi(block("commands.md", "usermod"))
-    assert "live" in reader.paste(block("publish.md", "ssh pi@"))
+    assert "live" in reader.paste(block("publish-a-site.md", "ssh pi@"))
     assert reader.sees("The second")
 
     reader.write("public/index.html", "The third")
@@ -44,14 +44,14 @@ def test_a_site_is_published_over_ssh_and_rolled_back(reader):
 
 
 def test_a_site_is_uploaded_with_a_token(reader):
-    printed = reader.on_pi(block("upload.md", "token new --name laptop"))
+    printed = reader.on_pi(block("publish-from-ci.md", "token new --name laptop"))
     reader.variables["TOKEN"] = re.search(r"bramble_\S+", printed).group()
     reader.write("public/index.html", "From the zip")
     reader.paste("cd public; python3 -m zipfile -c ../site.zip index.html")
-    reader.paste(block("upload.md", "site.zip"))
+    reader.paste(block("publish-from-ci.md", "site.zip"))
     assert reader.sees("From the zip")
     reader.write("public/index.html", "From tar")
-    reader.paste(block("upload.md", "tar cz -C public"))
+    reader.paste(block("publish-from-ci.md", "tar cz -C public"))
     assert reader.sees("From tar")
 
     reader.write("public/new page.html", "Only this is sent")
@@ -63,7 +63,7 @@ def test_a_site_is_uploaded_with_a_token(reader):
     del reader.mounts["/tmp"]
 
     reader.lab.wait_until(lambda: reader.lab.http("/.bramble/authority").status == 200, "there is an authority")
-    reader.write("authority.pem", reader.paste(block("publish.md", "/.bramble/authority")))
+    reader.write("authority.pem", reader.paste(block("upload.md", "/.bramble/authority")))
     trusting = "curl -fsS --cacert authority.pem https://bramble.local/"
     reader.lab.wait_until(lambda: reader.try_to(trusting) == (0, "From tar"), "curl trusts the cluster")
 
@@ -74,7 +74,7 @@ def test_redirects_headers_passwords_and_a_second_site_work(reader):
         reader.write(f"public/{name}", f"This is {name}")
     reader.write("public/_redirects", block("web-server.md", "/old-page"))
     reader.write("public/_headers", block("web-server.md", "X-Frame-Options: DENY"))
-    reader.paste(block("publish.md", "ssh root@"))
+    reader.paste(block("publish-a-site.md", "ssh root@"))
     for old, status, new in [
         ("/old-page", 301, "/new-page"),
         ("/blog/a/b", 302, "/posts/a/b"),
@@ -89,10 +89,10 @@ def test_redirects_headers_passwords_and_a_second_site_work(reader):
     assert lab.http("/members/a.html").status == 401
     assert reader.sees("This is members", "/members/a.html", login("anna:secret"))
 
-    reader.on_pi(block("web-server.md", "bramble password"), {"Password: ": "plums", "Again: ": "plums"})
+    reader.on_pi(block("protect-pages.md", "bramble password"), {"Password: ": "plums", "Again: ": "plums"})
     assert lab.http("/private/a.html").status == 401
     assert reader.sees("This is private", "/private/a.html", login("ann:plums"))
 
     reader.write_on_pi("blog/index.html", "The blog")
-    reader.on_pi(block("web-server.md", "publish --site"))
+    reader.on_pi(block("add-a-site.md", "publish --site"))
     assert reader.sees("The blog", headers={"Host": "blog.example.org"}) and reader.sees("This is index.html")

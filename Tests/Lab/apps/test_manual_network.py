@@ -27,7 +27,7 @@ class HomeLab(Lab):
 
 
 def test_psql_reaches_the_primary_and_the_other_port_a_replica(tmp_path):
-    services = block("databases.md", "8008/primary") + block("databases.md", "8008/replica")
+    services = block("add-a-service.md", "8008/primary") + block("databases.md", "8008/replica")
     with HomeLab(3, {"floating": {"addresses": [ADDRESS]}}) as lab, databases(lab) as cluster:
         for node in lab.nodes:
             node.write_configuration(toml(node.configuration) + services)
@@ -39,7 +39,7 @@ def test_psql_reaches_the_primary_and_the_other_port_a_replica(tmp_path):
             asked = (lab.client, ADDRESS, port, "select pg_is_in_recovery()")
             assert lab.wait_until(lambda asked=asked: cluster.query(*asked), f"port {port} answers") == is_replica
         typed = {"app=> ": "create table notes (words text);", "CREATE TABLE": "\\q"}
-        Pc(lab, tmp_path).paste(block("databases.md", "psql"), typed)
+        Pc(lab, tmp_path).paste(block("add-a-service.md", "psql"), typed)
 
 
 def test_keepalived_stands_by_and_takes_over():

@@ -124,7 +124,7 @@ def test_the_manuals_commands_work(node, tmp_path):
     assert "AGE-SECRET-KEY-1" in pc.paste(block("backup.md", "sudo bramble backup key"))
     assert "counts as saved" in pc.paste(block("backup.md", "--saved"))
     assert "is written" in pc.paste(block("backup.md", "sudo bramble backup create"))
-    pc.paste(block("backup.md", "ssh root@"))
+    pc.paste(block("back-up.md", "ssh root@"))
     assert "index.html" in pc.paste(block("backup.md", "age -d"))
     status, output = pc.try_to("bramble backup create -")
     assert status != 0 and "terminal" in output

@@ -178,7 +178,7 @@ def test_blank_nodes_become_what_the_destroyed_cluster_was():
         start(n2)
         wait_serving(n2)
         fingerprint = n2.status().report["cluster"]["key_fingerprint"]
-        text = block("restore.md", "sudo bramble restore backup.tar.age --key-file recovery.key")
+        text = block("restore-a-backup.md", "sudo bramble restore backup.tar.age --key-file recovery.key")
         with Terminal(as_typed(n2, text), directory=lab.directory) as terminal:
             lab.wait_until(lambda: terminal.read() or "Restore it?" in terminal.output, "it asks")
             assert page(n2) != b"current" and not command(n2, "token", "list")
@@ -202,7 +202,7 @@ def test_blank_nodes_become_what_the_destroyed_cluster_was():
         assert len(services.requests) == message_count
 
         with Terminal(
-            as_typed(n4, block("restore.md", "sudo bramble restore confirm")), directory=lab.directory
+            as_typed(n4, block("restore-a-backup.md", "sudo bramble restore confirm")), directory=lab.directory
         ) as terminal:
             assert terminal.wait() == 0, terminal.end()
         lab.wait_formed(n2, n3, n4)

@@ -70,8 +70,8 @@ def test_the_node_with_the_stick_makes_the_backups_and_a_failure_is_reported_and
                 pathlib.Path(folder, name).write_text("not this cluster's")
         others = stick.names()
         helpers[1].plug(stick)
-        follow(first, block("backup-nightly.md", "backup.to stick"))
-        _, made, listed = follow(first, block("backup-nightly.md", "backup now"))
+        follow(first, block("back-up.md", "backup.to stick"))
+        _, made, listed = follow(first, block("back-up.md", "backup now"))
         assert "Made and verified" in made and "the USB stick of n2" in made and FOREIGN in listed
         for node in (third, second, first):
             last = json.loads(succeed(node, "backup", "now", "--json"))

@@ -58,7 +58,7 @@ def test_a_new_cluster_is_restored_from_a_stick_in_another_node(lab, tmp_path):
         with started(lab) as helpers:
             node = lab.nodes[0]
             pathlib.Path(node.directory, "bramble-key.txt").write_text(key)
-            command = [*shlex.split(block("backup-nightly.md", "restore --from"))[2:], "--yes"]
+            command = [*shlex.split(block("restore-a-backup.md", "restore --from"))[2:], "--yes"]
             assert "there is no USB stick" in fails(node, *command)
             helpers[2].plug(stick)
             assert "no such backup" in fails(node, *command, FOREIGN)

@@ -41,7 +41,7 @@ def bucket(single: Lab) -> Iterator[Garage]:
 def test_a_command_adds_a_mirror_and_reports_its_failure_without_showing_the_secret(single, node):
     assert "mirrors" not in node.status().report
     publish(node, {"index.html": "home"})
-    words = shlex.split(block("mirror.md", "mirror add spare"))[2:]
+    words = shlex.split(block("mirror-a-site.md", "mirror add spare"))[2:]
     # A web server that isn't a bucket.
     failed = run(node, *words, "--endpoint", f"http://{node.address}", "--json", typed=SECRET)
     (status,) = json.loads(failed.stdout)["mirrors"]

@@ -76,7 +76,7 @@ def test_the_manuals_section_and_command_publish_hugo_sites_with_their_commits(t
     [release] = cluster.releases("--site", "blog.example.org")
     assert (release["commit"], release["subject"][:6]) == (commit[:7], "Plant ")
 
-    words = shlex.split(block("sources.md", "source add").replace(EXAMPLE, repository.url))[2:]
+    words = shlex.split(block("follow-a-repository.md", "source add").replace(EXAMPLE, repository.url))[2:]
     added = cluster.bramble(*words)
     assert "/.bramble/hook/main-site" in added and f"Published {commit[:7]} as the main site" in added
     assert "Our garden" in cluster.page()

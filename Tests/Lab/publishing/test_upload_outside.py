@@ -206,7 +206,7 @@ class Runner:
 
 def workflows() -> list[str]:
     """The manual's workflow, and the same with the last step for a cluster's own certificates."""
-    whole, last = block("publish.md", "name: Publish"), block("publish.md", "BRAMBLE_AUTHORITY")
+    whole, last = block("publish-from-ci.md", "name: Publish"), block("upload.md", "BRAMBLE_AUTHORITY")
     return [whole, whole[: whole.rindex("      - env:")] + last]
 
 
@@ -240,7 +240,7 @@ def test_the_manuals_workflow_publishes_to_a_cluster_with_its_own_certificates(o
     trusted = authority(lab, node, FLOATING)
     reached = ("--cacert", trusted, "--resolve", f"bramble.local:443:{node.address}", "https://bramble.local/")
     lab.wait_until(lambda: ask(lab, *reached).returncode == 0, "it has a certificate of the authority")
-    command = block("publish.md", "/.bramble/authority")
+    command = block("upload.md", "/.bramble/authority")
     printed = subprocess.run(
         [
             "nsenter",
