@@ -4,19 +4,24 @@ internal import Outside
 /// The backups in a bucket.
 ///
 /// S3 can't rename. So an object has its final name from the start, and counts as partial while an empty object with
-/// the suffix of partial files exists next to it. Where that marker can't be deleted, a second one cancels it.
+/// the suffix of partial files exists next to it.
+///
+/// Where markers can't be deleted, a pending marker takes its place, and a verified marker cancels that. Older nodes
+/// ignore both, whereas they would delete a good backup that has kept a partial marker.
 struct BucketStore: NightlyStore {
     let client: S3Client
 
     private static let maxObjects = 20_000
+    private static let pendingSuffix = ".pending"
     private static let verifiedSuffix = ".verified"
     /// The suffixes of all objects of one backup.
-    private static let suffixes = ["", NightlyName.partialSuffix, verifiedSuffix]
+    private static let suffixes = ["", NightlyName.partialSuffix, pendingSuffix, verifiedSuffix]
 
     func list() async throws -> (sizes: [String: UInt64], partial: [String]) {
         var sizes: [String: UInt64] = [:]
         for object in try await client.list(prefix: "bramble-", maxCount: Self.maxObjects) {
-            sizes[object.key] = UInt64(clamping: object.size)
+            sizes[object.key.replacing(Self.pendingSuffix, with: NightlyName.partialSuffix)] = UInt64(
+                clamping: object.size)
         }
         for name in Array(sizes.keys) where sizes[name + Self.verifiedSuffix] != nil {
             sizes[name + NightlyName.partialSuffix] = nil
@@ -25,12 +30,16 @@ struct BucketStore: NightlyStore {
     }
 
     func write(_ name: String, with creator: BackupCreator) async throws -> CreatedBackup {
-        var headers = try await putMarker(name + NightlyName.partialSuffix)
-        do { _ = try await client.head(name + NightlyName.partialSuffix) } catch {
+        let pending = name + Self.pendingSuffix
+        var headers = try await putMarker(pending)
+        do { _ = try await client.head(pending) } catch {
             guard error.kind == .denied else { throw error }
             throw BackupError.failed(
                 "The provider doesn't let Bramble read from the bucket, so a backup can't be verified. Allow the access "
                     + "key to read, and check the account's download cap.")
+        }
+        if try await client.delete([pending]).isEmpty {
+            try await client.put(name + NightlyName.partialSuffix, [], headers: headers)
         }
         headers["Content-Type"] = "application/octet-stream"
         var upload = client.upload(name, headers: headers)
@@ -55,16 +64,20 @@ struct BucketStore: NightlyStore {
     }
 
     func commit(_ name: String) async throws {
-        if try await client.delete([name + NightlyName.partialSuffix]).isEmpty { return }
+        guard try await keys(of: name).contains(name + Self.pendingSuffix) else {
+            return try await delete(key: name + NightlyName.partialSuffix)
+        }
         _ = try await putMarker(name + Self.verifiedSuffix)
     }
 
     func delete(_ name: String, isPartial: Bool) async throws {
         guard isPartial else { return try await delete(key: name) }
-        let (keys, leftovers) = (Self.suffixes.map { name + $0 }, client.leftovers)
+        let (keys, leftovers) = (try await self.keys(of: name), client.leftovers)
         // MinIO lists uploads only by their whole key. What stays is reported by `freeSpace`.
         try? await leftovers.delete(leftovers.uploads(prefix: name).filter { $0.key == name })
         for key in keys { try await delete(key: key) }
+        // One that was verified meanwhile, or deleted by somebody else, stays recoverable until it expires.
+        guard keys.count > 1, keys.contains(name), !keys.contains(name + Self.verifiedSuffix) else { return }
         try? await leftovers.delete(leftovers.deletedObjects(prefix: name)[name] ?? [])
     }
 
@@ -104,6 +117,12 @@ struct BucketStore: NightlyStore {
             "Deleted backups still take up space, because the bucket keeps old versions. Allow the access key "
                 + "s3:ListBucketVersions and s3:DeleteObjectVersion. Or add a lifecycle rule that deletes old versions, "
                 + "and allow s3:GetLifecycleConfiguration. Bramble can't delete them, because \(error).")
+    }
+
+    /// The objects that a backup has now, in the order in which they can be deleted.
+    private func keys(of name: String) async throws(S3Error) -> [String] {
+        let listed = try await client.list(prefix: name, maxCount: Self.maxObjects).map(\.key)
+        return Self.suffixes.map { name + $0 }.filter { listed.contains($0) }
     }
 
     private static func isMarker(_ key: String) -> Bool {

@@ -72,3 +72,8 @@ def test_a_key_must_read_but_need_not_delete(single, bucket):
     bucket.denied = {"DELETE"}
     last = back_up(single, 2)
     assert "weren't deleted" in last["warning"] and last["name"] in succeed(single.nodes[0], "backup", "list")
+    assert not any(key.endswith(".partial") for key in bucket.current()), "older nodes would delete its backup"
+    config(single.nodes[0], "set", "backup.daily", "3")
+    bucket.denied = set()
+    bucket.add(last["name"], None)
+    assert "warning" not in back_up(single) and last["name"] in bucket.stored()
