@@ -56,9 +56,11 @@ struct BucketArchive: Sendable {
         do {
             return .success(try await download(file, acceptsGzip: false))
         } catch {
-            // R2 and Google decompress for other clients and then ignore ranges, so a large object fails. It isn't the
-            // default, because proxies then compress ranges on the fly.
-            guard error.kind == .unavailable, let content = try? await download(file, acceptsGzip: true) else {
+            // R2 and Google decompress for other clients and then ignore ranges, so a large object fails. Google may
+            // also omit the entity tag. Accepting gzip isn't the default, because proxies then compress ranges.
+            guard error.kind == .unavailable || error.kind == .changed,
+                let content = try? await download(file, acceptsGzip: true)
+            else {
                 return .failure(error)
             }
             return .success(content)
