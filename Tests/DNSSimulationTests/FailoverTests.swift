@@ -117,12 +117,16 @@ struct FailoverTests {
         #expect(writes >= 2 && world.provider.writeCount == writes && warnings(world, 0) == "")
     }
 
-    @Test("names that can expire are refreshed once, and only by their owner")
-    func refresh() {
-        let world = settled(hasWitness: false) { $0.settings.namesExpire = true }
+    @Test(
+        "names that can expire are refreshed once after a start, by their owner, if allowed", arguments: [true, false])
+    func refresh(isAllowed: Bool) {
+        let world = settled(hasWitness: false) {
+            $0.settings.namesExpire = true
+            $0.settings.allowsEarlyRefresh = isAllowed
+        }
         let writes = world.provider.writeCount
         world.run(seconds: 7500)
-        #expect(world.provider.writeCount == writes + 2 && world.moves.count == 1)
+        #expect(world.provider.writeCount == writes + (isAllowed ? 2 : 0) && world.moves.count == 1)
     }
 
     @Test("a record that only seems foreign to a new worker is read again before its alert is due")

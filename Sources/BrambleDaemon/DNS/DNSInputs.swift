@@ -63,6 +63,7 @@ struct DNSInputs: Equatable, Sendable {
         settings.failBackDelay = dns.failBackDelay
         settings.hasWitness = dns.provider != .duckdns && dns.provider != .dyndns2
         settings.namesExpire = dns.provider == .dyndns2
+        settings.allowsEarlyRefresh = dns.server.lowercased().contains(".dedyn.io")
         return settings
     }
 }

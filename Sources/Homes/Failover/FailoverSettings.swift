@@ -28,6 +28,8 @@ public struct FailoverSettings: Hashable, Sendable {
     public var hasWitness = true
     /// Whether the provider deletes names that get no updates. It only counts without a witness.
     public var namesExpire = false
+    /// Whether the provider is known not to count an update without a change as abuse.
+    public var allowsEarlyRefresh = false
 
     /// Creates settings with defaults for the rest.
     public init(own: HomeID, homes: [HomeID], names: [String]) {

@@ -18,9 +18,9 @@ struct BestEffortPolicy: FailoverPolicy {
     private static let propagationTime = Duration.seconds(120)
     /// Providers block clients that repeat an update without need.
     private static let holdTime = Duration.seconds(3600)
-    /// How often a name that can expire is updated without a change. A new worker doesn't know when that last happened,
-    /// so it begins after `holdTime`.
-    private static let refreshInterval = Duration.seconds(25 * 86400)
+    /// How often a name that can expire is updated without a change. Dyn counts a shorter interval as abuse. A new
+    /// worker doesn't know when that last happened, so it begins after `holdTime` where that is allowed.
+    private static let refreshInterval = Duration.seconds(28 * 86400)
 
     /// The shared names, and then the home's own one.
     private var states: [NameState]
@@ -151,10 +151,14 @@ struct BestEffortPolicy: FailoverPolicy {
         // An address of the other version is only kept along with this home's own, and not with another home's.
         let isOthers = view.settings.others.contains { view.reports[$0]?.report.addresses == current }
         if isOthers, wanted != current { wanted = view.addresses }
+        let firstDelay = view.settings.allowsEarlyRefresh ? Self.holdTime : Self.refreshInterval
         let isIdle =
             updatedAt[state.name].map { view.hasElapsed(Self.refreshInterval, since: $0) }
-            ?? view.hasElapsed(Self.holdTime, since: view.startedAt)
-        let needsRefresh = view.settings.namesExpire && isIdle && current.probed == view.addresses.probed
+            ?? view.hasElapsed(firstDelay, since: view.startedAt)
+        // The name servers may not show yet that another home has taken over.
+        let isSettled =
+            view.settings.isAlone || view.canServe && view.ownVerdict != false && plan.report.successor == nil
+        let needsRefresh = view.settings.namesExpire && isIdle && isSettled && current.probed == view.addresses.probed
         guard view.addresses.probed != nil, wanted != current || needsRefresh,
             updatedAt[state.name].map({ view.hasElapsed(Self.updateInterval, since: $0) }) ?? true
         else { return }
