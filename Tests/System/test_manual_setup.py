@@ -47,7 +47,7 @@ def test_the_package_is_installed_checked_and_configured_and_admits_a_node(plain
     new = lab.add_node({"cluster": {"key": None}})
     new.start()
     (asking,) = lab.wait_until(lambda: plain.status().report["pairing"]["asking"], "the new node asks")
-    admit = block("keys.md", "bramble admit")
+    admit = block("add-a-pi.md", "bramble admit")
     # No node has the example's fingerprint. The reader is told the right one, and types that.
     status, refusal = reader.try_on_pi(admit)
     assert status == 1 and asking["fingerprint"] in refusal, refusal

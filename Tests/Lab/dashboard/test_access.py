@@ -196,7 +196,7 @@ def test_the_commands_in_the_manual(single):
         return subprocess.run(["bash", "-ec", script], input=typed, capture_output=True, text=True, timeout=60,
                               check=True).stdout
 
-    run(block("access.md", "password --admin"), PASSWORD)
+    run(block("reset-the-password.md", "password --admin"), PASSWORD)
     assert role(node, sign_in(node)) == "admin"
     token = run(block("access.md", "token new")).strip()
     pack(single, "uploaded")

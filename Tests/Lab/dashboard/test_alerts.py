@@ -71,7 +71,8 @@ def test_a_command_adds_an_alert_and_tests_it_without_showing_its_secrets(single
         typed = f"{services.fields('json')['url']}\n{SECRET}\n"
         shown = [succeed(node, "alert", "add", "hook", "--kind", "json", typed=typed)]
         assert "hook: The test was delivered." in shown[0] and services.of("json")[0].body["test"]
-        shown += [succeed(node, *shlex.split(block("alerts.md", "alert add heartbeat"))[2:], typed=services.heartbeat)]
+        words = shlex.split(block("get-alerts.md", "alert add heartbeat"))[2:]
+        shown += [succeed(node, *words, typed=services.heartbeat)]
 
         services.failing["json"] = (404, {})
         failed = run(node, "alert", "test", "--json")
@@ -101,7 +102,7 @@ def test_a_command_adds_an_alert_and_tests_it_without_showing_its_secrets(single
 def test_ntfy_gets_each_event_once_also_when_the_sender_dies(lab, services, ntfy):
     lab.start()
     lab.wait_settled()
-    succeed(lab.nodes[0], *shlex.split(block("alerts.md", "alert add phone"))[2:], typed=ntfy.url)
+    succeed(lab.nodes[0], *shlex.split(block("get-alerts.md", "alert add phone"))[2:], typed=ntfy.url)
     assert [message["title"] for message in ntfy.messages()] == ["Bramble: Test"]
     first = set_up(lab, services)
     second, last = (node for node in lab.nodes if node is not first)

@@ -100,7 +100,7 @@ def test_the_manuals_settings_work_when_they_are_set_one_by_one(internet):
     internet.start()
     assert "no DNS provider" in home.running[0].run("dns").stderr
     with FakeProvider.on(internet, "cloudflare") as fake:
-        printed = tomllib.loads(block("dns.md", "YOUR-API-TOKEN"))["dns"]
+        printed = tomllib.loads(block("use-your-domain.md", "YOUR-API-TOKEN"))["dns"]
         names = printed.pop("names")
         set_all(home, {"provider": printed.pop("provider")})
         internet.wait_until(lambda: warns(home, "it lacks secret"), "the incomplete section is a warning")

@@ -1,4 +1,4 @@
-"""The three set-ups of homes.md, typed as they are printed, with leaders that die in the middle of the steps."""
+"""The set-ups of add-a-home.md and homes.md, typed as printed, with leaders that die in the middle of the steps."""
 
 import re
 import sys
@@ -45,15 +45,16 @@ def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
     home.publish(site("first", megabytes=3))
     me, mother = Reader(home), Reader(parents)
     with tunnels.systemd(home, parents):
-        me.paste(block("homes.md", "tunnel add cloudflare"), {"Paste the token": tunnels.token()})
-        me.paste(block("homes.md", "tunnel add this-home"), {"Paste the token": tunnels.token(tunnels.LINK_SECRET)})
-        code = me.invite(block("homes.md", "home invite parents --address link.example.org"))
+        me.paste(block("add-a-home.md", "tunnel add cloudflare"), {"Paste the token": tunnels.token()})
+        link_token = tunnels.token(tunnels.LINK_SECRET)
+        me.paste(block("add-a-home.md", "tunnel add this-home"), {"Paste the token": link_token})
+        code = me.invite(block("add-a-home.md", "home invite parents --address link.example.org"))
 
         parents.line.shape(delay=0.15, mbits=4)
         with leader_dies(home, has_carried(parents, 2000), "the join has begun"):
-            status, output = mother.join(block("homes.md", "sudo bramble home join -"), code)
+            status, output = mother.join(block("add-a-home.md", "sudo bramble home join -"), code)
         if status != 0:
-            status, output = mother.join(block("homes.md", "sudo bramble home join -"), code)
+            status, output = mother.join(block("add-a-home.md", "sudo bramble home join -"), code)
         assert status == 0, output
         parents.line.shape(delay=0.025, mbits=4)
         internet.wait_until(lambda: parents.public_address in edge.connectors(), "the Pi takes visitors", PATIENCE)
@@ -61,7 +62,7 @@ def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
         wait_served(internet, URL, "first", home, parents)
         tunnels.wait_connected(parents)
         for reader in (me, mother):
-            output = reader.paste(block("homes.md", "tunnel list"))
+            output = reader.paste(block("add-a-home.md", "tunnel list"))
             assert "parents" in output and "connected" in output, output
         assert edge.downloads() == 4
 

@@ -52,7 +52,7 @@ def test_the_command_from_the_dashboard_is_all_that_it_takes(internet):
     internet.start()
     (node,) = home.nodes
     assert not Path(node.data_path, "tunnels").exists()
-    words = from_manual(block("tunnels.md", "sudo bramble tunnel add cloudflare"))
+    words = from_manual(block("use-a-tunnel.md", "sudo bramble tunnel add cloudflare"))
     with systemd(home), Terminal(node.command(*words, "--config", node.config_path)) as terminal:
         home.wait_until(lambda: terminal.read() or "Paste the token" in terminal.output, "it asks")
         terminal.type(f"sudo cloudflared service install {token()}\n")

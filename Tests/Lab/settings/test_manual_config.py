@@ -25,7 +25,7 @@ def test_settings_are_changed_on_one_node_and_reach_another(lab, tmp_path):
         assert done.returncode == 0, done
         return done.stdout.strip()
 
-    assert 'quiet = "22:00-07:00"' in pc.paste(block("configuration.md", "set lights.quiet"))
+    assert 'quiet = "22:00-07:00"' in pc.paste(block("change-a-setting.md", "set lights.quiet"))
     assert value("lights.quiet") == "22:00-07:00"
     pc.paste("bramble config unset lights.quiet")
     assert value("lights.quiet") == "never"
@@ -46,7 +46,7 @@ def test_settings_are_changed_on_one_node_and_reach_another(lab, tmp_path):
 
     # Without HTTPS, no node asks an issuer for these names.
     pc.paste("bramble config set https.enabled false")
-    pc.paste(block("https.md", '"www.example.org"]'))
+    pc.paste(block("use-your-domain.md", "set https.names"))
     assert "www.example.org" in value("https.names")
 
     # The example's address is not in the lab's network, so the reader types one that is.

@@ -35,7 +35,7 @@ def test_the_manuals_commands_update_and_roll_back_through_a_restart_of_their_ow
         (tmp_path / "bramble.raucb").write_bytes(bundle("2.0"))
 
         pc.write("bin/ssh", '#!/bin/sh\nshift\nexec "$@"\n').chmod(0o755)
-        code, output = pc.try_to(block("update.md", "update - <"))
+        code, output = pc.try_to(block("update-your-pis.md", "update - <"))
         assert code == 3 and "Reading and verifying" in output
         update(node, "cancel")
 
@@ -44,16 +44,16 @@ def test_the_manuals_commands_update_and_roll_back_through_a_restart_of_their_ow
         steps = ["would be down", "n1: installing", "This node doesn't answer", "n1: serving on trial", "2.0 is done."]
         assert sorted(steps, key=output.index) == steps
         assert "system       2.0\n" in run(node, "status").stdout
-        rows = pc.paste(block("update.md", "update status")).splitlines()
+        rows = pc.paste(block("update-your-pis.md", "update status")).splitlines()
         assert ["n1", "2.0", "1.0", "done"] in map(str.split, rows)
 
-        assert pc.try_to(block("update.md", "update rollback"), {QUESTION: ""})[0] == 1
+        assert pc.try_to(block("update-your-pis.md", "update rollback"), {QUESTION: ""})[0] == 1
         assert not status(node)["blocked"] and card.boots == ["2.0"]
-        output = pc.paste(block("update.md", "update rollback"), {QUESTION: "y"})
+        output = pc.paste(block("update-your-pis.md", "update rollback"), {QUESTION: "y"})
         assert card.confirmed_version == "1.0"
         assert "The rollback to 1.0 is done." in output and "Version 2.0 is blocked." in output
 
-        pc.paste(block("update.md", "update.from").replace("https://example.org", f"http://{FLOATING}"))
+        pc.paste(block("update-your-pis.md", "update.from").replace("https://example.org", f"http://{FLOATING}"))
         assert "update.json" in config(node, "get", "update.from")
 
 
