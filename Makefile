@@ -89,10 +89,11 @@ smoke: setup-run program ## the same without a terminal: kill the leader, measur
 test: setup-here ## lint, unit tests, simulations, and the short lab tests of every feature (SUITES="build unit lab": only these)
 	@SWIFT="$(SWIFT)" Tests/run $(SUITES)
 
-pictures: setup-lab program ## the pictures in the README, of `make run`, its page and the dashboard; 15 minutes
+pictures: setup-lab program ## the pictures in the README and the manual; 15 minutes
 	@.ci/setup pictures
 	@.ci/setup-tools browser
 	@$(PYTHON) -B Tests/Manual/pictures.py
+	@$(LAB) $(PYTHON) -m tools.start_pictures
 	@exec $(LAB) $(PYTHON) -m tools.dashboard_picture
 
 reference: setup-run program ## regenerate the manual's tables of commands, API operations and settings (BRAMBLE=file: no build, and no settings)
