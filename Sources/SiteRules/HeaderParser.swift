@@ -35,12 +35,12 @@ struct HeaderParser {
         // Fields below a rejected path must not be added to the previous block.
         var (isInBlock, cause): (Bool, RuleProblem?) = (false, nil)
         for line in file.lines {
-            if line.text.first == "/" || AbsoluteURL(line.text) != nil {
+            if HeaderRules.isPathLine(line.text) {
                 cause = startBlock(line)
                 isInBlock = cause == nil
             } else if !line.text.contains(":"), line.text.first != "!", line.text.contains(where: { "/*".contains($0) })
             {
-                cause = reject(line, "A path must start with /. What follows below it doesn't count.")
+                cause = reject(line, "A path must start with /. The headers below this line are ignored.")
                 isInBlock = false
             } else if isInBlock {
                 parseField(line)
@@ -138,7 +138,7 @@ struct HeaderParser {
             return parts.count == 2 && !parts[0].isEmpty && !parts[1].isEmpty && !"\"'".contains(pair.first ?? " ")
                 && pair.last != ","
         }
-        if valid.isEmpty || valid.count < pairs.count {
+        if valid.isEmpty || valid.count < pairs.count, value != HeaderRules.closedValue {
             reject(
                 line,
                 "Basic-Auth needs a name and a password for each person, with only a space between two: Basic-Auth: name:password other:secret"

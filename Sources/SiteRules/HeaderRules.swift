@@ -9,6 +9,9 @@ public struct HeaderRules: Sendable {
     /// Whether any block requires a password.
     public let hasPasswords: Bool
 
+    /// The Basic-Auth value that admits nobody. Older nodes find no valid pair in it, and fail closed.
+    public static let closedValue = "(closed)"
+
     /// Creates an empty rule set.
     public init() { self.init([]) }
 
@@ -21,6 +24,9 @@ public struct HeaderRules: Sendable {
 
     /// Whether a text mentions Basic-Auth, in any spelling or encoding.
     public static func mentionsBasicAuth(_ text: [UInt8]) -> Bool { RuleFile.mentionsBasicAuth(text) }
+
+    /// Whether a line starts a block.
+    public static func isPathLine(_ text: String) -> Bool { text.first == "/" || AbsoluteURL(text) != nil }
 
     /// Whether there are no rules.
     public var isEmpty: Bool { blocks.isEmpty }

@@ -47,7 +47,7 @@ def test_the_package_is_installed_checked_and_configured_and_admits_a_node(plain
     new = lab.add_node({"cluster": {"key": None}})
     new.start()
     (asking,) = lab.wait_until(lambda: plain.status().report["pairing"]["asking"], "the new node asks")
-    admit = block("keys.md", "bramble admit")
+    admit = block("add-a-pi.md", "bramble admit")
     # No node has the example's fingerprint. The reader is told the right one, and types that.
     status, refusal = reader.try_on_pi(admit)
     assert status == 1 and asking["fingerprint"] in refusal, refusal
@@ -84,5 +84,5 @@ def test_a_node_gets_a_key_forgets_it_and_gets_one_on_a_card(plain, deb, tmp_pat
     assert plain.run("touch", "/boot/firmware/new").returncode != 0, "it's read-only again"
 
     add_build(reader)
-    reader.paste(block("pis.md", "--key-file -"))
+    reader.paste(block("earlier-versions.md", "--key-file -"))
     assert key_in(on_image(reader, "bramble.toml")) == key_in(plain.run("cat", "/boot/firmware/bramble.toml").stdout)

@@ -24,7 +24,7 @@ struct ClusterPublisher: Sendable {
     /// longer the target.
     private static let gracePeriod = Duration.seconds(3)
     static let invalidHostMessage = "The site must be the name of a host, such as blog.example.org."
-    static let clientGoneMessage = "Nobody waits for the answer any more."
+    static let clientGoneMessage = "The command or upload ended before the site was published."
 
     /// Offers the contents of this node's site folder, which are served until something is published.
     func offerLocalSite(_ manifest: Manifest) {
@@ -96,7 +96,11 @@ struct ClusterPublisher: Sendable {
             return outcome
         }
         var outcome = rollOut(site, options, isSiteFolder: isSiteFolder, reportProgress: reportProgress)
-        outcome.note = inheritance.note(about: site.manifest, of: host)
+        let notes = [inheritance.note(about: site.manifest, of: host), outcome.note].compactMap { $0 }
+        outcome.note = notes.isEmpty ? nil : notes.joined(separator: " ")
+        if outcome.rejectionReason == nil {
+            outcome.linkWarnings = LinkWarnings.list(for: site.manifest, of: host, self)
+        }
         return outcome
     }
 
@@ -125,7 +129,7 @@ struct ClusterPublisher: Sendable {
             return reject(manifest.id, Self.clientGoneMessage)
         }
         releaseManager.recordSkippedFiles(site.skippedFiles, of: manifest.id)
-        if options.isDraft != true, isSiteFolder { setFolderBaseline(manifest.id) }
+        if options.isDraft != true, isSiteFolder, options.startPage == nil { setFolderBaseline(manifest.id) }
         if let node = daemonState.snapshot.node, let served = node.site.served, served.release == manifest.id,
             !node.site.isChanging
         {
@@ -243,7 +247,7 @@ struct ClusterPublisher: Sendable {
         }
         return
             "Release \(edition) isn't live, because this node has lost touch with its cluster meanwhile. `bramble status` "
-            + "shows what is. Publish it again."
+            + "shows the live release. Publish it again."
     }
 
     /// The reason not to publish the site folder: it would revert what others have published since, or it looks

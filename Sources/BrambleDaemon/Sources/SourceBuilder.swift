@@ -117,11 +117,21 @@ final class SourceBuilder: Sendable {
 
     /// Logs a report's warnings, and returns its release.
     private func accept(_ report: PublishReport?) throws(SourceFailure) -> ReleaseID {
-        for warning in report?.warnings ?? [] { note(warning) }
+        var report = report
+        if source.app.isEmpty { report?.offerStartPage(advice: advice(choosing:)) }
+        for warning in report?.warnings ?? [] where source.app.isEmpty {
+            note(BuildLog.warningPrefix + TerminalText.escape(warning))
+        }
+        if let text = report?.outcome.note { note(text) }
         if var reason = report?.outcome.rejectionReason {
             if !source.isBucket, reason.contains("`, and publish the folder ") {
                 reason.replace("Run `", with: "Set the source's build to `")
                 reason.replace("`, and publish the folder ", with: "`, and its folder to ")
+            }
+            // A build can succeed without making a site. `build-site` then says why.
+            let lines = BuildLog.text(of: log).split(separator: "\n")
+            if let cause = lines.last(where: { $0.hasPrefix("bramble: The build made no start page.") }) {
+                reason = "\(RemoteText.sanitized(String(cause.trimmingPrefix("bramble: ")))) \(reason)"
             }
             let advice = "run `bramble source deploy --force \(source.name)`"
             throw SourceFailure(
@@ -132,6 +142,16 @@ final class SourceBuilder: Sendable {
             throw SourceFailure(.build, "The build gave no files.")
         }
         return release
+    }
+
+    /// Says how to make the source publish `page` as its start page.
+    private func advice(choosing page: StartPage) -> String {
+        let (key, current) = source.isBucket ? ("prefix", source.bucket.prefix) : ("folder", source.folder)
+        let folder = StartPage(current + "/" + page.path).folder
+        let rename = "rename it to index.html"
+        guard !page.folder.isEmpty else { return rename }
+        return (page.isIndex ? "" : rename + ", and ") + "publish only \(folder): "
+            + "run `bramble config set source.\(source.name).\(key) \(ShellWord.quoted(folder))`"
     }
 
     /// Waits while the nodes change to an app's program. Returns the reason if they have rolled it back.

@@ -16,13 +16,17 @@ enum SourceStatusBuilder {
     private static func status(_ stored: StoredSource) -> SourceStatus {
         let (source, state, target) = (stored.source, stored.state, stored.target)
         var status = SourceStatus(name: source.name, address: source.address)
-        status.branch = source.branch.isEmpty ? nil : source.branch
+        let branches = source.isBucket ? [] : [source.branch, SourceSetup.Record(stored[.setup]).branch]
+        status.branch = branches.first { !$0.isEmpty }
+        status.hugoVersion = HugoVersion(source.hugoVersion)?.description
         (status.site, status.app) = (source.site?.description, source.app.isEmpty ? nil : source.app)
         status.webhook = source.webhookSecret.isEmpty ? nil : SourceStatus.webhookPath(of: source.name)
         status.published = state.published.map { commit($0.revision, time: $0.time) }
         status.commit = state.attempt.map { commit($0.revision, time: $0.time) } ?? status.published
         status.state = summary(of: state, target: target)
         (status.problem, status.remedy) = (problem(of: state, source), state.remedy)
+        let warnings = status.state == .live ? BuildLog.warnings(in: stored[.log] ?? []) : []
+        status.warnings = warnings.isEmpty ? nil : warnings.map(TerminalText.escape)
         status.finishedRequest = state.finishedRequest == 0 ? nil : state.finishedRequest
         let previews = stored.previews.entries.map { preview($0, target: target) }
         status.previews = previews.isEmpty ? nil : previews

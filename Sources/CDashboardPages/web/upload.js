@@ -1,9 +1,10 @@
 // The box that publishes a dropped or chosen folder or archive. An upload goes on while other pages are shown.
 import { advice } from "./advice.js";
 import { APIError } from "./api.js";
+import { liveURL, siteURL } from "./site-url.js";
 import { latest, subscribe } from "./stream.js";
 import { announce, button, errorMessage, field, form, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
-import { liveURL, nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
+import { nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
 import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
 import { publish } from "./upload/transfer.js";
 
@@ -101,13 +102,14 @@ function success(upload, { outcome, files, bytes, warnings = [], left_out: leftO
   const saved = !sent ? " No file had to be sent." : sent.files && sent.files < files ? ` Only ${format.count(sent.files, "file")} had to be sent.` : "";
   const next = outcome.draft ? " Visitors don't see it yet." : target.app && !outcome.unchanged ? " They start it one after the other." : "";
   const skipped = [leftOut?.faults, leftOut?.others].flatMap((list) => list?.files ?? []).map((file) => `${file.path} (${file.reason})`);
-  const link = outcome.draft ? previewURL(outcome.draft) : liveURL(target.site);
+  const link = outcome.draft ? previewURL(outcome.draft) : liveURL(siteURL(target.site));
   return [
     h("span", { class: "tile large good" }, icon("check")),
     h("p", { class: "state-title" }, headline(upload)),
     h("p", { class: "quiet" }, `${name}: ${size}.${saved}${next}`),
     nodeChips(releasesOf(latest("status"), target).find((release) => release.release === outcome.release)),
-    warnings.map((/** @type {string} */ text) => notice("warn", advice(format.sentence(text)))),
+    outcome.note && notice("accent", advice(outcome.note)),
+    warnings.map((/** @type {string} */ text) => !text.includes(" add start_page=") && notice("warn", advice(format.sentence(text)))),
     skipped.length > 0 && notice("neutral", `Left out: ${format.list(skipped)}.`),
     row(!target.app && button(outcome.draft ? "Open the preview" : "Open your site", { href: link, kind: "primary", icon: "external" }), again),
   ];
@@ -174,15 +176,31 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     h("input", { type: "file", name: "archive", hidden: true, multiple: true, accept: [...archiveExtensions, ".html"].join(), onchange }),
   ];
 
-  /** @param {APIError & {folder?: string}} error @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent */
-  function question({ message, folder }, source, target, sent) {
+  /**
+   * A button for each page that the node takes for the start page.
+   * @param {string[]} pages @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent
+   */
+  const offers = (pages, source, target, sent) =>
+    pages.map((startPage, index) => {
+      const folder = /^(.+)\/index\.html?$/.exec(startPage)?.[1];
+      const onclick = () => void run(key, { ...target, startPage: (target.startPage ?? "").replace(/[^/]*$/, "") + startPage }, () => source, sent);
+      return button(folder ? `Publish “${folder}”` : `Use “${startPage}” as the start page`, { kind: index === 0 ? "primary" : undefined, onclick });
+    });
+
+  /** @param {APIError & {folder?: string, startPages?: string[]}} error @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent */
+  function question({ message, folder, startPages = [] }, source, target, sent) {
     /** @param {Upload["target"]} choice */
     const answer = (choice) => void run(key, { ...target, ask: false, ...choice }, () => source, sent);
-    const actions = [button("Replace the site", { onclick: () => answer({ force: true }) }), button("Cancel", { onclick: reset })];
+    // A single page most likely belongs into the site. It becomes the start page only if it replaces the site.
+    const page = startPages.length === 1 && !startPages[0].includes("/") ? startPages[0] : undefined;
+    const found = page ? [] : offers(startPages, source, target, sent);
+    const name = /^(.+)\//.exec(target.startPage ?? "")?.[1] ?? source.name;
+    const actions = [button("Replace the site", { onclick: () => answer({ force: true, startPage: target.startPage ?? page }) }), button("Cancel", { onclick: reset })];
     return [
       h("span", { class: "tile large warn" }, icon("warning")),
-      h("p", { class: "state-title" }, `Add “${source.name}” to your site, or replace the site?`),
-      h("p", { class: "quiet", role: "alert" }, message),
+      found.length > 0 && [h("p", { class: "state-title" }, `There is a site inside “${name}”`), row(...found)],
+      h("p", { class: "state-title" }, `${found.length > 0 ? "Or add all of" : "Add"} “${name}” to your site, or replace the site?`),
+      h("p", { class: "quiet", role: "alert" }, message, page && ` If you replace the site, “${page}” becomes its start page.`),
       form(
         { submit: "Add to the site", actions, onsubmit: ({ into }) => answer({ addTo: into || "/" }) },
         field("Add to the folder", { name: "into", value: folder, hint: "/ is the top. Files with the same name are updated, and all others stay." }),
@@ -198,13 +216,15 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     const text = isIncomplete
       ? error.message.replace(/(?<=\.) (If it's|To publish these) .*$/, "")
       : errorMessage(error).replace(/Check that the command[^.]*/, "Pack it again");
+    const found = source ? offers(/** @type {{startPages?: string[]}} */ (error).startPages ?? [], source, target, sent) : [];
     const mayRetry = source && error instanceof APIError && error.status !== 422;
     const retry = () => void (source && run(key, { ...target, force: isIncomplete || target.force }, () => source, sent));
     return [
       h("span", { class: ["tile large", isIncomplete ? "warn" : "bad"] }, icon(isIncomplete ? "warning" : "error")),
       h("p", { class: "state-title" }, isIncomplete ? "Is this the right folder?" : "This wasn't published"),
       h("p", { class: "quiet", role: "alert" }, advice(format.sentence(text))),
-      row(button("Choose other files", { kind: "primary", onclick: reset }), mayRetry && button(isIncomplete ? "Publish anyway" : "Try again", { onclick: retry })),
+      found.length > 0 && row(...found),
+      row(button("Choose other files", { kind: found.length > 0 ? undefined : "primary", onclick: reset }), mayRetry && button(isIncomplete ? "Publish anyway" : "Try again", { onclick: retry })),
     ];
   }
 

@@ -16,6 +16,8 @@ public struct PublishOptions: Codable, Hashable, Sendable {
     public var origin: String
     /// The host to publish the site for; nil for the main site.
     public var site: String?
+    /// The path of the page to serve at `/`, whose folder is then all that is published; nil to publish everything.
+    public var startPage: String?
 
     /// The maximum stored length of `origin`, in characters.
     public static let maxOriginLength = 200
@@ -34,7 +36,7 @@ public struct PublishOptions: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case isForced, path, isDraft, origin, site
+        case isForced, path, isDraft, origin, site, startPage
         case isSiteFolder = "isFolder"
     }
 }
@@ -102,8 +104,10 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     public var site: String?
     /// The node's storage problem that caused the rejection; nil if there is none.
     public var fault: Fault?
-    /// Which pages stay closed because they were private, and what to do; nil if there are none.
+    /// Which pages stay closed, what the site's name still needs, and what to do; nil if there is nothing to say.
     public var note: String?
+    /// The findings of the link check. They are encoded only among the report's warnings.
+    public var linkWarnings: [String] = []
 
     enum CodingKeys: String, CodingKey {
         case number, release, nodes, missing, unchanged, draft, site, fault, note
@@ -152,6 +156,8 @@ public struct PublishReport: Codable, Hashable, Sendable {
     public var skippedFiles: SkippedFilesStatus?
     /// Warnings that didn't prevent publishing.
     public var warnings: [String]?
+    /// The pages that may have been meant as the start page, the most likely first; nil if there are none.
+    public var startPages: [String]?
 
     /// Creates a report.
     public init(
@@ -168,6 +174,7 @@ public struct PublishReport: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case outcome, files, bytes, warnings
         case skippedFiles = "left_out"
+        case startPages = "start_pages"
     }
 }
 
@@ -197,8 +204,14 @@ public struct PublishRequest: Codable, Hashable, Sendable {
         case hostFolder = "host_folder"
         /// `archive` for a virtual host.
         case hostArchive = "host_archive"
+        /// `folder` with a start page. Older daemons reject it, instead of publishing all files.
+        case folderPart = "folder_part"
+        /// `archive` with a start page.
+        case archivePart = "archive_part"
+        /// The live release, with its offered rules from `netlify.toml`. The descriptor isn't read.
+        case netlifyRules = "netlify_rules"
 
-        fileprivate var hostVariant: Source { self == .folder ? .hostFolder : .hostArchive }
+        fileprivate var hostVariant: Source { self == .folder ? .hostFolder : self == .archive ? .hostArchive : self }
     }
 
     /// The form in which the site is transferred.
@@ -210,9 +223,10 @@ public struct PublishRequest: Codable, Hashable, Sendable {
     /// Whether the folder has no index page, so that the daemon can reject it before reading all files.
     public var lacksIndexPage: Bool?
 
-    /// Creates a request; the source becomes its host variant if the options name a site.
+    /// Creates a request; the source becomes its variant if the options name a site or a start page.
     public init(source: Source, name: String, options: PublishOptions, lacksIndexPage: Bool? = nil) {
         self.source = options.site == nil ? source : source.hostVariant
+        if options.startPage != nil { self.source = [.folder: .folderPart, .archive: .archivePart][source] ?? source }
         self.name = name
         self.options = options
         self.lacksIndexPage = lacksIndexPage

@@ -14,6 +14,7 @@ enum SiteRoutes {
     private static let publishOptions: [Route.Parameter] = [
         site, .init("draft", .boolean, "Make a draft, which visitors don't see."),
         .init("force", .boolean, "Publish it even if it looks incomplete."),
+        .init("start_page", .string, "The page of the upload to show at /. Only its folder is published."),
     ]
     private static let replaceOptions: [Route.Parameter] =
         publishOptions + [
@@ -74,6 +75,12 @@ enum SiteRoutes {
     ]
 
     private static let releases: [Route] = [
+        Route(
+            .post, "/api/site/netlify-rules", scope: .admin,
+            summary: "Publishes the live site again, and uses the rules of its netlify.toml from now on.",
+            query: [site],
+            returns: PublishReport.self
+        ) { call in try await call.publish(.netlifyRules, to: call.site) },
         Route(
             .get, "/api/site/releases", scope: .publish, summary: "Lists the releases and drafts of a site.",
             query: [site], returns: ReleaseList.self

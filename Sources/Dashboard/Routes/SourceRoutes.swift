@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Settings
 
 /// Sources. They are entries of the settings, and the status has their state.
 enum SourceRoutes {
@@ -11,7 +12,7 @@ enum SourceRoutes {
         ) { call in try await send(.deploy, call) },
         Route(
             .get, "/api/sources/{name}/log", scope: .admin, summary: "Returns the end of the last build's log.",
-            query: [.init("preview", .boolean, "Whether to return that of the last preview that failed.")],
+            query: [.init("preview", .boolean, "Whether to return the log of the last preview that failed.")],
             returns: SourceReply.self
         ) { call in try await send(call.flag("preview") ? .previewLog : .log, call) },
         Route(
@@ -32,7 +33,7 @@ enum SourceRoutes {
     ]
 
     private static func send(_ action: SourceRequest.Action, _ call: Call) async throws(APIError) -> SourceReply {
-        var request = SourceRequest(action, name: try call.required("name"))
+        var request = SourceRequest(action, name: try Pasted.name(call.required("name")))
         request.force = call.flag("force") ? true : nil
         return try await call.send(.source(request), for: \.source)
     }

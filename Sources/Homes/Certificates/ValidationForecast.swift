@@ -21,7 +21,7 @@ public struct ValidationForecast: Sendable {
     /// - Parameter answeringHomes: The homes that answered a request for the name.
     public func obstacle(for name: String, answeringHomes: [String]) -> FailedName? {
         if let home = answeringHomes.first(where: unreachedHomes.contains) {
-            return FailedName(name, .homeUnreachable, detail: "\(name) leads to the home \"\(home)\"")
+            return FailedName(name, .homeUnreachable, detail: "\(name) leads to \"\(home)\"")
         }
         let hasFailed = history.failedNames.contains {
             $0.name == name && [.validationFailed, .homeUnreachable].contains($0.reason)
@@ -29,7 +29,7 @@ public struct ValidationForecast: Sendable {
         guard answeringHomes.isEmpty, !unreachedHomes.isEmpty, hasFailed, let failure = history.failure,
             failure.time > time - Self.retrySeconds
         else { return nil }
-        let homes = unreachedHomes.joined(separator: " or ")
-        return FailedName(name, .homeUnreachable, detail: "\(name) doesn't answer, and may lead to the home \(homes)")
+        let homes = unreachedHomes.map { "\"\($0)\"" }.joined(separator: " or ")
+        return FailedName(name, .homeUnreachable, detail: "\(name) doesn't answer, and may lead to \(homes)")
     }
 }

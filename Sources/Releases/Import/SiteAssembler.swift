@@ -1,3 +1,4 @@
+internal import SiteRules
 internal import SystemPackage
 
 /// Builds a release from files that are supplied one by one, by a command or from an archive.
@@ -62,15 +63,29 @@ public struct SiteAssembler: ~Copyable {
         skipTracker.reset()
     }
 
+    /// Narrows the received files to the site of the ``StartPage`` at `path`. Does nothing for nil.
+    public mutating func selectStartPage(_ path: String?) throws(ImportError) {
+        guard let path else { return }
+        let (site, page, store) = (try importer.finish(), StartPage(path), importer.store)
+        try page.checkPasswords(of: site.files) { HeaderRules((try? store.readRulesFile($0, of: site)) ?? []) }
+        try page.select(from: site.files) { path, file throws(ImportError) in
+            try importer.addEntry(path, file.object, file.size)
+        }
+    }
+
     /// Makes the objects durable, adds compressed variants and returns the site. The manifest is not saved.
-    public mutating func finish() throws(ImportError) -> ImportedSite {
-        let files = try self.importer.finish()
+    public mutating func finish(translating translator: (any SiteTranslator)? = nil) throws(ImportError) -> ImportedSite
+    {
+        var files = try self.importer.finish()
+        let edits = try translator?.edits(to: files, skipping: skipTracker.skippedFiles) ?? SiteEdits()
+        files = try edits.apply(to: files, using: &self.importer)
         var precompressor = Precompressor(
             for: self.importer.store, pin: self.importer.pin, while: self.importer.shouldContinue)
         let manifest = try precompressor.precompress(files)
-        let site = try SiteImporter.makeImportedSite(
+        var site = try SiteImporter.makeImportedSite(
             name, manifest, in: self.importer.store, skippedFiles: skipTracker.skippedFiles,
             filesRead: self.importer.filesRead)
+        site.warnings += edits.warnings
         // A failure here only slows down the next import.
         if self.importer.cache.isDirty { try? self.importer.cache.save(to: self.importer.store, .publishedFiles) }
         return site

@@ -59,6 +59,7 @@ extension SettingKey {
     public var crossing: SettingDefinition.Crossing {
         switch kind {
         case .plain(let definition): definition.crossing
+        case .entry(.tunnel) where parts[1] == Configuration.Tunnel.unsharedName: .never
         case .entry, .protection: SettingDefinition.all.first { $0.path == parts[0] }?.crossing ?? .never
         case .foreign: isClosedPagesEntry ? .always : isDeployKey || isHostKey ? .credential : .never
         }
@@ -92,7 +93,7 @@ extension SettingKey {
         }
         guard value.utf8.count > Self.maxValueSize else { return nil }
         return SettingProblem(
-            "has \(value.utf8.count) bytes, and \(Self.maxValueSize >> 10) KB are the most for one setting",
+            "has \(value.utf8.count) bytes, but the limit is \(Self.maxValueSize >> 10) KB for one setting",
             advice: "Shorten it.")
     }
 

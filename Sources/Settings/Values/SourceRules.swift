@@ -124,7 +124,9 @@ enum SourceRules {
     private static func repositoryProblems(_ source: Source) -> [(String, SettingProblem)] {
         guard !source.repository.isEmpty else {
             let advice = "Add one, such as repository = \"https://github.com/you/blog\"."
-            return [("repository", SettingProblem("is missing, and so is bucket", advice: advice))]
+            return [
+                ("repository", SettingProblem("is missing. A source needs a repository or a bucket", advice: advice))
+            ]
         }
         var problems: [(String, SettingProblem)] = []
         if source.bucket != Configuration.Bucket() || !source.marker.isEmpty {
@@ -149,6 +151,7 @@ enum SourceRules {
         let unused = [
             ("repository", source.repository), ("branch", source.branch), ("build", source.buildCommand),
             ("folder", source.folder), ("token", source.token), ("previews", source.previews.joined()),
+            ("hugo_version", source.hugoVersion),
         ]
         let problem = SettingProblem("can't be used together with bucket", advice: "Remove one of them.")
         return unused.filter { !$0.1.isEmpty }.map { ($0.0, problem) } + source.bucket.problems(needsKey: false)

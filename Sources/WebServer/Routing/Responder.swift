@@ -230,7 +230,12 @@ struct Responder: Sendable {
         }
         var responder = self
         responder.draftOptions = draft.host.map(site.options)
-        return responder.serveRelease(head, in: bytes, from: content, at: path, for: client)
+        let isPage = RequestPurpose(head, in: bytes) == .navigation
+        var head = head
+        // A 304 would let the browser show its unmarked copy of an identical live page.
+        if isPage { (head.acceptEncoding, head.ifNoneMatch) = (nil, []) }
+        let response = responder.serveRelease(head, in: bytes, from: content, at: path, for: client)
+        return isPage ? DraftBanner.adding(to: response) : response
     }
 
     /// Logs a file that can't be read, and returns the 500 response.

@@ -1,15 +1,17 @@
 public import HTTPCore
 internal import NIOCore
+internal import SiteRules
 
 extension UploadRequest {
     /// Parses an upload's metadata from a request head; nil if the path isn't an upload endpoint.
     init?(_ head: RequestHead, in bytes: Span<UInt8>, from client: ClientInfo) {
-        guard head.targetForm == .path, case .path(let path) = DecodedPath(head.path, of: bytes),
+        guard head.targetForm == .path, case .path(var path) = DecodedPath(head.path, of: bytes),
             Self.isUploadPath(path)
-        else {
-            return nil
-        }
+        else { return nil }
+        let part = UploadPart(removingFrom: &path)
+        guard Self.isUploadPath(path) else { return nil }
         self.init(path: path, client: client)
+        self.part = part?.count == 1 ? nil : part
         if path.hasPrefix(Self.virtualHostPrefix) {
             let rest = path.dropFirst(Self.virtualHostPrefix.count)
             site = String(rest.prefix { $0 != "/" })
@@ -22,6 +24,11 @@ extension UploadRequest {
         wantsJSON = headers.value(of: "accept", in: bytes).map { Self.acceptsJSON($0, in: bytes) } ?? false
         let parameters = bytes.text(head.query).dropFirst().split(separator: "&")
         isForced = parameters.contains { $0 == "force" || $0 == "force=1" }
+        startPage = parameters.first { $0.hasPrefix("start_page=") }.map { parameter in
+            let value = parameter.drop { $0 != "=" }.dropFirst().replacing("+", with: " ")
+            let path = "/" + String(value).replacing("%2F", with: "/").replacing("%2f", with: "/")
+            return RulePath.decoded(RulePath.canonical(path.utf8)) ?? path
+        }
         isMultipart =
             headers.value(of: "content-type", in: bytes).map {
                 $0.count > 10 && bytes.matchesIgnoringCase($0.prefix(10), "multipart/")

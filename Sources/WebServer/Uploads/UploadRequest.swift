@@ -10,6 +10,8 @@ public struct UploadRequest: Hashable, Sendable {
     public var app: String?
     /// Whether the query has the parameter `force`, which overrides the node's safety checks for a publish.
     public var isForced = false
+    /// The decoded query parameter `start_page`.
+    public var startPage: String?
     /// The token from `Authorization: Bearer …`; nil if the header is missing or repeated.
     public var token: String?
     /// The client that sends the upload.
@@ -20,6 +22,8 @@ public struct UploadRequest: Hashable, Sendable {
     public var isMultipart = false
     /// The size of the body in bytes; nil if it isn't declared.
     public var contentLength: UInt64?
+    /// Which part of the upload the body is; nil if it is all of it.
+    public var part: UploadPart?
 
     /// The path of the upload endpoint for the main site.
     public static let basePath = "/.bramble/api/site"

@@ -49,6 +49,9 @@ struct Publish: ParsableCommand {
     @Flag(name: .long, help: "Publish it even if it looks incomplete or would bring back old pages.")
     var force = false
 
+    @Option(name: .long, help: .init("The page to show at /. Only its folder is published.", valueName: "path"))
+    var startPage: String?
+
     @Option(name: .long, help: .init("Where the site comes from, for the list of releases.", valueName: "text"))
     var origin: String?
 
@@ -61,6 +64,9 @@ struct Publish: ParsableCommand {
         transform: HostName.parse)
     var host: HostName?
 
+    @Flag(name: .long, help: "Publish the live site again, and use the rules of its netlify.toml from now on.")
+    var netlifyRules = false
+
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
     var json = false
 
@@ -68,18 +74,26 @@ struct Publish: ParsableCommand {
     @Option(name: .long, help: .hidden)
     var builder: String?
 
-    /// With `--builder`, the command and the folder that a push has asked for in place of those under `[git]`.
+    /// With `--builder`, the settings that a push has asked for in place of those under `[git]`.
     @Option(name: .long, help: .hidden)
     var buildCommand: String?
 
     @Option(name: .long, help: .hidden)
     var buildFolder: String?
 
+    @Option(name: .long, help: .hidden)
+    var hugoVersion: String?
+
     @OptionGroup var options: DaemonOptions
 
     func validate() throws {
         if site == "" { throw ValidationError("Write the path of your site's folder.") }
-        if host != nil && site == nil { throw ValidationError("With --site, write the path of that site's folder.") }
+        if netlifyRules && site != nil {
+            throw ValidationError("--netlify-rules is for the live site. Leave out the folder.")
+        }
+        if host != nil && site == nil && !netlifyRules {
+            throw ValidationError("With --site, write the path of that site's folder.")
+        }
         if let app = host.flatMap(AppSite.app) {
             throw ValidationError("To publish the program of an app, run `bramble app publish \(app) FOLDER`.")
         }
@@ -87,15 +101,18 @@ struct Publish: ParsableCommand {
     }
 
     func run() throws {
+        if netlifyRules { return try acceptNetlifyRules() }
         let site = try site ?? options.siteFolder()
         if let builder { try build(usingSocket: builder) }
         let client = PublishClient(controlPath: options.controlPath)
-        let publishOptions = PublishOptions(
-            isForced: force, isSiteFolder: self.site == nil, path: site == "-" ? nil : RealPath.resolve(site),
+        var publishOptions = PublishOptions(
+            isForced: force, isSiteFolder: self.site == nil && startPage == nil,
+            path: site == "-" ? nil : RealPath.resolve(site),
             isDraft: draft, origin: origin ?? PublishOrigin.describe(site), site: host)
+        publishOptions.startPage = startPage
         let progressLine = ProgressLine()
         PublishInterruptHandler.installForReading()
-        let report: PublishReport
+        var report: PublishReport
         do throws(PublishClient.Failure) {
             report = try client.publish(site, publishOptions) { progress in
                 if progress.step != .reading {
@@ -110,6 +127,23 @@ struct Publish: ParsableCommand {
             progressLine.clear()
             throw error.report()
         }
+        StartPageAdvice(site: site, options: publishOptions).add(to: &report)
+        try show(report)
+    }
+
+    private func acceptNetlifyRules() throws {
+        let publishOptions = PublishOptions(
+            isForced: true, isDraft: draft, origin: origin ?? "rules of netlify.toml", site: host)
+        let report: PublishReport
+        do throws(PublishClient.Failure) {
+            report = try PublishClient(controlPath: options.controlPath).acceptNetlifyRules(publishOptions)
+        } catch {
+            throw error.report()
+        }
+        try show(report)
+    }
+
+    private func show(_ report: PublishReport) throws {
         if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
         if let refusal = report.outcome.rejectionReason {
             if !json { Output.writeDiagnostic("bramble: \(refusal)") }
@@ -123,9 +157,10 @@ struct Publish: ParsableCommand {
         var settings = try options.gitSettings()
         settings.buildCommand = buildCommand ?? settings.buildCommand
         settings.folder = buildFolder ?? settings.folder
+        settings.hugoVersion = hugoVersion ?? settings.hugoVersion
         let buildClient = SiteBuildClient(settings, at: socket)
         do throws(SiteBuildClient.Failure) {
-            try buildClient.run()
+            try buildClient.run(for: host?.description ?? "", controlPath: options.controlPath)
         } catch {
             throw Output.report(error)
         }

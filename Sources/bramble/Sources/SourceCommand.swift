@@ -21,7 +21,7 @@ struct SourceCommand: ParsableCommand {
             """,
         subcommands: [
             SourceAdd.self, List.self, Deploy.self, Log.self, DeployKey.self, Trust.self, SourceWebhook.self,
-            Remove.self,
+            SourceHugo.self, Remove.self,
         ], defaultSubcommand: List.self)
 
     /// Sends a request, and returns its result.
@@ -32,7 +32,9 @@ struct SourceCommand: ParsableCommand {
     /// Returns the name of the source that `text` names, or of the only one. A site's host names its source, too.
     static func resolve(_ text: String?, _ options: SettingsOptions) throws -> String {
         let sources = try options.daemon.client.requireStatus().sources ?? []
-        let matches = sources.filter { text == nil || $0.name == text || $0.site == text }
+        let (name, host) = (text.map(Pasted.name), text.map(Pasted.host))
+        var matches = sources.filter { text == nil || $0.name == text || $0.site == host }
+        if matches.isEmpty { matches = sources.filter { $0.name == name } }
         if matches.count == 1 { return matches[0].name }
         let names = sources.map(\.name)
         throw Output.report(
@@ -114,7 +116,7 @@ struct SourceCommand: ParsableCommand {
         @Argument(help: "The source's name, or its site. Default: the only source.")
         var name: String?
 
-        @Flag(name: .long, help: "Show that of the last preview that has failed.")
+        @Flag(name: .long, help: "Show the log of the last preview that failed.")
         var preview = false
 
         @OptionGroup var options: SettingsOptions
@@ -178,7 +180,7 @@ struct SourceCommand: ParsableCommand {
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove",
-            abstract: "Stop following a source. What it has published stays.",
+            abstract: "Stop following a source. Its published releases stay.",
             discussion: """
                 EXAMPLES
                   sudo bramble source remove main-site
@@ -191,7 +193,7 @@ struct SourceCommand: ParsableCommand {
 
         func run() throws {
             try options.change(.unset(path: "source.\(try SourceCommand.resolve(name, options))"))
-            if !options.json { Output.writeMessage("What it has published stays.") }
+            if !options.json { Output.writeMessage("Its published releases stay.") }
         }
     }
 }

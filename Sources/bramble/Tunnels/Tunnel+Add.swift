@@ -25,7 +25,9 @@ extension Tunnel {
                   bramble tunnel add frp --program frpc --file frpc.toml --command '$PROGRAM -c frpc.toml'
                 """)
 
-        @Argument(help: "What you call the tunnel, such as cloudflare.")
+        @Argument(
+            help: "What you call the tunnel, such as cloudflare. Linked homes don't get one called this-home.",
+            transform: Pasted.name)
         var name: String
 
         @Option(name: .long, help: "The command line of any other connector, at most 1 KB.")
@@ -75,7 +77,7 @@ extension Tunnel {
             (tunnel.kind, tunnel.command) = (entry.kind, entry.command)
             if !isCloudflare, tunnel.needsProgram ? program.files.isEmpty && !hasProgram : !program.files.isEmpty {
                 throw Output.report(
-                    FileEditError("--program and $PROGRAM in the command need each other. Nothing was changed."))
+                    FileEditError("--program and $PROGRAM in the command must be used together. Nothing was changed."))
             }
             // The program comes first, so that a failed download changes nothing.
             let publishes = !program.files.isEmpty || program.from != nil || isCloudflare && !hasProgram

@@ -78,7 +78,7 @@ struct Tunnel: ParsableCommand {
                   bramble tunnel update frp --program frpc
                 """)
 
-        @Argument(help: "The tunnel's name.")
+        @Argument(help: "The tunnel's name.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var program: TunnelProgramOptions
@@ -108,7 +108,7 @@ struct Tunnel: ParsableCommand {
                   bramble tunnel remove cloudflare
                 """)
 
-        @Argument(help: "The tunnel's name.")
+        @Argument(help: "The tunnel's name.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var options: SettingsOptions
@@ -121,7 +121,9 @@ struct Tunnel: ParsableCommand {
             if try options.daemon.client.requireStatus().tunnels?.contains(where: { $0.name == name }) != true,
                 let reply = try? options.daemon.client.send(removeProgram)
             {
-                return try options.print(reply) { _ in "The tunnel \(name) was gone, and now its program is, too.\n" }
+                return try options.print(reply) { _ in
+                    "The tunnel \(name) was already removed. Now its program is removed, too.\n"
+                }
             }
             let change = try options.fetch(\.change, .unset(path: "tunnel.\(name)"))
             // A tunnel may have no program.
@@ -140,7 +142,7 @@ struct Tunnel: ParsableCommand {
                 """,
             shouldDisplay: false)
 
-        @Argument(help: "The tunnel's name.")
+        @Argument(help: "The tunnel's name.", transform: Pasted.name)
         var name: String
 
         @OptionGroup var program: TunnelProgramOptions

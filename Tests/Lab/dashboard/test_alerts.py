@@ -71,7 +71,8 @@ def test_a_command_adds_an_alert_and_tests_it_without_showing_its_secrets(single
         typed = f"{services.fields('json')['url']}\n{SECRET}\n"
         shown = [succeed(node, "alert", "add", "hook", "--kind", "json", typed=typed)]
         assert "hook: The test was delivered." in shown[0] and services.of("json")[0].body["test"]
-        shown += [succeed(node, *shlex.split(block("alerts.md", "alert add heartbeat"))[2:], typed=services.heartbeat)]
+        words = shlex.split(block("get-alerts.md", "alert add heartbeat"))[2:]
+        shown += [succeed(node, *words, typed=services.heartbeat)]
 
         services.failing["json"] = (404, {})
         failed = run(node, "alert", "test", "--json")
@@ -101,7 +102,7 @@ def test_a_command_adds_an_alert_and_tests_it_without_showing_its_secrets(single
 def test_ntfy_gets_each_event_once_also_when_the_sender_dies(lab, services, ntfy):
     lab.start()
     lab.wait_settled()
-    succeed(lab.nodes[0], *shlex.split(block("alerts.md", "alert add phone"))[2:], typed=ntfy.url)
+    succeed(lab.nodes[0], *shlex.split(block("get-alerts.md", "alert add phone"))[2:], typed=ntfy.url)
     assert [message["title"] for message in ntfy.messages()] == ["Bramble: Test"]
     first = set_up(lab, services)
     second, last = (node for node in lab.nodes if node is not first)
@@ -248,7 +249,20 @@ def test_a_home_that_is_gone_is_reported_once_and_a_local_target_stays_in_its_ho
         assert [server.of("json")[0].body["home"] for server in (public, local)] == ["vps", "parents"]
 
         vps.bramble("home", "remove", "cabin")
-        link = 'The link to the home "cabin" is'
+        link = 'The link to "cabin" is'
         story = ['The home "cabin" has joined.', f"{link} up.", f"{link} down.", f"{link} up."]
         texts = [event["text"] for event in vps.json("events", "--kind", "home")["events"] if "cabin" in event["text"]]
-        assert sorted(texts) == sorted([*story, 'The home "cabin" was removed.'])
+        assert sorted(texts) == sorted([*story, '"cabin" was removed from the linked homes.'])
+
+
+def test_a_pasted_url_with_a_password_signs_in(single):
+    single.start()
+    node = single.wait_formed()
+    with stand_ins(single.client) as services:
+        typed = services.base.replace("http://", f"ann:{SECRET}%2F@") + "/basic?a=b\n"
+        shown = succeed(node, "alert", "add", "My Phone", "--kind", "json", typed=typed)
+        assert "my-phone: The test was delivered." in shown
+        shown += succeed(node, "alert", "add", "heartbeat", typed=typed)
+        assert services.of("heartbeat")[0].status < 300
+        shown += succeed(node, "config", "show") + succeed(node, "alert", "remove", "My Phone") + node.log()
+        assert SECRET not in shown and "auth=" not in shown

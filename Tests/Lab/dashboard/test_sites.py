@@ -85,7 +85,8 @@ def test_sites_are_published_compared_and_rolled_back_while_the_leader_is_unplug
         dashboard.button("Replace the site").click()
         expect(box).to_contain_text("Your draft is ready")
         for link in ("Open the preview", "Preview Draft"):
-            assert (opened(dashboard, link), opened(dashboard, "Open the main site")) == ("draft", "one")
+            assert re.fullmatch(r"draft\s*This is a draft. Show the live site", opened(dashboard, link))
+            assert opened(dashboard, "Open the main site") == "one"
         dashboard.check("sites-draft")
         page.get_by_role("button", name="Make it live").click()
         dashboard.dialog.get_by_role("button", name="Make it live").click()
@@ -153,7 +154,7 @@ def test_a_host_gets_a_site_mistakes_are_caught_and_visits_stay_text(single, tmp
         config(node, "unset", "http.max_upload")
         dashboard.button("Try again").click()
         expect(box.get_by_role("alert")).to_have_text(
-            re.compile(r"^The new site has no index.html.*so it wasn't published\.$")
+            re.compile(r"^Your start page seems to be post\.html.*Nothing is published yet\.$")
         )
         dashboard.check("sites-incomplete")
         dashboard.button("Publish anyway").click()

@@ -76,7 +76,7 @@ def test_the_manuals_section_and_command_publish_hugo_sites_with_their_commits(t
     [release] = cluster.releases("--site", "blog.example.org")
     assert (release["commit"], release["subject"][:6]) == (commit[:7], "Plant ")
 
-    words = shlex.split(block("sources.md", "source add").replace(EXAMPLE, repository.url))[2:]
+    words = shlex.split(block("follow-a-repository.md", "source add").replace(EXAMPLE, repository.url))[2:]
     added = cluster.bramble(*words)
     assert "/.bramble/hook/main-site" in added and f"Published {commit[:7]} as the main site" in added
     assert "Our garden" in cluster.page()
@@ -204,11 +204,11 @@ def test_a_missing_folder_is_logged_once_and_the_status_has_the_commits_subject(
 def test_a_generators_sources_without_a_build_get_advice_for_the_source(one):
     cluster, gitea = one
     repository = gitea.repository("blog")
-    repository.push({**FILES})
+    repository.push({"mkdocs.yml": "site_name: Garden", "docs/index.md": "Plums"})
     cluster.start()
     cluster.lab.wait_formed()
     assert cluster.run("source", "add", repository.url).returncode == 1
-    assert "Set the source's build to `hugo`, and its folder to public." in cluster.source()["problem"]
+    assert "Set the source's build to `mkdocs build`, and its folder to site." in cluster.source()["problem"]
     cluster.lab.wait_until(lambda: " ..." in cluster.bramble("events", "--json"), "the event ends after a word")
 
 
@@ -297,6 +297,20 @@ def test_adding_a_private_repository_leads_through_its_key_and_webhook(one):
     cluster.wait_state("live", builds.push("two"))
 
 
+def test_the_advice_for_a_start_page_in_a_folder_works_as_printed(one):
+    cluster, gitea = one
+    repository = gitea.repository("blog")
+    repository.push({"README.md": "notes", "my site/index.html": "one"})
+    cluster.start()
+    cluster.lab.wait_formed()
+    cluster.run("source", "add", repository.url)
+    command = re.search(r"publish only my site: run `bramble ([^`]*)`", cluster.source()["problem"])
+    assert command, cluster.source()
+    cluster.bramble(*shlex.split(command[1]))
+    cluster.wait_state("live")
+    assert cluster.page() == "one"
+
+
 def test_a_password_in_the_address_works_and_is_never_shown(one):
     cluster, gitea = one
     builds, token = Builds(gitea.repository("blog", private=True)), gitea.token()
@@ -315,3 +329,16 @@ def test_a_password_in_the_address_works_and_is_never_shown(one):
     shown = [refused, wrong, *(cluster.run(*command.split()) for command in commands)]
     texts = [done.stdout + done.stderr for done in shown] + [cluster.node.log(), str(cluster.node.status().report)]
     assert not [text for text in texts if token in text]
+
+
+@pytest.mark.parametrize("build", [(), ("--build", "true")], ids=["plain", "built"])
+def test_a_source_uses_netlify_toml_from_the_root_and_shows_its_warnings(one, build):
+    cluster, gitea = one
+    repository = gitea.repository("blog")
+    rule = "[[redirects]]\nfrom = '/app/*'\nto = '/index.html'\nstatus = 200\n"
+    repository.push({"netlify.toml": rule, "public/index.html": "one", "public/config.php": "<?php"})
+    cluster.start()
+    cluster.lab.wait_formed()
+    cluster.bramble("source", "add", repository.url, "--folder", "public", *build)
+    assert "config.php" in str(cluster.wait_state("live")["warnings"])
+    assert cluster.page("/app/x") == "one"

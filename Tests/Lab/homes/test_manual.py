@@ -1,4 +1,4 @@
-"""The three set-ups of docs/homes.md, typed as they are printed, with leaders that die in the middle of the steps."""
+"""The set-ups of add-a-home.md and homes.md, typed as printed, with leaders that die in the middle of the steps."""
 
 import re
 import sys
@@ -38,25 +38,23 @@ def has_certificate(internet, home, name):
 
 
 def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
-    internet.start_stun()
     edge = tunnels.Cloudflare(internet)
-    home = internet.add_home("home", nodes=3, forward=(), upnp=True)
+    home = internet.add_home("home", nodes=3, forward=())
     parents = internet.add_home("parents", cgnat=True, forward=())
     internet.start()
     home.publish(site("first", megabytes=3))
     me, mother = Reader(home), Reader(parents)
-    with provider_at(internet, "cloudflare", "api.cloudflare.com") as provider, tunnels.systemd(home, parents):
-        me.paste(block("homes.md", "tunnel add cloudflare"), {"Paste the token": tunnels.token()})
-        settings = block("homes.md", "home_names = { home")
-        me.add_settings(settings.replace("YOUR-API-TOKEN", provider.credentials["token"]))
-        code = me.invite(block("homes.md", "home invite parents --address home.example.org"))
-        internet.wait_until(lambda: internet.visitor.get("http://home.example.org/").status == 200, "the name works")
+    with tunnels.systemd(home, parents):
+        me.paste(block("add-a-home.md", "tunnel add cloudflare"), {"Paste the token": tunnels.token()})
+        link_token = tunnels.token(tunnels.LINK_SECRET)
+        me.paste(block("add-a-home.md", "tunnel add this-home"), {"Paste the token": link_token})
+        code = me.invite(block("add-a-home.md", "home invite parents --address link.example.org"))
 
         parents.line.shape(delay=0.15, mbits=4)
         with leader_dies(home, has_carried(parents, 2000), "the join has begun"):
-            status, output = mother.join(block("homes.md", "sudo bramble home join -"), code)
+            status, output = mother.join(block("add-a-home.md", "sudo bramble home join -"), code)
         if status != 0:
-            status, output = mother.join(block("homes.md", "sudo bramble home join -"), code)
+            status, output = mother.join(block("add-a-home.md", "sudo bramble home join -"), code)
         assert status == 0, output
         parents.line.shape(delay=0.025, mbits=4)
         internet.wait_until(lambda: parents.public_address in edge.connectors(), "the Pi takes visitors", PATIENCE)
@@ -64,9 +62,9 @@ def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
         wait_served(internet, URL, "first", home, parents)
         tunnels.wait_connected(parents)
         for reader in (me, mother):
-            output = reader.paste(block("homes.md", "tunnel list"))
+            output = reader.paste(block("add-a-home.md", "tunnel list"))
             assert "parents" in output and "connected" in output, output
-        assert edge.downloads() == 2
+        assert edge.downloads() == 4
 
         with leader_dies(home, has_carried(parents, 1_000_000), "a third of the release has crossed"):
             parents.publish(site("second", megabytes=3))
@@ -77,8 +75,6 @@ def test_a_pi_at_the_parents_serves_behind_the_same_tunnel(internet):
         parents.publish(site("third"))
         internet.change_address(home)
         internet.restore()
-        internet.wait_until(lambda: provider.records("home.example.org") == [home.public_address], "the name follows")
-        internet.dns.flush_cache()
         wait_served(internet, URL, "third", home, parents)
 
 

@@ -17,7 +17,7 @@ struct CanonicalValueTests {
         "lights.quiet": "21:00 - 06:00", "path": "/b//c/", "names": "www.example.org", "routes": "example.org/api",
         "check": "/other", "service.5432.check": "http://:8008", "check_host": "example.org", "fallback": "index.html",
         "backup": "https://Example.org/", "env": "{ B = \"2\", A = \"1\" }",
-        "alerts.heartbeat": "https://example.org/ping",
+        "alerts.heartbeat": "https://example.org/ping", "hugo_version": "v0.150",
         "backup.time": "04:30", "backup.folder": "/srv/backups", "backup.bucket": "other", "backup.prefix": "/a",
         "backup.endpoint": "https://example.org/", "backup.region": "x", "backup.key_id": "other",
         "backup.secret": "other", "update.from": "https://example.org/update.json", "update.window": "23:00 - 01:00",
@@ -160,16 +160,16 @@ struct CanonicalValueTests {
         let file = Configuration.parse("[git]\nfolder = \"a\"\nbuild = \"\(long)\"", file: "f", hostName: "pi")
         #expect(file.isRejected && file.problems.map(\.line) == [3] && file.clusterValues.isEmpty)
         let editor = try Sample.editor("git.folder = \"a\"")
-        #expect(Sample.message { try editor.set("git.build", to: long) }.contains("32 KB are the most"))
+        #expect(Sample.message { try editor.set("git.build", to: long) }.contains("the limit is 32 KB"))
         #expect(try editor.set("git.build", to: String(long.dropFirst(2))).count == 1)
     }
 
     @Test(
         "[node] own takes only whole cluster settings, and never private pages",
         arguments: [
-            ("protect", "private pages"), ("protect./a", "private pages"), ("log.level", "always belongs"),
+            ("protect", "private pages"), ("protect./a", "private pages"), ("log.level", "in any case"),
             ("floating.adresses", "Did you mean floating.addresses?"), ("app.book.port", "[\"app.book\"]"),
-            ("app.Book", "small letters"), ("service.x", "by its port"),
+            ("app.a/b", "small letters"), ("service.x", "by its port"),
         ])
     func invalidOwn(entry: String, advice: String) {
         let file = Configuration.parse("node.own = [\"\(entry)\"]", file: "f", hostName: "pi")

@@ -2,6 +2,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import Logging
 internal import Publishing
+internal import Releases
 internal import Settings
 internal import WebServer
 internal import Wire
@@ -17,12 +18,26 @@ struct TokenUpload: Sendable {
 
     /// Blocks until the upload has its response.
     func run() {
+        guard let part = request.part else { return process(body) }
+        do throws(UploadSession.Failure) {
+            let whole = try service.parts.receive(
+                part, from: UploadPartStore.sender(of: request, token: token.name), body: body, in: service.store,
+                limit: service.maxUploadSize)
+            if let whole { return process(whole) }
+            body.reply(UploadResponse(.ok, "Part \(part.number) of \(part.count) received."))
+        } catch {
+            body.reply(response(to: .failure(error)))
+        }
+    }
+
+    private func process(_ input: any UploadInput) {
         // The safety checks are about the pages of a site.
-        let options = PublishOptions(
+        var options = PublishOptions(
             isForced: request.isForced || request.app != nil, origin: "upload with the token \(token.name)",
             site: request.app.flatMap(AppSite.host(of:)) ?? request.site.flatMap { HostName($0) })
+        if request.app == nil { options.startPage = request.startPage }
         let session = UploadSession(
-            options: options, body: body, isAuthorized: { service.isValid(token) }, service: service)
+            options: options, body: input, isAuthorized: { service.isValid(token) }, service: service)
         body.reply(response(to: request.app == nil ? session.run(endpoint) : session.publishProgram()))
     }
 
@@ -37,8 +52,9 @@ struct TokenUpload: Sendable {
             )
         case .success(.missing(let lines)): return UploadResponse(.ok, lines)
         case .success(.report(var report)):
+            report.offerStartPage { "add ?\($0.queryParameter) to the URL" }
             // They are about the pages of a site.
-            if request.app != nil { report.warnings = nil }
+            if request.app != nil { (report.warnings, report.startPages) = (nil, nil) }
             guard let reason = report.outcome.rejectionReason else {
                 return makeResponse(.ok, report, lines(of: report))
             }
@@ -54,7 +70,8 @@ struct TokenUpload: Sendable {
                 "\(HumanFormat.count(count, "file")) of the list missing here. Send the list to "
                 + "\(UploadRequest.basePath)/missing to see which. \(PublishErrorMessage.nothingPublished)"
             return reject(UploadResponse(.conflict, text))
-        case .failure(.looksPartial): return reject(UploadResponse(.conflict, PublishErrorMessage.nothingPublished))
+        case .failure(.looksPartial), .failure(.startPageInDoubt):
+            return reject(UploadResponse(.conflict, PublishErrorMessage.nothingPublished))
         case .failure(.rejected(let response, _)): return reject(response)
         }
     }

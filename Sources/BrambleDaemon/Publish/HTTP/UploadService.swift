@@ -29,6 +29,7 @@ final class UploadService: Service {
 
     let store: ObjectStore
     let publish: PublishHandler
+    let parts = UploadPartStore()
     private let site: ServedSite
     private let daemonState: DaemonState
     private let logger: Logger
@@ -58,6 +59,7 @@ final class UploadService: Service {
         while (try? await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.cleanupInterval) }) != nil {
             let now = MonotonicClock.now()
             state.withLock { $0.retained.removeAll { $0.until <= now } }
+            parts.removeExpired(at: now)
         }
         state.withLock { $0.isStopping = true }
     }
@@ -68,6 +70,9 @@ final class UploadService: Service {
     /// Whether this node has caught up with its cluster, and can take uploads.
     var isReady: Bool { !isStopping && daemonState.snapshot.node != nil && site.suspensionReason == nil }
 
+    /// The limit for all parts of an upload together, in bytes.
+    var maxUploadSize: Int { daemonState.snapshot.configuration.http.limits.maxUploadSize }
+
     /// The paths that need a password.
     var privatePaths: [String] { daemonState.snapshot.configuration.protect.map(\.path) }
 
@@ -77,6 +82,8 @@ final class UploadService: Service {
         guard host == nil else { return report?.currentEdition(of: host)?.release }
         return report?.target?.edition.release ?? site.release
     }
+
+    func translator(of host: HostName?) -> NetlifyImport { NetlifyImport(of: host, in: store, daemonState) }
 
     /// Accepts or rejects an upload, based on its request head. Called on an event loop.
     func decide(_ request: UploadRequest) -> UploadDecision {
@@ -125,7 +132,12 @@ final class UploadService: Service {
         } else if token.scope != .sites, token.scope != .site(request.site.flatMap({ HostName($0) })) {
             return .reject(UploadErrorResponses.outOfScope(token.scope))
         }
+        let sender = UploadPartStore.sender(of: request, token: token.name)
+        if let part = request.part, parts.files(before: part, from: sender) == nil {
+            return .reject(UploadPartStore.partsMissing)
+        }
         if let length = request.contentLength, let freeBytes = Directory.freeBytes(in: store.path), length > freeBytes {
+            parts.removeAll()
             return .reject(UploadErrorResponses.response(.store(.noSpace(path: store.path))))
         }
         guard state.withLock({ $0.activeUploads < PublishSocketServer.maxSessions }) else { return .reject(Self.busy) }
@@ -206,5 +218,5 @@ final class UploadService: Service {
             "Write the name of a host at the end of the address, such as blog.example.org, without a slash after it. Nothing was published."
         ))
     private static let invalidToken = UploadDecision.reject(
-        UploadResponse(.unauthorized, "This token isn't valid. `bramble token list`, on a node, shows those that are."))
+        UploadResponse(.unauthorized, "This token isn't valid. `bramble token list`, on a node, shows the valid ones."))
 }

@@ -46,7 +46,9 @@ struct UploadSession: Sendable {
         /// The store lacks this many files of the list.
         case filesMissing(Int)
         /// The sender has to choose between adding and replacing; nil if the live release is unreadable.
-        case looksPartial(PartialUpload?)
+        case looksPartial(PartialUpload?, startPages: [String])
+        /// The sender has to choose between one of these start pages and the upload as it is.
+        case startPageInDoubt([String])
         /// The response to send, and the error to pass to the store when the import is abandoned.
         case rejected(UploadResponse, ImportError?)
     }
@@ -78,6 +80,25 @@ struct UploadSession: Sendable {
             }
             try discardRemainingBody()
             return try publish(&assembler)
+        }
+    }
+
+    /// Publishes the live site again, with the rules of its `netlify.toml` in force.
+    func acceptNetlifyRules() -> Result<Success, Failure> {
+        withAssembler { assembler throws(Failure) in
+            try discardRemainingBody()
+            let site: ImportedSite
+            do throws(NetlifyOffer.Failure) {
+                site = try NetlifyOffer.accept(into: &assembler) {
+                    service.translator(of: options.site.flatMap { HostName($0) })
+                }
+            } catch {
+                switch error {
+                case .refused(let reason): throw Self.refusal(.conflict, reason)
+                case .importFailed(let reason): throw Self.failure(reason)
+                }
+            }
+            return try publish(site)
         }
     }
 
@@ -177,7 +198,10 @@ struct UploadSession: Sendable {
     }
 
     private func publish(_ assembler: inout SiteAssembler) throws(Failure) -> Success {
-        let site = try finish(&assembler)
+        try publish(finish(&assembler))
+    }
+
+    private func publish(_ site: ImportedSite) throws(Failure) -> Success {
         guard isAuthorized() else {
             throw .rejected(
                 UploadResponse(
@@ -192,9 +216,16 @@ struct UploadSession: Sendable {
     private func finish(_ assembler: inout SiteAssembler) throws(Failure) -> ImportedSite {
         let host = options.site.flatMap { HostName($0) }
         let live = service.liveRelease(of: host)
-        if case .add(let folder) = mode { try merge(&assembler, into: live, folder: folder) }
+        do throws(ImportError) { try assembler.selectStartPage(options.startPage) } catch { throw Self.failure(error) }
+        var translator = service.translator(of: host)
+        if case .add(let folder) = mode {
+            try merge(&assembler, into: live, folder: folder)
+            translator.isAdding = true
+        }
         let site: ImportedSite
-        do throws(ImportError) { site = try assembler.finish() } catch { throw Self.failure(error) }
+        do throws(ImportError) { site = try assembler.finish(translating: translator) } catch {
+            throw Self.failure(error)
+        }
         switch mode {
         case .replace: break
         case .add:
@@ -204,14 +235,18 @@ struct UploadSession: Sendable {
             }
         case .ask(let name):
             // A generator's sources get a more helpful refusal later.
-            guard let live, options.isForced || SiteGenerator.detect(site.manifest, in: service.store) == nil else {
-                break
+            guard options.isForced || SiteGenerator.detect(site.manifest, in: service.store) == nil else { break }
+            if let live {
+                guard let manifest = try? service.store.manifest(live) else {
+                    throw .looksPartial(nil, startPages: site.startPages)
+                }
+                if let part = PartialUpload(
+                    site.manifest, named: name, over: manifest, privatePaths: service.privatePaths)
+                {
+                    throw .looksPartial(part, startPages: site.startPages)
+                }
             }
-            guard let manifest = try? service.store.manifest(live) else { throw .looksPartial(nil) }
-            if let part = PartialUpload(site.manifest, named: name, over: manifest, privatePaths: service.privatePaths)
-            {
-                throw .looksPartial(part)
-            }
+            guard options.isForced || site.startPages.isEmpty else { throw .startPageInDoubt(site.startPages) }
         }
         return site
     }
@@ -233,7 +268,7 @@ struct UploadSession: Sendable {
         }
     }
 
-    private static func refusal(_ outcome: UploadResponse.Outcome, _ reason: String) -> Failure {
+    static func refusal(_ outcome: UploadResponse.Outcome, _ reason: String) -> Failure {
         .rejected(UploadResponse(outcome, "\(reason) \(PublishErrorMessage.nothingPublished)"), nil)
     }
 

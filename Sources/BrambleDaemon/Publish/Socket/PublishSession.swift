@@ -31,6 +31,7 @@ struct PublishSession {
         case protocolError
         case importFailed(ImportError)
         case invalidArchive(ArchiveError)
+        case refused(String)
         /// The site looks incomplete, and the user hasn't forced it.
         case incompleteSite(IncompleteSiteReason)
 
@@ -55,6 +56,7 @@ struct PublishSession {
     let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
     /// Takes over the connection of `bramble update FILE`.
     let update: @Sendable (UnixChannel) -> Void
+    let translator: @Sendable (HostName?, ObjectStore) -> NetlifyImport
     /// Returns a message that suggests what to remove from a full disk.
     let freeSpaceAdvice: @Sendable () -> String?
     let logger: Logger
@@ -116,7 +118,9 @@ struct PublishSession {
     /// Returns the reason to reject a folder without an index page before it is imported, or nil. A home directory sent
     /// by mistake might not even fit on the disk.
     private func earlyRejectionReason(in header: PublishRequest) -> IncompleteSiteReason? {
-        guard header.lacksIndexPage == true, !header.options.isForced else { return nil }
+        guard header.lacksIndexPage == true, !header.options.isForced, header.options.startPage == nil else {
+            return nil
+        }
         // A host's site is checked against its current release after the import.
         guard header.options.site == nil else { return nil }
         let current = (try? store.active).flatMap { try? store.manifest($0) }
@@ -128,12 +132,26 @@ struct PublishSession {
     private func receiveSite(
         _ header: PublishRequest, _ source: borrowing Descriptor, into assembler: inout SiteAssembler
     ) throws(Failure) -> ImportedSite {
+        let host = header.options.site.flatMap { HostName($0) }
         switch header.source {
-        case .folder, .hostFolder: try receiveFolder(into: &assembler, unless: earlyRejectionReason(in: header))
-        case .archive, .hostArchive: try receiveArchive(source, into: &assembler)
+        case .netlifyRules:
+            do throws(NetlifyOffer.Failure) {
+                return try NetlifyOffer.accept(into: &assembler) { translator(host, store) }
+            } catch {
+                switch error {
+                case .refused(let reason): throw .refused(reason)
+                case .importFailed(let reason): throw .importFailed(reason)
+                }
+            }
+        case .folder, .hostFolder, .folderPart:
+            try receiveFolder(into: &assembler, unless: earlyRejectionReason(in: header))
+        case .archive, .hostArchive, .archivePart: try receiveArchive(source, into: &assembler)
         }
         let site: ImportedSite
-        do throws(ImportError) { site = try assembler.finish() } catch { throw .importFailed(error) }
+        do throws(ImportError) {
+            try assembler.selectStartPage(header.options.startPage)
+            site = try assembler.finish(translating: translator(host, store))
+        } catch { throw .importFailed(error) }
         guard channel.isOpen else { throw .disconnected }
         return site
     }
@@ -215,7 +233,8 @@ struct PublishSession {
         case .disconnected, .importFailed(.cancelled):
             logger.notice("a site was not published: the command ended before all of it had come")
             return
-        case .timedOut: reason = "Nothing came for a long time. \(PublishErrorMessage.nothingPublished)"
+        case .refused(let text): reason = "\(text) \(PublishErrorMessage.nothingPublished)"
+        case .timedOut: reason = "The upload has stalled. \(PublishErrorMessage.nothingPublished)"
         case .protocolError:
             reason =
                 "The daemon doesn't understand this command. If you have just updated bramble, restart it: "
