@@ -187,6 +187,7 @@ static const dashboard_file files[] = {
     NEXT("pages/updates/state.js")
 #embed "web/pages/updates/state.js"
     NEXT("pasted.js")
+#embed "web/pasted.js"
     NEXT("router.js")
 #embed "web/router.js"
     NEXT("session.js")
