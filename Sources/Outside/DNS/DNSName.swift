@@ -1,9 +1,14 @@
+internal import Homes
+
 /// Domain names as text: lower case, without the final dot. The root is the empty string.
 public enum DNSName {
     /// `name` in lower case and without the final dot.
     public static func normalized(_ name: String) -> String {
         (name.hasSuffix(".") ? name.dropLast() : name[...]).lowercased()
     }
+
+    /// The normalized `name`, with each Unicode label in its `xn--` form.
+    static func ascii(_ name: String) -> String { Punycode.host(normalized(name)) }
 
     /// Whether `name` is `zone` or lies below it. Both are normalized.
     public static func isWithin(_ name: String, zone: String) -> Bool {

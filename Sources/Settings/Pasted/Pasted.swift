@@ -1,5 +1,6 @@
 internal import Alerting
 internal import FoundationEssentials
+internal import Homes
 internal import Wire
 
 /// Converts names and addresses as people type or paste them to the form that is stored.

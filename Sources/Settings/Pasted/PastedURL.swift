@@ -1,4 +1,5 @@
 internal import Alerting
+internal import Homes
 internal import Wire
 
 /// The parts of an HTTP URL whose scheme may be missing.

@@ -68,7 +68,7 @@ extension FuzzTarget {
         } catch {
             errors.append(error)
         }
-        _ = Punycode.ascii(response.text)
+        _ = DNSName.ascii(response.text)
         switch Route53Response(response, hiding: ["hunter2"]) {
         case .success(let root): _ = root.children.map(Route53RecordSet.init).map { ($0.name, $0.ttl, $0.values) }
         case .badSignature(let error), .failure(let error): errors.append(error)

@@ -25,14 +25,14 @@ struct CloudflareAPI: Sendable {
         // Zones have their Unicode names, which the filter doesn't reliably find by the ASCII form.
         let filter = name.contains("xn--") ? [] : [("name", name)]
         let all: [CloudflareZone] = try await list("/zones", filter + [("per_page", "50")])
-        let matches = all.filter { Punycode.ascii($0.name) == name }
+        let matches = all.filter { DNSName.ascii($0.name) == name }
         return (matches.first { $0.status == "active" } ?? matches.first)?.id
     }
 
     /// The records of all types at `name`.
     func records(named name: String, in zone: String) async throws(DNSProviderError) -> [CloudflareRecord] {
         let all: [CloudflareRecord] = try await list(path(of: zone), [("name.exact", name), ("per_page", "100")])
-        return all.filter { $0.name.map(Punycode.ascii) == name }
+        return all.filter { $0.name.map(DNSName.ascii) == name }
     }
 
     /// Runs `batch`, and returns the records that it affected.

@@ -67,7 +67,7 @@ struct CloudflareProvider: DNSProvider {
     private func records(named name: String, in zone: String) async throws(DNSProviderError) -> [CloudflareRecord] {
         let records = try await api.records(named: name, in: zone)
         if let alias = records.first(where: { $0.type == "CNAME" }) {
-            throw .cname(at: name, target: alias.content.map(Punycode.ascii))
+            throw .cname(at: name, target: alias.content.map(DNSName.ascii))
         }
         return records
     }

@@ -1,7 +1,7 @@
 /// Converts internationalized host names to their ASCII form (RFC 3492).
-enum Punycode {
+public enum Punycode {
     /// Returns `xn--bcher-kva.de` for `Bücher.de`. A label that may need Unicode normalization stays as it is.
-    static func host(_ text: some StringProtocol) -> String {
+    public static func host(_ text: some StringProtocol) -> String {
         String(text).split(separator: ".", omittingEmptySubsequences: false).map { label -> String in
             let scalars = Array(label.lowercased().unicodeScalars)
             let letters = scalars.filter { !$0.isASCII }
