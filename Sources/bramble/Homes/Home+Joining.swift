@@ -40,7 +40,7 @@ extension Home {
         @Flag(name: .long, help: "The other home serves, but can't change anything.")
         var followOnly = false
 
-        @Flag(name: .long, help: "With --follow-only: it also gets the credentials for DNS and tunnels.")
+        @Flag(name: .long, help: "With --follow-only: it also gets your credentials for other services.")
         var shareCredentials = false
 
         @Option(name: .long, help: .init("How long the code works, up to 168h.", valueName: "time"))
