@@ -34,9 +34,9 @@ def test_a_guide_gets_to_the_dashboard_before_any_command(page):
 
 
 def test_only_one_page_names_earlier_versions():
-    commit = re.compile(r"\b(6b67471|9aff1511|3ce8ddad)")
+    earlier = re.compile(r"3ce8ddad|9aff1511|(earlier|older|old)\s+(version\s+of\s+)?Bramble|[Uu]pdate\s+all\s")
     for_users = [page for page in PAGES if page.path.parent.name != "internals"]
-    assert [name(page) for page in for_users if commit.search(page.text)] == ["reference/earlier-versions.md"]
+    assert [name(page) for page in for_users if earlier.search(page.text)] == ["reference/earlier-versions.md"]
 
 
 def test_the_readmes_first_screen_has_both_commands():
