@@ -53,13 +53,13 @@ export async function inviteHome(own) {
   }
   await formDialog(
     { title: "Invite a home", submit: "Create the code", onsubmit },
-    field("Name of the other home", { name: "name", required: true, placeholder: "parents", hint: "Small letters, digits and hyphens." }),
-    addressField("Address of this home", "addresses", "It must lead only to this home.", own),
+    field("What do you call the other home?", { name: "name", required: true, placeholder: "parents", hint: "Small letters, digits and hyphens." }),
+    addressField("Where can it reach this home?", "addresses", "The address must lead only to this home.", own),
     details(
       "More",
-      addressField("Address of the other home", "their_addresses", "Only if this home can't be reached."),
+      addressField("Where can this home reach the other?", "their_addresses", "Only if this home can't be reached."),
       field("It only follows", { name: "follow_only", type: "checkbox", hint: "It serves, but can't change anything." }),
-      field("A follower gets the credentials", { name: "share_credentials", type: "checkbox", hint: "Those for DNS and tunnels." }),
+      field("A follower gets the credentials", { name: "share_credentials", type: "checkbox", hint: "Those for DNS, tunnels, sources, mirrors and alerts." }),
     ),
   );
   if (!invitation.code) return;
@@ -82,8 +82,8 @@ export async function joinHome() {
   }
   await formDialog(
     { title: "Join another home", submit: "Continue", onsubmit },
-    field("Invitation code", { name: "code", rows: 4, required: true, hint: "The other home creates it." }),
-    details("More", addressField("Address of this home", "addresses", "Only if the others can reach it.")),
+    field("What is the invitation code?", { name: "code", rows: 4, required: true, hint: "The other home creates it." }),
+    details("More", addressField("Where can the others reach this home?", "addresses", "Leave it empty if they can't.")),
   );
   const action = async () => toast((await api.post("/api/homes/join", body, slow)).message);
   return question !== "" && confirmDialog({ title: "Join?", text: question, confirm: "Join", danger: true, action });
@@ -98,8 +98,8 @@ export function editHome(home) {
   }
   return formDialog(
     { title: `Edit ${home.name}`, submit: "Save", onsubmit },
-    field("Name", { name: "name", required: true, value: home.name }),
-    addressField("Addresses", "addresses", "Where other homes dial it.", home.addresses),
+    field("What is its name?", { name: "name", required: true, value: home.name }),
+    addressField("Where can other homes reach it?", "addresses", "Leave it empty if they can't.", home.addresses),
   );
 }
 

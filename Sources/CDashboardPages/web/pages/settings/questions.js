@@ -117,6 +117,7 @@ const sections = {
     echo_servers: ["Pages that show your address"],
     check_interval: ["Time between checks"],
   },
+  lights: { quiet: ["When should the lights stay off?"], quiet_shows_trouble: ["Show trouble in those hours, too"] },
   update: {
     from: ["Where are new versions announced?"],
     install: ["Install them without asking"],
