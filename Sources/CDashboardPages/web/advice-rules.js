@@ -96,7 +96,7 @@ export const rules = [
   ["backup now", "backups", "Back up now"],
   ["backup", "backups"],
   ["restore confirm", "restore", "Confirm the restore"],
-  ["restore cancel", "restore", "It was a trial"],
+  ["restore cancel", "restore", "Skip these settings"],
   ["restore assign", "restore", "Assign"],
   ["restore", "restore"],
   ["update continue", "updates", "Continue anyway"],

@@ -193,8 +193,8 @@ def test_a_new_cluster_is_restored_from_its_first_page(tmp_path):
             confirm(dashboard, "Assign", "Assign")
             expect(dashboard.button("Assign")).to_have_count(0)
             assert state(folder)["db/entries"][0] == b"n1"
-            confirm(dashboard, "It was a trial", "Drop it")
-            expect(dashboard.button("It was a trial")).to_have_count(0)
+            confirm(dashboard, "Skip these settings", "Skip them")
+            expect(dashboard.button("Skip these settings")).to_have_count(0)
             assert not waiting(node) and not lab.holders()
             dashboard.button("Done").click()
 

@@ -70,8 +70,8 @@ async function confirm() {
 }
 
 function cancel() {
-  const text = "The unconfirmed settings are dropped, so the real cluster isn't disturbed. Everything else stays restored. To get them later, restore again.";
-  return confirmDialog({ title: "Drop the unconfirmed settings?", text, confirm: "Drop it", danger: true, action: async () => toast(format.sentence((await api.delete(path)).message)) });
+  const text = "These settings keep their present values. Everything else stays restored. To get the backup's values later, restore again.";
+  return confirmDialog({ title: "Skip the unconfirmed settings?", text, confirm: "Skip them", danger: true, action: async () => toast(format.sentence((await api.delete(path)).message)) });
 }
 
 /** @param {import("../../types.js").Status} status */
@@ -93,10 +93,10 @@ export function waitingCards({ restore, cluster }) {
   return [
     waiting.length > 0 &&
       card(
-        { key: "waiting", icon: "clock", title: "Is this the real thing, or a trial?", text: "So that a trial doesn't disturb the real cluster, this waits for you:" },
+        { key: "waiting", icon: "clock", title: "Restore these settings, too?", text: "They could disturb another cluster that still runs, so they wait for you. Skip them if you're only testing the backup." },
         h("ul", { class: "bullets" }, waiting.map((text) => h("li", null, format.sentence(text).slice(0, -1)))),
-        h("p", { class: "quiet" }, "If this cluster made the backup itself, confirming takes the backup's values, and offers to keep what you have added since. “It was a trial” keeps all of yours."),
-        row(button("Confirm the restore", { kind: "primary", onclick: confirm }), button("It was a trial", { onclick: cancel })),
+        h("p", { class: "quiet" }, "If this cluster made the backup itself, confirming takes the backup's values, and offers to keep what you have added since. “Skip these settings” keeps all of yours."),
+        row(button("Confirm the restore", { kind: "primary", onclick: confirm }), button("Skip these settings", { onclick: cancel })),
       ),
     states.length > 0 &&
       card(
