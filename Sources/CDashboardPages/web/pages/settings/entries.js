@@ -1,7 +1,7 @@
 // The entries of a repeated section, such as [[app]], with dialogs that add, edit and remove them.
 import { APIError } from "../../api.js";
 import { hostOf, slug } from "../../pasted.js";
-import { button, confirmDialog, details, dialog, form, h, keep, row, segmented, unfold, update } from "../../ui/index.js";
+import { button, confirmDialog, details, dialog, form, h, keep, row, unfold, update } from "../../ui/index.js";
 import { control, toText, toValue } from "./control.js";
 import { showProblems } from "./problems.js";
 import { withQuestion } from "./questions.js";
@@ -26,7 +26,6 @@ import { loadSettings, settingAt } from "./store.js";
  * @property {import("./questions.js").Questions} [questions] in place of the section's
  * @property {(texts: Record<string, string>) => string} [suggestName] for a new entry whose name is left empty
  * @property {{keys: string[], join: (entry: Entry) => string, split: (text: string) => Entry}} [combined] fields that share the control of the first
- * @property {[Entry, string][]} [presets] values that one click fills in, with their labels
  * @property {string} [title] of the dialog for a new entry
  * @property {string} [text] above the fields
  * @property {(name: string, texts: Record<string, string>) => unknown} [onsaved]
@@ -53,7 +52,7 @@ function emptyValue(field, old) {
  * Opens the dialog for an entry, or for a new one without `name`.
  * @param {Options} options @param {string} [name]
  */
-export async function editEntry({ section, noun, shows = () => true, initial = {}, choose, keys, questions, suggestName, combined, presets, title, text, onsaved }, name) {
+export async function editEntry({ section, noun, shows = () => true, initial = {}, choose, keys, questions, suggestName, combined, title, text, onsaved }, name) {
   const table = await loadSettings();
   const setting = settingAt(table, section);
   const [fields, identity, entries] = [setting?.fields ?? [], setting?.identity ?? hostField.key, setting?.value ?? {}];
@@ -67,8 +66,6 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
   /** @type {number | undefined} */
   let revision = table.revision;
   const body = keep(h("div", { class: "stack" }));
-  /** A new value replaces the controls, and with them what was typed. */
-  let generation = 0;
   const layout = () => (typeof keys === "function" ? keys(texts) : keys);
   const suggestion = () => unusedName(slug(suggestName?.(texts) ?? "").slice(0, maxSuggestedName).match(/[a-z0-9]+/g)?.join("-") ?? noun, Object.keys(entries).map((name) => ({ name })));
 
@@ -88,14 +85,7 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
     schema.required = !(key === "bucket" && texts.endpoint) && (field.required || key === identity || key === layout()[0][0]);
     if (key === combined?.keys[0]) schema.type = "list";
     if (key === identity && suggestName) Object.assign(schema, { required: false, placeholder: suggestion(), help: "what lists and messages call it. It can't be changed later" });
-    return control(schema, { name: key, key: `${key} ${generation}`, text: texts[key], disabled: Boolean(name) && key === identity, ontext });
-  }
-
-  /** @param {Entry | undefined} preset */
-  function fillIn(preset) {
-    Object.assign(texts, preset);
-    generation++;
-    render();
+    return control(schema, { name: key, text: texts[key], disabled: Boolean(name) && key === identity, ontext });
   }
 
   function render() {
@@ -104,8 +94,7 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
     const [open, folded] = [first, rest].map((part) => part.flatMap((key) => shown.filter((field) => field.key === key)));
     /** @param {Field[]} part */
     const list = (part) => h("div", { class: "setting-list" }, part.map(controlOf));
-    const chosen = presets?.find(([values]) => Object.keys(values).every((key) => values[key] === texts[key]))?.[0];
-    update(body, text && h("p", { class: "quiet" }, text), presets && segmented("Presets", presets, chosen, fillIn), list(open), folded.length > 0 && details("More", list(folded)));
+    update(body, text && h("p", { class: "quiet" }, text), list(open), folded.length > 0 && details("More", list(folded)));
   }
 
   /** @param {HTMLFormElement} element */
