@@ -112,5 +112,5 @@ def test_the_welcome_page_and_the_overview_lead_to_the_dashboard():
                     expect(dashboard.page.locator("header")).to_contain_text("bookmark the dashboard")
                 dashboard.check(name)
                 dashboard.page.get_by_role("link", name=link).click()
-                dashboard.page.wait_for_url(f"{dashboard.origin}/**")
+                dashboard.page.wait_for_url(dashboard.origin + ("/#/start" if name == "welcome" else "/"))
                 expect(dashboard.page.locator("h1")).to_be_visible()

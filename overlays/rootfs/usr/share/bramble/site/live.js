@@ -16,6 +16,8 @@ let requests = 0, failed = 0, moves = 0, longest = 0, lastAnswer = performance.n
 document.querySelector("header div").appendChild(document.createElement("p")).append(
   "Your own site will replace this page, so bookmark ",
   Object.assign(document.createElement("a"), { href: "/.bramble/dashboard", textContent: "the dashboard" }), ".");
+// The fragment is kept across the redirect and the sign-in.
+document.querySelector("header .button").hash = "#/start";
 
 function colour(name) {
   if (!names.includes(name)) { names.push(name); names.sort(); }
