@@ -72,21 +72,24 @@ export function trustHost(name, repository) {
 /** @param {string} label @param {string} value @param {string} what */
 const labelled = (label, value, what) => h("div", { class: "field" }, h("strong", null, label), copyable(value, what));
 
-/** @param {string} name */
-export const showWebhook = (name) =>
+/** @param {string} name @param {boolean} isBucket */
+export const showWebhook = (name, isBucket) =>
   dialog({ title: "Webhook" }, (_, signal) => {
     const [content, path] = [keep(h("div", { class: "stack" })), `${pathOf(name)}/webhook`];
     load(content, () => api.get(path, { signal }), ({ url, secret }, reload) => {
       const create = () => api.post(path).then(reload);
       if (!secret) {
-        const text = "With a webhook, GitHub, Gitea, Forgejo or GitLab reports each push at once. It must be able to reach your site. Without one, polling finds the push a little later.";
+        const text = `With a webhook, ${isBucket ? "the program that fills the bucket" : "GitHub, Gitea, Forgejo or GitLab"} reports each change at once. It must be able to reach your site. Without one, polling finds the change a little later.`;
         return [h("p", { class: "quiet" }, text), row(button("Set up a webhook", { kind: "primary", onclick: create }))];
       }
-      const text = "Your git host's secret stops working. Polling still finds each push, a little later.";
+      const text = "The present secret stops working. Polling still finds each change, a little later.";
+      const howTo = isBucket
+        ? ["After filling the bucket, send a POST request with the header ", h("code", null, "Authorization: Bearer SECRET"), "."]
+        : "In the settings of your repository, add a webhook for pushes.";
       const renew = () => confirmDialog({ title: "Make a new secret?", text, confirm: "Replace", danger: true, action: create });
       const remove = () => confirmDialog({ title: "Remove the webhook?", text, confirm: "Remove", danger: true, action: () => api.delete(path).then(reload) });
       return [
-        h("p", { class: "quiet" }, "In the settings of your repository, add a webhook for pushes. If your git host reaches your site under another name, put that into the URL."),
+        h("p", { class: "quiet" }, howTo, " If the sender reaches your site under another name, put that into the URL."),
         labelled("URL", url, "the URL"),
         labelled("Secret", secret, "the secret"),
         row(button("Make a new secret", { onclick: renew }), button("Remove the webhook", { kind: "quiet", icon: "trash", onclick: remove })),

@@ -136,7 +136,7 @@ export function sourceCard(status, target, previewActions) {
       commit && commit.id !== published?.id && [state === "building" ? "Building" : `Latest ${noun}`, describe(commit)],
       ["Published", published ? describe(published) : "Nothing yet"],
       source.hugo_version && ["Built with", `Hugo ${source.hugo_version}`],
-      !isBucket && ["Finds new commits", source.webhook ? "By its webhook, and by polling" : "By polling"],
+      [isBucket ? "Finds changes" : "Finds new commits", source.webhook ? "By its webhook, and by polling" : "By polling"],
     ]),
     session.isAdmin &&
       h(
@@ -145,7 +145,7 @@ export function sourceCard(status, target, previewActions) {
         button("Deploy now", { icon: "play", kind: "primary", small: true, onclick: () => deploy(name) }),
         fixes(source),
         button("Build log", { icon: "terminal", small: true, onclick: () => void showLog(name) }),
-        !isBucket && button("Webhook", { icon: "bolt", small: true, onclick: () => void showWebhook(name) }),
+        button("Webhook", { icon: "bolt", small: true, onclick: () => void showWebhook(name, isBucket) }),
         button("Edit", { small: true, icon: "edit", label: `Edit ${name}`, onclick: () => editEntry(entry(target, isBucket), name) }),
         removeEntryButton("source", name, "The cluster stops following it. The published releases stay."),
       ),
