@@ -105,7 +105,7 @@ def test_a_program_is_published_drained_and_rolled_back_through_a_takeover(lab, 
         lab.wait_until(lambda: lab.http("/guestbook/").status == 503, "it's gone")
 
 
-def test_an_app_is_added_and_edited(single):
+def test_an_app_is_added_edited_and_removed(single):
     single.start()
     single.wait_formed()
     with open_dashboard(single) as dashboard:
@@ -122,3 +122,5 @@ def test_an_app_is_added_and_edited(single):
         dashboard.button("Save").click()
         expect(main).to_contain_text("At /shop, port 8001")
         dashboard.check("apps-new")
+        confirm(dashboard, "Remove the app", "Remove")
+        expect(main).to_contain_text("No apps yet")

@@ -10,6 +10,7 @@ import { findSource, sourceCard } from "./deploy/source.js";
 import { logViewer } from "./logs/viewer.js";
 import { editEntry } from "./settings/entries.js";
 import { entryForms } from "./settings/entry-forms.js";
+import { saveSettings } from "./settings/save.js";
 
 /** @typedef {import("./apps/state.js").App} App */
 /** @typedef {import("../types.js").Status} Status */
@@ -66,6 +67,11 @@ function overview(status) {
   ];
 }
 
+/** @param {string} name */
+async function removeApp(name) {
+  if (await saveSettings({ edits: [{ path: `app.${name}` }] }, { title: `Remove ${name}?`, submit: "Remove", danger: true })) navigate(href("apps"));
+}
+
 /** @param {import("../router.js").Page} page */
 export function show({ root, path: [name, tab], signal }) {
   if (!name) {
@@ -91,7 +97,7 @@ export function show({ root, path: [name, tab], signal }) {
       return update(root, pageHeader(name, { back }), card({}, emptyState({ icon: "search", title: "The settings have no such app" })), source);
     }
     const limit = app.limit ? `. Each Pi sends a copy at most ${format.count(app.limit, "request")} at once` : "";
-    const actions = [stateBadge(app), session.isAdmin && button("Edit", { small: true, onclick: () => editEntry(entry, name) })];
+    const actions = [stateBadge(app), session.isAdmin && button("Edit", { small: true, onclick: () => editEntry(entry, name) }), session.isAdmin && button("Remove the app", { small: true, icon: "trash", onclick: () => removeApp(name) })];
     update(root, pageHeader(name, { back, text: places(app) + limit, actions }), tabs("Parts of the app", items), view(app, status.cluster.members));
   }
 
