@@ -37,6 +37,9 @@ def test_a_second_site_says_what_it_lacks_and_its_draft_never_passes_for_the_liv
         for need in (f"DNS record for {BLOG}", f"no trusted certificate for {BLOG}"):
             assert need in said and need in command(leader, "sites").stdout
             expect(dashboard.main).to_contain_text(need)
+        dashboard.button("Get the certificate").click()
+        expect(dashboard.dialog).to_contain_text(f"It's for {BLOG}.")
+        dashboard.button("Cancel").click()
         with follow("Preview Draft", "next") as draft:
             draft.get_by_role("link", name="Show the live site").click()
             expect(draft.get_by_role("heading")).to_have_text("main")

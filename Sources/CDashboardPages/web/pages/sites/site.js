@@ -5,15 +5,34 @@ import { href, navigate } from "../../router.js";
 import { session } from "../../session.js";
 import { liveURL, siteURL } from "../../site-url.js";
 import { latest, subscribe } from "../../stream.js";
-import { button, card, confirmDialog, emptyState, facts, format, h, keep, notice, toast, update } from "../../ui/index.js";
+import { button, card, confirmDialog, emptyState, facts, format, h, keep, notice, row, toast, update } from "../../ui/index.js";
 import { nodeChips, previewURL, releasesOf } from "../../upload/progress.js";
 import { publisher } from "../../upload.js";
 import { mirrorCards } from "../deploy/mirror.js";
 import { sourceCard } from "../deploy/source.js";
+import { link } from "../guides/steps.js";
+import { saveSettings } from "../settings/save.js";
 import { showChanges } from "./changes.js";
 import { downloadButton, makeLiveButton, originOf, releaseName, releaseTable, removeButton } from "./releases.js";
 
 /** @typedef {import("../../upload/progress.js").Release} Release */
+
+/**
+ * A button that runs the command in a message of `SiteNameAdvice`, if there is one.
+ * @param {string} message
+ */
+function adviceButton(message) {
+  const [, path, list] = /config set ((?:dns|https)\.names) '(\[.*\])'`/.exec(message) ?? [];
+  if (!path) return null;
+  const value = JSON.parse(list);
+  const terms = link("the terms of Let's Encrypt", "https://letsencrypt.org/repository/");
+  const [label, text] =
+    path === "dns.names"
+      ? ["Add the DNS record", `Bramble will point ${format.list(value)} to your home.`]
+      : ["Get the certificate", [`It's for ${format.list(value)}. By asking for it, you accept `, terms, ", or those of the issuer that you chose."]];
+  const action = () => saveSettings({ edits: [{ path, value }] });
+  return row(button(label, { small: true, onclick: () => confirmDialog({ title: `${label}?`, text, confirm: label, action }) }));
+}
 
 /** @param {string | undefined} site @param {Release | undefined} live @param {Record<string, any>} main the main site's status */
 function liveCard(site, live, main) {
@@ -31,7 +50,7 @@ function liveCard(site, live, main) {
       ["Size", `${format.count(pairs.files, "file")}, ${format.bytes(pairs.bytes)}`],
     ]),
     live && nodeChips(live, "is away"),
-    main.hosts?.find((/** @type {{name: string}} */ { name }) => name === site)?.advice?.map((/** @type {string} */ text) => notice("accent", advice(text))),
+    main.hosts?.find((/** @type {{name: string}} */ { name }) => name === site)?.advice?.map((/** @type {string} */ text) => notice("accent", h("p", null, advice(text)), session.isAdmin && adviceButton(text))),
   );
 }
 
