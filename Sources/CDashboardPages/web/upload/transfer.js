@@ -19,7 +19,7 @@ import { listZip, partOfZip } from "./zip.js";
  * @property {{files?: number, bytes: number}} [missing] what has to be sent
  * @property {boolean} [isRetrying]
  */
-/** @typedef {{outcome: {release: string, number?: number, nodes?: number, draft?: string, unchanged?: boolean, missing?: string[]}} & Record<string, any>} Report */
+/** @typedef {{outcome: {release: string, number?: number, nodes?: number, draft?: string, unchanged?: boolean, note?: string, missing?: string[]}} & Record<string, any>} Report */
 
 /** A request has at most this many files, and ends with the file that reaches this size. */
 const batchFiles = 1000;

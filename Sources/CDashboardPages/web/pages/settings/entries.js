@@ -90,7 +90,7 @@ export async function editEntry({ section, noun, shows = () => true, initial = {
 
   function render() {
     const shown = all.filter((field) => shows(field.key, texts));
-    const [first, rest = all.map(({ key }) => key).filter((key) => !first.includes(key))] = layout();
+    const [first, rest = all.map((field) => field.key).filter((key) => !first.includes(key))] = layout();
     const [open, folded] = [first, rest].map((part) => part.flatMap((key) => shown.filter((field) => field.key === key)));
     /** @param {Field[]} part */
     const list = (part) => h("div", { class: "setting-list" }, part.map(controlOf));
