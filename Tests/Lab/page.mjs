@@ -9,13 +9,14 @@ function element() {
   return {
     textContent: "", hidden: false, children: [], style: { setProperty() {} }, classList: { toggle() {} },
     append(...children) { this.children.push(...children); },
+    appendChild: child => child,
     replaceChildren(...children) { this.children = children; },
     getContext: () => ({ clearRect() {}, fillRect() {} }),
   };
 }
 
 const ask = globalThis.fetch;
-globalThis.document = { getElementById: id => elements[id] ??= element(), createElement: element };
+globalThis.document = { getElementById: id => elements[id] ??= element(), createElement: element, querySelector: element };
 // The page's timeout is dropped: Node.js loads its HTTP client on first use, which can take longer on a busy machine.
 globalThis.fetch = (path, options) => ask(origin + path, { ...options, signal: null }).finally(() => settled += 1);
 new Function(readFileSync(script, "utf8"))();
