@@ -113,7 +113,8 @@ struct PublishSocketServerTests {
                 Issue.record("the site was published")
                 return .rejected("")
             },
-            compare: { _, _ in }, backUp: { _ in }, restore: { _, _ in }, update: { _ in }, freeSpaceAdvice: { nil },
+            compare: { _, _ in }, backUp: { _ in }, restore: { _, _ in }, update: { _ in },
+            translator: { NetlifyImport(store: $1, host: $0) }, freeSpaceAdvice: { nil },
             logger: Logger(label: "test")
         ).run()
         let publishServer = try TestPublishServer(in: directory.path, store: store)
