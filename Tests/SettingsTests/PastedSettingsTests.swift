@@ -108,7 +108,7 @@ struct PastedSettingsTests {
         arguments: [
             ("https.names", "['https://example.org/about']", #"["example.org"]"#),
             ("dns.names", "['example.org/', '*.example.org']", #"["example.org", "*.example.org"]"#),
-            ("https.names", "['*.bücher.de']", #"["*.xn--bcher-kva.de"]"#),
+            ("https.names", "['www.bücher.de']", #"["www.xn--bcher-kva.de"]"#),
             ("floating.mdns", "'http://Blog.local/'", #""blog""#),
             ("alerts.heartbeat", "'hc-ping.com/1'", #""https://hc-ping.com/1""#),
             ("sites.'https://a.example/'.names", "['http://b.example']", #"{ names = ["b.example"] }"#),

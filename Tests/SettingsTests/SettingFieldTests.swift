@@ -14,7 +14,7 @@ struct SettingFieldTests {
         "names": "[\"www.example.org\"]", "fallback": "\"index.html\"", "routes": "[\"example.org/api\"]",
         "check": "\"/up\"", "check_host": "\"example.org\"", "backup": "[\"https://example.org\"]",
         "env": "{ TOKEN = \"x\" }", "token": "\"x\"", "files": "{ key = \"x\" }",
-        "trusted_headers": "[\"X-Real-IP\"]", "chat": "\"@name\"",
+        "trusted_headers": "[\"X-Real-IP\"]", "chat": "\"@name\"", "hugo_version": "\"0.150.0\"",
         "name": "\"x\"", "site": "\"example.org\"", "app": "\"y\"", "previews": "[\"*\"]", "marker": "\"done\"",
         "webhook_secret": "\"0123456789abcdef\"", "bucket": "\"abc\"", "prefix": "\"x\"", "region": "\"x\"",
         "endpoint": "\"https://example.org\"", "key_id": "\"x\"", "secret": "\"x\"",

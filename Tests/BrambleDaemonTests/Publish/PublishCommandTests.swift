@@ -63,7 +63,8 @@ struct PublishCommandTests {
     @Test(
         "an archive that is none, or not all of one, is refused in plain words",
         arguments: [
-            ("publish public/index.html", "isn't an archive"), ("publish - </dev/null", "no data came"),
+            ("cp public/index.html a.zip; publish a.zip", "isn't an archive"),
+            ("publish public/index.html", "is a single page"), ("publish - </dev/null", "no data came"),
             ("tar c public | head -c 2048 | publish -", "ends too early"),
             ("head -c 90000 /dev/urandom >public/b; tar cz public | head -c 50000 | publish -", "ends too early"),
             ("zip -qr a.zip public; head -c 100 a.zip | publish -", "ends too early"),

@@ -40,7 +40,7 @@ def machine(node: Node) -> Iterator[Machine]:
 def fill(dashboard: Dashboard, values: dict[str, str]) -> None:
     """Types into the controls with these names."""
     for name, value in values.items():
-        dashboard.page.locator(f'[name="{name}"]').fill(value)
+        dashboard.page.locator(f'[name="{name}"]:not([type="file"])').fill(value)
 
 
 def submit(dashboard: Dashboard, button: str) -> None:
