@@ -203,7 +203,7 @@ extension Condition.Code {
             .init(.advice, .backups, "An app's backup may be inconsistent", of: .backup, traits: .notice)
         case .pagesClosed: .init(.advice, .private, "Pages that were private stay closed")
         case .netlifyRules: .init(.advice, .sites, "Rules from Netlify are ready for %", fix: .useRules)
-        case .siteContent: .init(.advice, .sites, "Parts of your site folder don't work here")
+        case .siteContent: .init(.advice, .sites, "Parts of your site folder don't work")
         case .settingUnused: .init(.advice, .settings, "A setting has no effect")
         case .releaseConflict: .init(.advice, .sites, "% was changed in two places", traits: .notice)
         case .changeConflict: .init(.advice, .history, "% was set in two places", traits: .notice)
@@ -211,7 +211,7 @@ extension Condition.Code {
         case .portForwarding:
             .init(.advice, .outside, "The router refuses to open ports", traits: .local, causes: [.offline])
         case .dnsRecord: .init(.advice, .dns, "% also points elsewhere")
-        case .homeAddress: .init(.advice, .homes, "The link to \"%\" needs another address", traits: .notice)
+        case .homeAddress: .init(.advice, .homes, "The link to \"%\" needs a new address", traits: .notice)
         case .homeDuplicate: .init(.advice, .homes, "Two homes have joined as \"%\"", traits: .notice)
         case .restoreWaiting: .init(.advice, .restore, "A restore isn't finished")
         case .unknown: .init(.risk, .nodes, "A Pi has a problem", fix: .logs)
