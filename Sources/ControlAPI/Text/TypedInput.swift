@@ -10,11 +10,10 @@ public enum TypedInput {
     ]
 
     /// Returns the text of a field or a query parameter, trimmed unless its blanks are significant. A site may
-    /// be its URL, and an app its name as typed.
+    /// be its URL.
     public static func text(_ text: String, of field: String) -> String {
         switch field {
         case "site": Pasted.host(text.trimmed)
-        case "app": Pasted.name(text.trimmed)
         default: verbatimFields.contains(field) ? text : text.trimmed
         }
     }
