@@ -51,7 +51,8 @@ final class BucketCache: Sendable {
         var hasher = ObjectHasher()
         do { try await object.read { hasher.update($0) } } catch { return nil }
         guard hasher.id == id, knownID != nil || hasher.etag == file.etag else { return nil }
-        if knownID == nil, await object.looksEncoded { return nil }
+        // An object keeps its entity tag when it gets a `Content-Encoding` later.
+        if await object.looksEncoded { return nil }
         remember(file, as: id)
         return object
     }
