@@ -16,16 +16,19 @@ package enum TunnelError: Error {
 
 extension Exchange {
     /// Opens a tunnel to an app on the node whose exchange listens at `peer`. The returned channel carries the app's
-    /// bytes.
+    /// bytes. `handshakeTimeout` starts when the peer's kernel has accepted the connection.
     package func openTunnel(
-        to peer: Wire.SocketAddress, app: String, within timeout: TimeAmount, on eventLoop: any EventLoop
+        to peer: Wire.SocketAddress, app: String, within timeout: TimeAmount, handshakeTimeout: TimeAmount? = nil,
+        on eventLoop: any EventLoop
     ) -> EventLoopFuture<any Channel> {
-        openTunnel(to: peer, app, timeout, eventLoop, keys().keys[...])
+        openTunnel(to: peer, app, (timeout, handshakeTimeout ?? timeout), eventLoop, keys().keys[...])
     }
+
+    private typealias Timeouts = (connect: TimeAmount, handshake: TimeAmount)
 
     /// Tries each key in turn, because the peer may not have the newest one yet.
     private func openTunnel(
-        to peer: Wire.SocketAddress, _ app: String, _ timeout: TimeAmount, _ eventLoop: any EventLoop,
+        to peer: Wire.SocketAddress, _ app: String, _ timeout: Timeouts, _ eventLoop: any EventLoop,
         _ keys: ArraySlice<ClusterKey>
     ) -> EventLoopFuture<any Channel> {
         guard let key = keys.first else { return eventLoop.makeFailedFuture(TunnelError.unreachable) }
@@ -38,12 +41,12 @@ extension Exchange {
     }
 
     private func connectTunnel(
-        to peer: Wire.SocketAddress, _ app: String, _ timeout: TimeAmount, _ eventLoop: any EventLoop, _ key: ClusterKey
+        to peer: Wire.SocketAddress, _ app: String, _ timeout: Timeouts, _ eventLoop: any EventLoop, _ key: ClusterKey
     ) -> EventLoopFuture<any Channel> {
         let opened = eventLoop.makePromise(of: (any Channel).self)
         do {
             let connected = ClientBootstrap(group: eventLoop)
-                .withBackpressure(within: timeout)
+                .withBackpressure(within: timeout.connect)
                 .channelOption(.socketOption(.so_keepalive), value: 1)
                 .channelOption(KeepAlive.idle, value: 30)
                 .channelOption(KeepAlive.interval, value: 10)
@@ -51,7 +54,7 @@ extension Exchange {
                     channel.eventLoop.makeCompletedFuture {
                         try channel.pipeline.syncOperations.addHandlers(
                             PeerTLS.makeClientHandler(key, isTunnel: true),
-                            TunnelClientHandler(app, within: timeout, opened))
+                            TunnelClientHandler(app, within: timeout.handshake, opened))
                     }
                 }
                 .connect(to: try NIOCore.SocketAddress(peer))

@@ -113,8 +113,9 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         let usesShortTimeout =
             !hasRetriedSlowUpstreams && upstream.address.isRemote
             && app.hasAlternative(to: upstream, excluding: triedUpstreams)
-        pool.openConnection(to: upstream, within: usesShortTimeout ? min(timeout, Self.failoverTimeout) : timeout) {
-            result in
+        let tcpTimeout = usesShortTimeout ? min(timeout, Self.failoverTimeout) : timeout
+        // A peer that is only slow with its TLS handshakes must keep its clients, whose sessions it has.
+        pool.openConnection(to: upstream, within: tcpTimeout, handshakeTimeout: timeout) { result in
             guard self.downstream != nil else {
                 if case .success(let connection) = result { connection.close() }
                 return

@@ -86,7 +86,7 @@ package final class UpstreamConnectionPool {
 
     /// Opens a new connection. At the connection limit, closes the idle ones first.
     func openConnection(
-        to upstream: Upstream, within timeout: TimeAmount,
+        to upstream: Upstream, within timeout: TimeAmount, handshakeTimeout: TimeAmount,
         _ completion: @escaping (Result<UpstreamConnection, UpstreamConnectError>) -> Void
     ) {
         if connectionCount >= self.maxConnections {
@@ -99,7 +99,7 @@ package final class UpstreamConnectionPool {
         }
         connectionCount += 1
         let startTime = NIODeadline.now()
-        connect(to: upstream.address, within: timeout).assumeIsolated().whenComplete { result in
+        connect(to: upstream.address, timeout, handshakeTimeout).assumeIsolated().whenComplete { result in
             switch result {
             case .success(let channel):
                 let connection = UpstreamConnection(to: upstream, keepsDate: !self.isClockSet())
@@ -120,11 +120,14 @@ package final class UpstreamConnectionPool {
         }
     }
 
-    private func connect(to address: UpstreamAddress, within timeout: TimeAmount) -> EventLoopFuture<any Channel> {
+    private func connect(to address: UpstreamAddress, _ timeout: TimeAmount, _ handshakeTimeout: TimeAmount)
+        -> EventLoopFuture<any Channel>
+    {
         switch address {
         case .local(let port): LocalConnection.open(to: port, within: timeout, on: eventLoop)
         case .peer(let peer, let app):
-            registry.exchange?.openTunnel(to: peer, app: app, within: timeout, on: eventLoop)
+            registry.exchange?.openTunnel(
+                to: peer, app: app, within: timeout, handshakeTimeout: handshakeTimeout, on: eventLoop)
                 ?? eventLoop.makeFailedFuture(TunnelError.unreachable)
         case .home(let target):
             registry.openTunnel(to: target, within: max(timeout, HomeTunnelTarget.connectTimeout), on: eventLoop)

@@ -17,14 +17,14 @@ def serve(name: str) -> None:
 
 
 async def visit(url: str, visitor: str) -> str:
-    """The name of the copy that held a whole session; empty if the session broke."""
+    """The name of the copy that held a whole session, or the error that ended it."""
     async with ClientSession(headers={"X-Forwarded-For": visitor}) as session:
         client = socketio.AsyncClient(reconnection=False, request_timeout=20, http_session=session)
         try:
             await client.connect(url, transports=["polling"], wait_timeout=20)
             return str([await client.call("who", timeout=20) for _ in range(5)][-1])
-        except socketio.exceptions.SocketIOError:
-            return ""
+        except socketio.exceptions.SocketIOError as error:
+            return repr(error)
 
 
 async def visit_all(url: str, visitors: list[str]) -> None:

@@ -41,5 +41,5 @@ def test_each_visitor_falls_back_to_one_copy_when_the_nearest_dies(lab):
         programs[leader.name].kill()
         wait_app(lab, leader, "down")
         copies = sessions(lab, leader)
-        assert set(copies) == {node.name for node in lab.backups(leader)}, copies
+        assert set(copies) == {node.name for node in lab.backups(leader)}, "\n".join(copies)
         assert sessions(lab, leader) == copies
