@@ -166,7 +166,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
   const invitation = () => [
     h("span", { class: "tile large accent" }, icon("upload")),
     h("p", { class: "state-title" }, title ?? (app ? "Drop your program here" : "Drop your site here")),
-    h("p", { class: "quiet" }, app ? "A folder or an archive, with a program called run in it." : "A folder, a zip, or a few changed files. Only new files are sent."),
+    h("p", { class: "quiet" }, app ? "A folder or an archive, with a program called run in it." : "A folder, a zip, or a few changed files. Files that the Pis already have aren't sent again."),
     row(
       button("Choose a folder", { icon: "folder", kind: "primary", onclick: pick("folder") }),
       button("Choose a zip", { icon: "file", onclick: pick("archive") }),
