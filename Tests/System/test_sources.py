@@ -3,6 +3,7 @@
 import json
 from collections.abc import Iterator
 from pathlib import Path
+from urllib.parse import urljoin, urlsplit
 
 import pytest
 from deploy.hugo_releases import LATEST, add_release, serving
@@ -65,6 +66,20 @@ def test_the_daemon_downloads_hugo_and_the_build_unit_runs_it(installed: Machine
         installed.lab.wait_formed()
         source(installed, "add", blog.url, "--build", "hugo && command -v hugo >public/path.txt", "--folder", "public")
     assert has(installed, "/", b"Built") and has(installed, "/path.txt", b"/var/tmp/")
+
+
+def test_the_daemon_and_the_fetch_unit_resolve_names_in_local(installed: Machine, gitea: Gitea) -> None:
+    blog = gitea.repository("blog")
+    blog.push({"index.html": "Found"})
+    address = urlsplit(blog.url).hostname
+    Path(installed.path("/etc/avahi/hosts")).write_text(f"{address} homeassistant.local\n")
+    installed.systemctl("restart", "avahi-daemon.service")
+    installed.lab.wait_until(lambda: address in installed.run("getent", "ahosts", "homeassistant.local").stdout, "mDNS")
+    url = blog.url.replace(address, "homeassistant.local")
+    source(installed, "add", url)
+    assert has(installed, "/", b"Found")
+    script = f"echo {urljoin(url, '/')} | bramble alert add heartbeat && bramble alert test heartbeat"
+    installed.run("sh", "-c", script, check=True)
 
 
 def test_jekyll_builds_a_site(installed: Machine, gitea: Gitea) -> None:
