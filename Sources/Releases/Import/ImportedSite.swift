@@ -49,7 +49,7 @@ public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
                 + "to everybody. Move the rules to _redirects and _headers."
         case .serverCode(let files):
             "Bramble doesn't run server code, so visitors can read it, with any passwords in it: \(files). Remove it "
-                + "from the site, or run it as an app."
+                + "from the site and change those passwords, or run it as an app."
         case .offer(let message): message
         case .cacheNotSaved(let error): "the site is served, but the next start will take longer: \(error)"
         case .oldReleasesNotRemoved(let error): "the site is served, but old releases still take up space: \(error)"

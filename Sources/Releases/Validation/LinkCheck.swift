@@ -148,7 +148,7 @@ public struct LinkCheck {
         return switch cause {
         case .prefix(let prefix):
             "The site was made for \(quoted(prefix)), but it's served at /, so these links of the start page don't work: "
-                + "\(examples). \(rebuild), or put this line first in a file called _redirects: `\(quoted(prefix))* /:splat 200`."
+                + "\(examples). \(rebuild), or make `\(quoted(prefix))* /:splat 200` the first line of a file called _redirects."
         case .origin(let origin):
             "The site was made for \(quoted(origin)), so these links of the start page lead there and not to your Pis: "
                 + "\(examples). \(rebuild), and publish it again."
