@@ -3,8 +3,10 @@ import { advice } from "./advice.js";
 import { APIError } from "./api.js";
 import { liveURL, siteURL } from "./site-url.js";
 import { latest, subscribe } from "./stream.js";
-import { announce, button, errorMessage, field, form, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
+import { announce, button, errorMessage, field, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
 import { nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
+import { offers, partialQuestion, serverCodeQuestion } from "./upload/questions.js";
+import { ServerCodeError } from "./upload/server-code.js";
 import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
 import { publish } from "./upload/transfer.js";
 
@@ -95,21 +97,25 @@ function headline({ target, report, wasRetried }) {
 }
 
 /** @param {Upload} upload @param {Report} report @param {import("./ui/dom.js").Child} again */
-function success(upload, { outcome, files, bytes, warnings = [], left_out: leftOut }, again) {
+function success(upload, { outcome, files, bytes, warnings = [], left_out: leftOut, hasNetlifyFile }, again) {
   const { target, sent } = upload;
   const name = outcome.number ? `Release ${outcome.number}` : `Draft ${outcome.release.slice(0, 8)}`;
   const size = target.app ? format.bytes(bytes) : `${format.count(files, "file")}, ${format.bytes(bytes)}`;
-  const saved = !sent ? " No file had to be sent." : sent.files && sent.files < files ? ` Only ${format.count(sent.files, "file")} had to be sent.` : "";
+  const saved = !sent ? " No file had to be sent." : sent.files && sent.files < files && !hasNetlifyFile ? ` Only ${format.count(sent.files, "file")} had to be sent.` : "";
   const next = outcome.draft ? " Visitors don't see it yet." : target.app && !outcome.unchanged ? " They start it one after the other." : "";
   const skipped = [leftOut?.faults, leftOut?.others].flatMap((list) => list?.files ?? []).map((file) => `${file.path} (${file.reason})`);
+  /** @type {string[]} what the site's card shows already */
+  const shown = latest("status")?.site.hosts?.find((/** @type {{name: string}} */ host) => host.name === target.site)?.advice ?? [];
+  const note = shown.reduce((rest, text) => rest.replace(text, ""), outcome.note ?? "").trim();
   const link = outcome.draft ? previewURL(outcome.draft) : liveURL(siteURL(target.site));
   return [
     h("span", { class: "tile large good" }, icon("check")),
     h("p", { class: "state-title" }, headline(upload)),
     h("p", { class: "quiet" }, `${name}: ${size}.${saved}${next}`),
     nodeChips(releasesOf(latest("status"), target).find((release) => release.release === outcome.release)),
-    outcome.note && notice("accent", advice(outcome.note)),
-    warnings.map((/** @type {string} */ text) => !text.includes(" add start_page=") && notice("warn", advice(format.sentence(text)))),
+    note && notice("accent", advice(note)),
+    hasNetlifyFile && notice("neutral", "Bramble translates the rules of netlify.toml into the files _redirects and _headers."),
+    warnings.map((/** @type {string} */ text) => !text.includes(" add start_page=") && notice("warn", advice(format.sentence(text.replace("home page", "start page"))))),
     skipped.length > 0 && notice("neutral", `Left out: ${format.list(skipped)}.`),
     row(!target.app && button(outcome.draft ? "Open the preview" : "Open your site", { href: link, kind: "primary", icon: "external" }), again),
   ];
@@ -176,49 +182,21 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     h("input", { type: "file", name: "archive", hidden: true, multiple: true, accept: [...archiveExtensions, ".html"].join(), onchange }),
   ];
 
-  /**
-   * A button for each page that the node takes for the start page.
-   * @param {string[]} pages @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent
-   */
-  const offers = (pages, source, target, sent) =>
-    pages.map((startPage, index) => {
-      const folder = /^(.+)\/index\.html?$/.exec(startPage)?.[1];
-      const onclick = () => void run(key, { ...target, startPage: (target.startPage ?? "").replace(/[^/]*$/, "") + startPage }, () => source, sent);
-      return button(folder ? `Publish “${folder}”` : `Use “${startPage}” as the start page`, { kind: index === 0 ? "primary" : undefined, onclick });
-    });
-
-  /** @param {APIError & {folder?: string, startPages?: string[]}} error @param {Source} source @param {Upload["target"]} target @param {Upload["sent"]} sent */
-  function question({ message, folder, startPages = [] }, source, target, sent) {
-    /** @param {Upload["target"]} choice */
-    const answer = (choice) => void run(key, { ...target, ask: false, ...choice }, () => source, sent);
-    // A single page most likely belongs into the site. It becomes the start page only if it replaces the site.
-    const page = startPages.length === 1 && !startPages[0].includes("/") ? startPages[0] : undefined;
-    const found = page ? [] : offers(startPages, source, target, sent);
-    const name = /^(.+)\//.exec(target.startPage ?? "")?.[1] ?? source.name;
-    const actions = [button("Replace the site", { onclick: () => answer({ force: true, startPage: target.startPage ?? page }) }), button("Cancel", { onclick: reset })];
-    return [
-      h("span", { class: "tile large warn" }, icon("warning")),
-      found.length > 0 && [h("p", { class: "state-title" }, `There is a site inside “${name}”`), row(...found)],
-      h("p", { class: "state-title" }, `${found.length > 0 ? "Or add all of" : "Add"} “${name}” to your site, or replace the site?`),
-      h("p", { class: "quiet", role: "alert" }, message, page && ` If you replace the site, “${page}” becomes its start page.`),
-      form(
-        { submit: "Add to the site", actions, onsubmit: ({ into }) => answer({ addTo: into || "/" }) },
-        field("Add to the folder", { name: "into", value: folder, hint: "/ is the top. Files with the same name are updated, and all others stay." }),
-      ),
-    ];
-  }
-
   /** @param {Upload} upload */
   function failure({ error, source, target, sent }) {
-    if (source && error instanceof APIError && error.code === "looks_partial") return question(error, source, target, sent);
+    /** @param {Upload["target"]} choice */
+    const answer = (choice) => void (source && run(key, { ...target, ...choice }, () => source, sent));
+    const context = { name: source?.name ?? "", target, answer, cancel: reset };
+    if (error instanceof ServerCodeError) return serverCodeQuestion(error, context);
+    if (error instanceof APIError && error.code === "looks_partial") return partialQuestion(error, context);
     const isIncomplete = error instanceof APIError && error.code === "looks_incomplete";
     // These sentences are advice for scripts.
     const text = isIncomplete
       ? error.message.replace(/(?<=\.) (If it's|To publish these) .*$/, "")
       : errorMessage(error).replace(/Check that the command[^.]*/, "Pack it again");
-    const found = source ? offers(/** @type {{startPages?: string[]}} */ (error).startPages ?? [], source, target, sent) : [];
+    const found = offers(/** @type {{startPages?: string[]}} */ (error).startPages ?? [], context);
     const mayRetry = source && error instanceof APIError && error.status !== 422;
-    const retry = () => void (source && run(key, { ...target, force: isIncomplete || target.force }, () => source, sent));
+    const retry = () => answer({ force: isIncomplete || target.force });
     return [
       h("span", { class: ["tile large", isIncomplete ? "warn" : "bad"] }, icon(isIncomplete ? "warning" : "error")),
       h("p", { class: "state-title" }, isIncomplete ? "Is this the right folder?" : "This wasn't published"),

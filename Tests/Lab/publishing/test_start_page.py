@@ -64,7 +64,7 @@ def test_the_dashboard_publishes_what_it_has_found(single, tmp_path):
                 path = shutil.make_archive(str(path), kind, tmp_path, kind)
             publish(path, "Publish “dist”", kind.encode())
         (tmp_path / "My Page.html").write_bytes(b"lone")
-        publish(tmp_path / "My Page.html", "Replace the site", b"lone")
+        publish(tmp_path / "My Page.html", "Use as the start page", b"lone")
 
 
 def test_the_site_folder_names_its_start_page(single, tmp_path):

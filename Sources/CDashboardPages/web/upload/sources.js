@@ -29,14 +29,21 @@ export const isVersionControl = (name) => [".git", ".hg", ".svn"].includes(name)
 const isPackage = (path) => /^(\.\/)?node_modules\//.test(path);
 
 /**
+ * The folder that contains all entries, with its slash; empty if there is none.
+ * @param {Entry[]} entries
+ */
+export function rootOf(entries) {
+  const top = entries.find(({ path }) => !/^(__MACOSX|\.[^/])/.test(path))?.path.match(/^[^/]*\//)?.[0] ?? "";
+  return entries.every(({ path }) => path.startsWith(top) || path.startsWith("__MACOSX/")) ? top : "";
+}
+
+/**
  * Drops the packages of a project that contains its built site. The node asks before it publishes such a project.
  * @param {Entry[]} entries
  */
 export function withoutPackages(entries) {
   const paths = new Set(entries.map(({ path }) => path));
-  const top = entries.find(({ path }) => !/^(__MACOSX|\.[^/])/.test(path))?.path.replace(/\/.*/s, "/") ?? "";
-  const isWrapped = entries.every(({ path }) => path.startsWith(top) || path.startsWith("__MACOSX/"));
-  const root = isWrapped ? top : "";
+  const root = rootOf(entries);
   const isBuilt = paths.has(`${root}package.json`) && ["dist", "build", "out", "_site"].some((name) => paths.has(`${root}${name}/index.html`));
   // It may not ask if a password protects the built site.
   return isBuilt && !paths.has(`${root}_headers`) ? entries.filter(({ path }) => !path.startsWith(`${root}node_modules/`)) : entries;

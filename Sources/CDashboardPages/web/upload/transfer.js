@@ -2,7 +2,8 @@
 import { APIError } from "../api.js";
 import { hashAll, UnreadableError } from "./hashes.js";
 import { post, withRetries } from "./send.js";
-import { withoutPackages } from "./sources.js";
+import { checkServerCode } from "./server-code.js";
+import { rootOf, withoutPackages } from "./sources.js";
 import { tar } from "./tar.js";
 import { listZip, partOfZip } from "./zip.js";
 
@@ -10,7 +11,7 @@ import { listZip, partOfZip } from "./zip.js";
 /** @typedef {import("./sources.js").Source} Source */
 /**
  * With `addTo`, the files go into that folder of the live site. With `ask`, the node refuses what looks like a part of it.
- * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string}} Target
+ * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, serverCode?: "omit" | "publish"}} Target
  */
 /**
  * @typedef {object} Progress
@@ -58,7 +59,8 @@ async function withMode({ path, blob }) {
  * @param {Source} source @param {Target} target @param {(progress: Progress) => void} onprogress @param {AbortSignal} signal
  * @returns {Promise<Report>}
  */
-export async function publish(source, { site, app, draft, force, ask, addTo, startPage }, onprogress, signal) {
+export async function publish(source, target, onprogress, signal) {
+  const { site, app, draft, force, ask, addTo, startPage } = target;
   const query = { site, draft, force, ask, name: ask && source.folder, folder: addTo, start_page: startPage };
   const base = addTo ? "/api/site/add" : "/api/site";
   const onretry = () => onprogress({ step: "send", fraction: 0, isRetrying: true });
@@ -87,8 +89,11 @@ export async function publish(source, { site, app, draft, force, ask, addTo, sta
 
   /** @param {Entry[]} all */
   async function sendMissing(all) {
-    const entries = (startPage ? startPage.includes("/") : ask && !force) ? withoutPackages(all) : all;
-    const hashes = await hashAll(entries, (fraction) => onprogress({ step: "read", fraction }), signal);
+    const chosen = (startPage ? startPage.includes("/") : ask && !force) ? withoutPackages(all) : all;
+    const chosenHashes = await hashAll(chosen, (fraction) => onprogress({ step: "read", fraction }), signal);
+    const { omitted, remember } = checkServerCode(chosen, chosenHashes, target);
+    const entries = chosen.filter((entry) => !omitted.has(entry));
+    const hashes = chosenHashes.filter((_, index) => !omitted.has(chosen[index]));
     const list = new Blob([entries.map((entry, index) => `\\${hashes[index]}  ${listed(entry)}\n`).join("")]);
     let rounds = 0;
     /** @param {() => void} succeeded */
@@ -112,7 +117,10 @@ export async function publish(source, { site, app, draft, force, ask, addTo, sta
       }
       throw new Error("The files keep changing while they are sent. Nothing was published. Choose them again.");
     }
-    return withRetries(attempt, onretry, signal);
+    const report = await withRetries(attempt, onretry, signal);
+    remember(report.outcome.release);
+    const netlify = `${rootOf(entries)}netlify.toml`;
+    return { ...report, hasNetlifyFile: (addTo ?? "/") === "/" && entries.some(({ path }) => path === netlify) };
   }
 
   const { archive, entries = [] } = source;

@@ -1,0 +1,86 @@
+// The questions that the box asks before it publishes.
+import { button, field, form, format, h, icon, row } from "../ui/index.js";
+
+/** @typedef {import("./transfer.js").Target} Target */
+/** @typedef {{name: string, target: Target, answer: (choice: Target) => void, cancel: () => void}} Context */
+
+/** A page in one of these folders starts a whole site. Any other folder may be a section of the live one. */
+const builtSite = /(^|\/)(dist|build|out|_?site|public|public_html|www)\//;
+
+/** @param {string} title @param {string} text @param {Target} target */
+const heading = (title, text, { draft }) => [
+  h("span", { class: "tile large warn" }, icon("warning")),
+  h("p", { class: "state-title" }, title),
+  h("p", { class: "quiet", role: "alert" }, text, draft ? " This only makes a draft. Your live site stays as it is." : " Nothing is published yet."),
+];
+
+/** @param {Target} target @param {string} page relative to the folder that was chosen before */
+const pathOf = (target, page) => (target.startPage ?? "").replace(/[^/]*$/, "") + page;
+
+/**
+ * A button for each page that the node takes for the start page.
+ * @param {string[]} pages @param {Context} context @param {Target} [choice]
+ */
+export const offers = (pages, { target, answer }, choice) =>
+  pages.map((page, index) => {
+    const folder = /^(.+)\/index\.html?$/.exec(page)?.[1];
+    const onclick = () => answer({ ...choice, startPage: pathOf(target, page) });
+    return button(folder ? `Publish “${folder}”` : `Use “${page}” as the start page`, { kind: index === 0 ? "primary" : undefined, onclick });
+  });
+
+/** @param {import("./server-code.js").ServerCodeError} error @param {Context} context */
+export function serverCodeQuestion({ paths, isAll }, { target, answer, cancel }) {
+  const names = format.list(paths.length > 6 ? [...paths.slice(0, 5), `${paths.length - 5} more`] : paths);
+  return [
+    heading("Leave out the server code?", `Bramble doesn't run server code, so visitors could read it, with any passwords in it: ${names}.`, target),
+    row(
+      button("Leave these files out", { kind: "primary", onclick: isAll ? cancel : () => answer({ serverCode: "omit" }) }),
+      button("Publish them as text", { onclick: () => answer({ serverCode: "publish" }) }),
+      button("Cancel", { onclick: cancel }),
+    ),
+  ];
+}
+
+/**
+ * Asks about files that lack some of the live site's.
+ * @param {{message: string, folder?: string, startPages?: string[]}} error @param {Context} context
+ */
+export function partialQuestion({ message, folder, startPages = [] }, context) {
+  const { target, answer } = context;
+  const name = /^(.+)\//.exec(target.startPage ?? "")?.[1] ?? context.name;
+  const site = target.draft ? "a draft of your site" : "your site";
+  const cancel = button("Cancel", { onclick: context.cancel });
+  const other = button("Other choices", { onclick: () => answer({ skipsOffer: true }) });
+  const page = startPages.length === 1 && !startPages[0].includes("/") ? startPages[0] : undefined;
+  if (!page && startPages.length > 0 && !target.skipsOffer) {
+    const isBuilt = builtSite.test(startPages[0]);
+    const text = `Its start page is ${startPages[0]}.${isBuilt ? ` It replaces all files in ${site}.` : ""}`;
+    return [heading(`There is a site inside “${name}”`, text, target), row(...offers(startPages, context, { ask: !isBuilt }), other, cancel)];
+  }
+
+  const startPage = page ? pathOf(target, page) : target.startPage;
+  const [, count, list] = /remove ([\d,]+) files?: (.*)\. Nothing/.exec(message) ?? [];
+  const names = list?.split(/, | and /) ?? [];
+  const lost = names.filter((path) => path !== "index.html");
+  let text = message.replace(" Nothing is published yet.", "").replace("home page", "start page");
+  // The node counts index.html as removed, but the page takes its place.
+  if (page && lost.length < names.length) {
+    text = lost.length > 0 ? `Replacing the site would remove ${format.count(Number(count.replaceAll(",", "")) - 1, "file")}: ${format.list(lost)}.` : "";
+  }
+  if (/ _(headers|redirects)\b/.test(text)) text += " Rules from an earlier netlify.toml are in _headers and _redirects.";
+  const replace = button("Replace the site", { onclick: () => answer({ ask: false, force: true, startPage }) });
+  /** @param {"primary"} [kind] */
+  const use = (kind) => button("Use as the start page", { kind, onclick: () => answer({ ask: false, addTo: "/", startPage }) });
+  const isOnlyPage = list && !lost.some((path) => /(?<!^404)\.html?$|^\d+ more$/i.test(path));
+  if (page && !target.skipsOffer && (isOnlyPage || /^index\.html?$/i.test(page))) {
+    return [heading(`Use “${page}” as the start page of ${site}?`, `All other files stay. ${text}`, target), row(use("primary"), text && replace, other, cancel)];
+  }
+  if (page) text += ` If you add “${page}”, your start page stays. Otherwise it becomes the start page.`;
+  return [
+    heading(`Add “${name}” to ${site}, or replace the site${target.draft ? " in the draft" : ""}?`, text, target),
+    form(
+      { submit: "Add to the site", actions: [page && use(), replace, cancel], onsubmit: ({ into }) => answer({ ask: false, addTo: into || "/" }) },
+      field("Add to the folder", { name: "into", value: folder, hint: "/ is the top. Files with the same name are updated, and all others stay." }),
+    ),
+  ];
+}

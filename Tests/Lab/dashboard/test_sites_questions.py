@@ -1,0 +1,71 @@
+"""What the upload box asks, and what its main button does."""
+
+from harness.cluster_settings import run
+from harness.dashboard import expect, open_dashboard
+from harness.dashboard_uploads import drop, make_folder, zipped
+
+
+def publish(dashboard, path, *main_buttons, says="Your site is live"):
+    box = dashboard.page.locator(".upload")
+    drop(dashboard, path)
+    for name in main_buttons:
+        expect(box.locator(".primary")).to_have_text([name])
+        dashboard.button(name).click()
+    expect(box).to_contain_text(says)
+    dashboard.button("Publish again").click()
+
+
+def test_the_main_button_changes_the_start_page(single, tmp_path):
+    single.start()
+    site = make_folder(tmp_path / "site", {"index.html": b"old", "a.css": b"a"})
+    assert run(single.wait_formed(), "publish", str(site)).returncode == 0
+    with open_dashboard(single) as dashboard:
+        dashboard.go("sites")
+        box = dashboard.page.locator(".upload")
+        for number, name in enumerate(("My Page.html", "My Page.html", "Index.html", "")):
+            folder = make_folder(tmp_path / str(number), {name or "Index.html": b"%d" % number})
+            publish(dashboard, folder / name, "Use as the start page")
+            assert (single.http("/").body, single.http("/a.css").status) == (b"%d" % number, 200)
+        project = make_folder(tmp_path / "project", {"src/index.md": b"source", "dist/index.html": b"built"})
+        drop(dashboard, project)
+        dashboard.button("Other choices").click()
+        expect(box.get_by_label("Add to the folder")).to_have_value("/project")
+        dashboard.button("Cancel").click()
+        publish(dashboard, project, "Publish “dist”")
+        assert (single.http("/").body, single.http("/a.css").status) == (b"built", 404)
+
+        rules = b'[[redirects]]\nfrom = "/a"\nto = "/"\n[[headers]]\nfor = "/*"\nvalues = { X-A = "b" }\n'
+        for name in ("one", "two"):
+            folder = make_folder(tmp_path / name, {"index.html": name.encode(), "netlify.toml": rules})
+            publish(dashboard, folder, says="translates the rules of netlify.toml")
+        box.get_by_label("As a draft").check()
+        drop(dashboard, site / "index.html")
+        for text in ("Your live site stays as it is", "changes your start page", "an earlier netlify.toml"):
+            expect(box).to_contain_text(text)
+
+
+def test_server_code_is_only_published_on_request(single, tmp_path):
+    single.start()
+    host = {"Host": "blog.example.org"}
+    single.wait_formed()
+    files = {"index.html": b"page", "config.php": b"<?php"}
+    site = make_folder(tmp_path / "site", files)
+    (tmp_path / "site.zip").write_bytes(zipped(files))
+    with open_dashboard(single) as dashboard:
+        dashboard.go("sites/site/blog.example.org")
+        drop(dashboard, tmp_path / "site.zip")
+        dashboard.button("Leave these files out").click()
+        expect(dashboard.main).to_contain_text("Your site is live")
+        expect(dashboard.button("Get the certificate")).to_be_visible()
+        expect(dashboard.main.get_by_text("need a DNS record")).to_have_count(1)
+        assert single.http("/config.php", headers=host).status == 404
+        dashboard.button("Publish again").click()
+        drop(dashboard, site)
+        dashboard.button("Publish them as text").click()
+        dashboard.button("Publish again").click()
+        expect(dashboard.main).to_contain_text("Release 2 is live")
+        publish(dashboard, site, says="Nothing has changed")
+        (site / "config.php").write_bytes(b"<?php secret")
+        drop(dashboard, site)
+        expect(dashboard.main).to_contain_text("passwords in it: config.php. Nothing is published yet.")
+        assert single.http("/config.php", headers=host).body == b"<?php"
