@@ -124,3 +124,19 @@ def test_an_app_is_added_edited_and_removed(single):
         dashboard.check("apps-new")
         confirm(dashboard, "Remove the app", "Remove")
         expect(main).to_contain_text("No apps yet")
+
+
+def test_a_new_app_asks_for_its_program_and_says_when_that_is_taken_back(single, program):
+    with cluster(single), open_dashboard(single) as dashboard:
+        main = dashboard.main
+        dashboard.go("apps")
+        expect(main).to_contain_text("The app guestbook is down")
+        dashboard.go("apps/guestbook")
+        expect(main).to_contain_text(re.compile("Next, drop your program.*Drop your program here.*Nothing listens"))
+        expect(main).not_to_contain_text("is down")
+        folder = Path(program("bad", "#!/bin/sh\nexit 1\n"))
+        (folder / "link").unlink()
+        drop(dashboard, folder)
+        expect(main).to_contain_text("was taken back", timeout=40_000)
+        dashboard.page.reload()
+        expect(main).to_contain_text("was taken back")
