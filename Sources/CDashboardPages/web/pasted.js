@@ -30,3 +30,18 @@ export function hostOf(text) {
     return name;
   }
 }
+
+/**
+ * Returns "/family" for "family" and "example.org/family/index.html". What may be a host or a file stays as it is.
+ * @param {string} typed
+ */
+export function pathOf(typed) {
+  const text = typed.replace(/^[\s\p{Cf}]+/u, "").trim();
+  const path = text.match(/^(?:https?:\/\/[^/?#]+|(?:[^\s/]+\.\p{L}{2,}|(?:\d+\.){3}\d+|[^\s/]+:\d+)(?=\/))([^?#]*)/iu)?.[1];
+  if (path === undefined) return /^($|\/|[^/]*\.(?!html?$)[^/]*$)/.test(text) ? text : `/${text}`;
+  try {
+    return decodeURIComponent(path).replace(/\/index\.html$/, "") || "/";
+  } catch {
+    return path;
+  }
+}

@@ -116,3 +116,28 @@ def test_the_pages_for_the_first_site_ask_for_a_bookmark(opened):
     for page in ("start", "sites"):
         dashboard.go(page)
         expect(dashboard.main).to_contain_text(f"Bookmark this dashboard: {dashboard.origin}")
+
+
+def test_protect_takes_words_and_addresses_and_shows_errors_at_the_field(opened):
+    dashboard, _ = opened
+    where, who, password = "Which pages should be private?", "Who may see them?", "With which password?"
+    valid = {where: "/a", who: "ann", password: "plum pie"}
+    for text, path in {"family": "/family", "https://a.org/b%20c/index.html?d#e": "/b c", "a.org/f/": "/f"}.items():
+        begin(dashboard, "settings/private", "Protect a path", valid | {where: text})
+        submit(dashboard, "Save")
+        expect(dashboard.main.get_by_role("heading", name=path, exact=True)).to_be_visible()
+    for label, text in {where: "/a*", who: "a:b", password: "short"}.items():
+        begin(dashboard, "settings/private", "Protect a path", valid | {label: text})
+        dashboard.button("Save").click()
+        expect(dashboard.dialog.get_by_label(label)).to_have_attribute("aria-invalid", "true")
+        expect(dashboard.dialog).not_to_contain_text("protect.")
+
+
+def test_everyday_words_find_settings_with_plain_hints(opened):
+    dashboard, _ = opened
+    dashboard.go("settings")
+    expect(dashboard.main).to_contain_text("Hours without lights, such as 22:00-07:00.")
+    expect(dashboard.main).not_to_contain_text("to 86400s")
+    for text, title in {"ssl": "Certificates", "wifi": "Wi-Fi", "domain": "Certificates", "backup": "Nightly"}.items():
+        dashboard.page.get_by_label("Search all settings").fill(text)
+        expect(dashboard.main.locator("form h2").first).to_contain_text(title)

@@ -37,6 +37,7 @@ def test_a_second_site_says_what_it_lacks_and_its_draft_never_passes_for_the_liv
         for need in (f"DNS record for {BLOG}", f"no trusted certificate for {BLOG}"):
             assert need in said and need in command(leader, "sites").stdout
             expect(dashboard.main).to_contain_text(need)
+        expect(dashboard.main).to_contain_text("Once the site is on the Internet, get the certificate.")
         dashboard.button("Get the certificate").click()
         expect(dashboard.dialog).to_contain_text(f"It's for {BLOG}.")
         dashboard.button("Cancel").click()

@@ -39,10 +39,10 @@ const questions = {
   branch: ["Branch", "The branch that visitors see.", "Automatic"],
   build: ["Build command", "Such as `hugo --minify`. Plain files need none."],
   folder: ["Folder to publish", "The one that the build makes, or one in the repository."],
-  hugo_version: ["Hugo version", "Such as `0.150.0`, which is downloaded once. `installed` is the Pi's own.", "Automatic"],
+  hugo_version: ["Hugo version", "Such as `0.150.0`, which is downloaded once. Type `installed` to use the Hugo that is already on the Pi.", "Automatic"],
   previews: ["Branches to preview", "They become drafts. `*` stands for all."],
-  interval: ["Look for changes every", "Up to a day."],
-  time_limit: ["Time limit of a build", "Up to an hour."],
+  interval: ["Look for changes every", "Such as `30s` or `5min`."],
+  time_limit: ["Time limit of a build", "A build that takes longer is stopped."],
 };
 
 /** @param {string} address */

@@ -55,7 +55,7 @@ function parseOrKeep(text) {
  */
 export const helpText = (markdown) =>
   format
-    .sentence(markdown.replace(/\[([^[\]]+)\]\([^)]+\)/g, "$1"))
+    .sentence(markdown.replace(/\[([^[\]]+)\]\([^)]+\)/g, "$1").replace(/: (?=`["[][^`]*`$)/, ", such as "))
     .split("`")
     .map((part, index) => {
       if (index % 2 === 0) return part;
@@ -107,6 +107,9 @@ function controlProps(schema, text) {
   return { value: text, type: "password", autocomplete: "new-password", onfocus };
 }
 
+/** Returns "60min" for "3600s". Settings have no unit for hours. */
+const inLargestUnit = (limit = "") => limit.replace(/^([1-9]\d*)s$/, (text, seconds) => (seconds % 60 ? text : `${seconds / 60}min`));
+
 /**
  * A labelled control with its help, and a place for its error.
  * @param {Field} schema
@@ -116,7 +119,7 @@ export function control(schema, { name, text, key = name, edited, disabled, mark
   const { type, min, max } = schema;
   const hint = [
     helpText(schema.help),
-    min && max !== "65535" && !/\d to \d/.test(schema.help) && ` From ${min} to ${max}.`,
+    min && max !== "65535" && !/\d to \d/.test(schema.help) && ` From ${inLargestUnit(min)} to ${inLargestUnit(max)}.`,
     !disabled && (type === "table" || type.endsWith("list")) && " One on each line.",
   ];
   /** @param {any} event */

@@ -35,18 +35,28 @@ const otherPages = [
   ["ssh", "SSH keys", "Log in to the Pis from a terminal."],
   ["homes", "Homes", "Link a second home."],
   ["history", "History", "Undo a change."],
+  ["certificates", "Certificates", "Get an SSL/TLS certificate for your domain."],
+  ["", "Wi-Fi", "WiFi (WLAN, wireless) is set on each card, not here. Enter it in Raspberry Pi Imager when you write the card."],
 ];
+/**
+ * Everyday words for sections.
+ * @type {Record<string, string>}
+ */
+const synonyms = { https: "ssl tls domain", dns: "domain ddns", sites: "subdomain", floating: "static ip", alert: "notification", lights: "led", update: "upgrade" };
 
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
 const titleOf = (section) => titles[section] ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
 
+/** @param {string} section */
+const namesOf = (section) => `${titleOf(section)} ${synonyms[section] ?? ""}`;
+
 /** @param {Setting} setting */
 function searchText(setting) {
   const section = sectionOf(setting);
   const fields = [setting, ...(setting.fields ?? [])].flatMap((field) => [field, withQuestion(field, section)]);
-  return [setting.path, titleOf(section), JSON.stringify(setting.value), fields.map(({ key, label, help, choices }) => [key, label, help, choices])].join(" ");
+  return [setting.path, namesOf(section), JSON.stringify(setting.value), fields.map(({ key, label, help, choices }) => [key, label, help, choices])].join(" ");
 }
 
 /** @param {import("../../router.js").Page} page */
@@ -72,7 +82,9 @@ export function show({ root, query, signal }) {
     layout(table, controls) {
       const exact = table.settings.filter(({ path }) => path.includes(".") && path === filter.text.trim());
       const shown = (exact.length > 0 ? exact : table.settings).filter(matches);
-      const cards = [...new Set([...Object.keys(titles), ...shown.map(sectionOf)])].map((section) => {
+      const sections = [...Object.keys(titles), ...shown.map(sectionOf)];
+      const named = sections.filter((section) => isFound(namesOf(section)));
+      const cards = [...new Set([...named, ...sections])].map((section) => {
         const settings = shown.filter((setting) => sectionOf(setting) === section);
         const options = { title: titleOf(section), key: section };
         if (settings[0]?.type !== "sections") return settings.length > 0 && card(options, controls(settings));
@@ -83,7 +95,7 @@ export function show({ root, query, signal }) {
       });
       const links = otherPages
         .filter((page) => words().length > 0 && isFound(page.join(" ")))
-        .map(([page, title, text]) => card({ title, text, key: `page ${page}`, actions: button("Open", { href: `#/settings/${page}`, label: `Open ${title}` }) }));
+        .map(([page, title, text]) => card({ title, text, key: `page ${page}`, actions: page && button("Open", { href: `#/settings/${page}`, label: `Open ${title}` }) }));
       return shown.length + links.length > 0 ? [links, cards] : card({}, emptyState({ icon: "search", title: "No setting matches", text: "Try another word." }));
     },
   });

@@ -1,22 +1,48 @@
 // Pages that need a name and a password, and their users.
-import { api } from "../../api.js";
+import { APIError, api } from "../../api.js";
+import { pathOf } from "../../pasted.js";
 import { latest, subscribe } from "../../stream.js";
 import { badge, button, card, confirmDialog, emptyState, field, formDialog, h, row, update } from "../../ui/index.js";
 import { releaseName } from "../sites/releases.js";
 import { entryPath } from "./entries.js";
+import { showProblems } from "./problems.js";
 import { reportSaved, saveSettings } from "./save.js";
 import { settingAt, settingsView } from "./store.js";
 
+/** @type {typeof field} */
+const question = (label, props) => h("div", { class: "setting" }, field(label, props), h("p", { class: "problem", role: "alert" }));
+
+/**
+ * Assigns an error to a control. This route names the setting only in its message.
+ * @param {unknown} error
+ */
+function withField(error) {
+  if (!(error instanceof APIError)) return error;
+  const [, key, message = error.message] = /^(.*?protect.*?): ((?:must|can't|has|is) .*)$/s.exec(error.message) ?? [];
+  const path = error.code === "invalid_password" ? "password" : key && (message.startsWith("has a name") || /[. ]users\b/.test(key) ? "user" : "path");
+  return Object.assign(error, path && { body: { error: { fields: [{ path, message }] } } });
+}
+
 /** @param {string} title @param {{path?: string, user?: string}} known */
 function setPassword(title, known) {
-  /** @param {import("../../ui/form.js").Values} values */
-  const onsubmit = async (values) => reportSaved(await api.put("/api/private-pages/users", { ...values, ...known }, { retry: true }));
-  return formDialog(
-    { title, submit: "Save", onsubmit },
-    !known.path && field("Which pages should be private?", { name: "path", required: true, placeholder: "/family", hint: "This path and everything below it. / is the whole site." }),
-    !known.user && field("Who may see them?", { name: "user", required: true, hint: "The user name that they will type." }),
-    field("With which password?", { name: "password", type: "password", required: true, autocomplete: "new-password", hint: "At least 8 characters. Nobody can look it up later." }),
+  const fields = h(
+    "div",
+    { class: "stack" },
+    !known.path && question("Which pages should be private?", { name: "path", required: true, placeholder: "/family", hint: "A path, or a page's address. It covers everything below that path, on all your sites. / covers all pages." }),
+    !known.user && question("Who may see them?", { name: "user", required: true, hint: "The user name that they will type." }),
+    question("With which password?", { name: "password", type: "password", required: true, autocomplete: "new-password", hint: "At least 8 characters. Nobody can look it up later." }),
   );
+  /** @param {import("../../ui/form.js").Values} values */
+  async function onsubmit(values) {
+    try {
+      reportSaved(await api.put("/api/private-pages/users", { ...values, path: pathOf(values.path ?? ""), ...known }, { retry: true }));
+    } catch (error) {
+      showProblems(fields, withField(error));
+      // Keeps the dialog open without a second message.
+      throw new DOMException("Shown at the field", "AbortError");
+    }
+  }
+  return formDialog({ title, submit: "Save", onsubmit }, fields);
 }
 
 /** @param {string} path @param {string[]} users */

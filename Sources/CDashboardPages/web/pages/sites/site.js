@@ -18,6 +18,13 @@ import { downloadButton, makeLiveButton, originOf, releaseName, releaseTable, re
 /** @typedef {import("../../upload/progress.js").Release} Release */
 
 /**
+ * Drops the command that `adviceButton` replaces.
+ * @param {string} message
+ */
+const withoutCommand = (message) =>
+  message.replace(/add the names? with `[^`]* https\.names [^`]*`/, "get the certificate").replace(/ Add the names? with `[^`]* dns\.names [^`]*`\./, "");
+
+/**
  * A button that runs the command in a message of `SiteNameAdvice`, if there is one.
  * @param {string} message
  */
@@ -50,7 +57,7 @@ function liveCard(site, live, main) {
       ["Size", `${format.count(pairs.files, "file")}, ${format.bytes(pairs.bytes)}`],
     ]),
     live && nodeChips(live, "is away"),
-    main.hosts?.find((/** @type {{name: string}} */ { name }) => name === site)?.advice?.map((/** @type {string} */ text) => notice("accent", h("p", null, advice(text)), session.isAdmin && adviceButton(text))),
+    main.hosts?.find((/** @type {{name: string}} */ { name }) => name === site)?.advice?.map((/** @type {string} */ text) => notice("accent", h("p", null, advice(withoutCommand(text))), session.isAdmin && adviceButton(text))),
   );
 }
 
