@@ -125,6 +125,9 @@ struct FailoverTests {
             $0.settings.allowsEarlyRefresh = isAllowed
         }
         let writes = world.provider.writeCount
+        // The first worker has written the names, so it knows that they are fresh.
+        world.homes[0].workers = []
+        world.startWorker(in: 0)
         world.run(seconds: 7500)
         #expect(world.provider.writeCount == writes + (isAllowed ? 2 : 0) && world.moves.count == 1)
     }
