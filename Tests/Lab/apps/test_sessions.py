@@ -17,7 +17,6 @@ trusted_proxies = ["10.77.0.0/24"]
 name = "chat"
 path = "/socket.io"
 port = 8000
-connect_timeout = "10s"
 """
 
 
