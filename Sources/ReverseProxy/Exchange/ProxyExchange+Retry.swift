@@ -26,7 +26,7 @@ extension ProxyExchange {
             return fail(.connectionBroken)
         }
         guard isRetryable, isInactive(for: Self.failoverTimeout, at: now), connection.hasUnacknowledgedBytes,
-            app.hasAlternative(to: upstream, excluding: triedUpstreams), acquireRetry()
+            app.hasAlternative(to: upstream, excluding: tried.excluded), acquireRetry()
         else { return }
         abandonAndRetry(upstream, .timedOut, isHostUnreachable: true)
     }
@@ -34,7 +34,7 @@ extension ProxyExchange {
     /// Retries elsewhere if the upstream is known to be unresponsive. Returns whether it did.
     private func retryIfUpstreamHung() -> Bool {
         guard isRetryable, let upstream, connection != nil,
-            registry.shouldFailOver(upstream, of: app.route.name, excluding: triedUpstreams),
+            registry.shouldFailOver(upstream, of: app.route.name, excluding: tried.excluded),
             acquireRetry()
         else { return false }
         abandonAndRetry(upstream, nil)

@@ -20,12 +20,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     private(set) var queuedSince: NIODeadline?
     /// The upstream whose attempt just failed, until the next one is selected.
     private var failedUpstream: Upstream?
-    /// The upstreams that have already failed this request.
-    private(set) var triedUpstreams: [ObjectIdentifier] = []
-    /// The tried upstreams that only missed the short connect timeout.
-    private var slowUpstreams: [ObjectIdentifier] = []
-    /// Whether those have been given another attempt. From then on, only the full connect timeout is used.
-    private var hasRetriedSlowUpstreams = false
+    private(set) var tried = TriedUpstreams()
     /// How many attempts failed after the request was sent and before a response started.
     var failedAttempts = 0
     /// Whether the upstream may have received part of the request body.
@@ -66,22 +61,15 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     package func start() {
         // Don't overtake requests that are already queued.
         if ticket == nil, app.balancer.maxInFlight < .max, !app.state.queue.isEmpty { return enqueue() }
-        switch app.selectUpstream(for: request.clientAddress, excluding: triedUpstreams) {
+        switch app.selectUpstream(for: request.clientAddress, excluding: tried.excluded) {
         // A backup is only for when no node can answer.
-        case .upstream(let upstream) where upstream.node == nil && !slowUpstreams.isEmpty: retrySlowUpstreams()
+        case .upstream(let upstream) where upstream.node == nil && tried.readmitSlow(): start()
         case .upstream(let upstream): send(to: upstream)
         case .allBusy: enqueueForAnyUpstream()
-        case .unavailable where !slowUpstreams.isEmpty: retrySlowUpstreams()
+        case .unavailable where tried.readmitSlow(): start()
         case .unavailable where app.isUpdating && failedAttempts == 0: enqueueForAnyUpstream()
         case .unavailable: fail(failedAttempts > 0 ? .connectionBroken : .noHealthyUpstream)
         }
-    }
-
-    /// Tries the slow upstreams again with the full connect timeout, because all others have failed.
-    private func retrySlowUpstreams() {
-        triedUpstreams.removeAll(where: slowUpstreams.contains)
-        (slowUpstreams, hasRetriedSlowUpstreams) = ([], true)
-        start()
     }
 
     /// Takes an in-flight slot at `upstream`, and sends the request over a pooled or a new connection.
@@ -109,13 +97,11 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     /// Opens a new connection. `isReconnect` means that a pooled connection to the same upstream has just failed.
     private func connect(to upstream: Upstream, isReconnect: Bool = false) {
         let timeout = TimeAmount(app.route.connectTimeout)
-        // A dead host sends no reset, so use a short timeout if there is another upstream to try.
-        let usesShortTimeout =
-            !hasRetriedSlowUpstreams && upstream.address.isRemote
-            && app.hasAlternative(to: upstream, excluding: triedUpstreams)
+        let usesShortTimeout = tried.allowsShortTimeout(for: upstream, of: app)
         let tcpTimeout = usesShortTimeout ? min(timeout, Self.failoverTimeout) : timeout
-        // A peer that is only slow with its TLS handshakes must keep its clients, whose sessions it has.
-        pool.openConnection(to: upstream, within: tcpTimeout, handshakeTimeout: timeout) { result in
+        // A peer that is only slow with its TLS handshakes must keep the clients whose sessions it has.
+        let tlsTimeout = timeout
+        pool.openConnection(to: upstream, within: tcpTimeout, handshakeTimeout: tlsTimeout) { result in
             guard self.downstream != nil else {
                 if case .success(let connection) = result { connection.close() }
                 return
@@ -125,7 +111,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
             case .failure(.resourcesExhausted): self.fail(.nodeOverloaded)
             // The host may just be slow, so it isn't marked down and can get the next request.
             case .failure(.upstream(.timedOut)) where usesShortTimeout:
-                self.slowUpstreams.append(ObjectIdentifier(upstream))
+                self.tried.markSlow(upstream)
                 self.retryNextUpstream(nil)
             case .failure(.upstream(let problem)):
                 // The earlier connection was not merely stale: the upstream died while handling this request.
@@ -153,7 +139,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         if upstream.node == nil { upstream.meter.startCooldown(for: Self.externalCooldown, because: problem) }
         releaseUpstream(isFailure: true)
         failedUpstream = upstream
-        triedUpstreams.append(ObjectIdentifier(upstream))
+        tried.exclude(upstream)
         app = registry.table.app(named: app.route.name) ?? app
         start()
     }
@@ -206,14 +192,14 @@ extension ProxyExchange {
         guard app.state.queue.enqueue(ticket) else { return fail(.upstreamsOverloaded) }
         // An upstream may have become free just before this request joined the queue.
         app = registry.table.app(named: app.route.name) ?? app
-        if case .upstream = app.selectUpstream(for: request.clientAddress, excluding: triedUpstreams) {
+        if case .upstream = app.selectUpstream(for: request.clientAddress, excluding: tried.excluded) {
             app.wakeQueuedRequests()
         }
     }
 
     /// Queues for any upstream, including those already tried: the load balancer knows of their failures by then.
     private func enqueueForAnyUpstream() {
-        triedUpstreams = []
+        tried.readmitAll()
         enqueue()
     }
 
