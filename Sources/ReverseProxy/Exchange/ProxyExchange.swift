@@ -100,7 +100,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         let usesShortTimeout = tried.allowsShortTimeout(for: upstream, of: app)
         let tcpTimeout = usesShortTimeout ? min(timeout, Self.failoverTimeout) : timeout
         // A peer that is only slow with its TLS handshakes must keep the clients whose sessions it has.
-        let tlsTimeout = timeout
+        let tlsTimeout = app.route.policy == .roundRobin || app.route.isSiteRelay ? tcpTimeout : timeout
         pool.openConnection(to: upstream, within: tcpTimeout, handshakeTimeout: tlsTimeout) { result in
             guard self.downstream != nil else {
                 if case .success(let connection) = result { connection.close() }
