@@ -1,5 +1,5 @@
 internal import ClusterState
-internal import Glibc
+internal import LinuxPlatform
 internal import NodeCore
 internal import Outside
 internal import Settings
@@ -27,20 +27,25 @@ struct SiteNameAdvice {
 
     /// Returns the messages for a site that was just published. Blocks for up to two seconds to look up its names.
     mutating func messages(afterPublishing site: HostName, isFirst: Bool) -> [String] {
-        let hosts = hosts(of: site).filter(names.publicNames.contains)
-        let result = LatestValue<[HostName]?>(hosts.isEmpty ? [] : nil)
+        unresolved = Self.findUnresolved(hosts(of: site).filter(names.publicNames.contains)) ?? unresolved
+        return messages(for: site, includesUnchecked: isFirst)
+    }
+
+    /// Returns the hosts without an address; nil if nothing was looked up in time.
+    private static func findUnresolved(_ hosts: [HostName]) -> [HostName]? {
+        guard !hosts.isEmpty, let done = try? EventFD() else { return nil }
+        let result = LockedOptional<[HostName]>()
         let lookup = Task {
             let missing = await hosts.concurrentMap { host -> HostName? in
                 let dns = DNSClient(timeout: .seconds(1))
                 guard (try? await dns.addresses(of: "\(host)"))?.isEmpty == true else { return nil }
                 return await dns.hasAuthoritativeAddress(host) ? nil : host
             }
-            result.publish(missing.compactMap { $0 })
+            result.value = missing.compactMap { $0 }
+            done.signal()
         }
         defer { lookup.cancel() }
-        for _ in 0..<100 where result.value == nil { usleep(20_000) }
-        unresolved = result.value ?? unresolved
-        return messages(for: site, includesUnchecked: isFirst)
+        return done.wait(until: MonotonicClock.now().advanced(by: .seconds(2))) ? result.value : nil
     }
 
     private func hosts(of site: HostName) -> [HostName] {
