@@ -122,7 +122,7 @@ final class SourceBuilder: Sendable {
         for warning in report?.warnings ?? [] where source.app.isEmpty {
             note(BuildLog.warningPrefix + TerminalText.escape(warning))
         }
-        if let text = report?.outcome.note { note(text) }
+        if let text = report?.outcome.note { note(BuildLog.notePrefix + text) }
         if var reason = report?.outcome.rejectionReason {
             if !source.isBucket, reason.contains("`, and publish the folder ") {
                 reason.replace("Run `", with: "Set the source's build to `")

@@ -25,7 +25,9 @@ enum SourceStatusBuilder {
         status.commit = state.attempt.map { commit($0.revision, time: $0.time) } ?? status.published
         status.state = summary(of: state, target: target)
         (status.problem, status.remedy) = (problem(of: state, source), state.remedy)
-        let warnings = status.state == .live ? BuildLog.warnings(in: stored[.log] ?? []) : []
+        let log = status.state == .live ? stored[.log] ?? [] : []
+        status.note = BuildLog.lines(after: BuildLog.notePrefix, in: log).last.map(TerminalText.escape)
+        let warnings = BuildLog.lines(after: BuildLog.warningPrefix, in: log)
         status.warnings = warnings.isEmpty ? nil : warnings.map(TerminalText.escape)
         status.finishedRequest = state.finishedRequest == 0 ? nil : state.finishedRequest
         let previews = stored.previews.entries.map { preview($0, target: target) }

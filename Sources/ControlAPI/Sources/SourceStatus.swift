@@ -72,6 +72,8 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     public var problem: String?
     /// What doesn't work in the live commit's files; nil if there is nothing.
     public var warnings: [String]?
+    /// What the site still needed when it was published, such as a DNS record.
+    public var note: String?
     /// The command that `problem` suggests, if the dashboard has a button for it.
     public var remedy: SourceRemedy?
     /// The path of its webhook at the site's address; nil if it has none.
@@ -88,7 +90,8 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     public static func webhookPath(of name: String) -> String { "/.bramble/hook/\(name)" }
 
     enum CodingKeys: String, CodingKey {
-        case name, address, branch, site, app, state, commit, published, problem, remedy, webhook, previews, warnings
+        case name, address, branch, site, app, state, commit, published, problem, remedy, webhook, previews, warnings,
+            note
         case finishedRequest = "finished_request"
         case hugoVersion = "hugo_version"
     }

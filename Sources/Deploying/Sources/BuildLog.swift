@@ -22,11 +22,13 @@ public struct BuildLog: Sendable {
 
     /// The start of a line with a warning about the published files.
     public static let warningPrefix = "Warning about the site: "
+    /// The start of the line that says what the published site still needs.
+    public static let notePrefix = "Note about the site: "
 
-    /// Returns those warnings of a stored log. They are untrusted.
-    public static func warnings(in bytes: [UInt8]) -> [String] {
-        bytes.split(separator: 0x0A).filter { $0.starts(with: warningPrefix.utf8) }.map {
-            String(decoding: $0.dropFirst(warningPrefix.utf8.count), as: UTF8.self)
+    /// Returns the rest of each line of a stored log that has this prefix. They are untrusted.
+    public static func lines(after prefix: String, in bytes: [UInt8]) -> [String] {
+        bytes.split(separator: 0x0A).filter { $0.starts(with: prefix.utf8) }.map {
+            String(decoding: $0.dropFirst(prefix.utf8.count), as: UTF8.self)
         }
     }
 

@@ -42,6 +42,7 @@ struct DeploymentMonitor: ParsableArguments {
                 let hugo = status.hugoVersion.map { ", and builds with Hugo \($0)" } ?? ""
                 Output.writeMessage(TerminalText.escape("It follows the branch \(branch)\(hugo)."))
             }
+            if let note = status.note { Output.writeMessage(TerminalText.escape(note)) }
         }
         if failure != nil { throw ExitCode(isFinished ? 1 : 3) }
     }

@@ -55,7 +55,8 @@ def test_the_named_hugo_is_downloaded_once_for_all_nodes_and_is_kept(lab, tmp_pa
         with serving(tmp_path, gitea) as url:
             cluster.start(BRAMBLE_HUGO_RELEASES=url)
             lab.wait_settled()
-            cluster.bramble("source", "add", blog.url, "--site", host, "--interval", "1s")
+            said = cluster.bramble("source", "add", blog.url, "--site", host, "--interval", "1s")
+        assert f"DNS record for {host}" in said and f"no trusted certificate for {host}" in said, said
         next(node for node in lab.nodes if "building commit" in node.log()).stop()
         cluster.wait_state("live", blog.push({"netlify.toml": NETLIFY.replace("150", "151")}))
         assert cluster.page(host=host) == f"0.150.0 http://{host}"
