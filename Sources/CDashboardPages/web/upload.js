@@ -115,7 +115,7 @@ function success(upload, { outcome, files, bytes, warnings = [], left_out: leftO
     nodeChips(releasesOf(latest("status"), target).find((release) => release.release === outcome.release)),
     note && notice("accent", advice(note)),
     hasNetlifyFile && notice("neutral", "Bramble translates the rules of netlify.toml into the files _redirects and _headers."),
-    warnings.map((/** @type {string} */ text) => !text.includes(" add start_page=") && notice("warn", advice(format.sentence(text.replace("home page", "start page"))))),
+    warnings.map((/** @type {string} */ text) => !text.includes(" add start_page=") && notice("warn", advice(format.sentence(text)))),
     skipped.length > 0 && notice("neutral", `Left out: ${format.list(skipped)}.`),
     row(!target.app && button(outcome.draft ? "Open the preview" : "Open your site", { href: link, kind: "primary", icon: "external" }), again),
   ];

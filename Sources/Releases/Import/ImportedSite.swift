@@ -39,7 +39,7 @@ public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .noIndexPage(let directory):
-            "\(directory) has no index.html at the top level, so the site's home page is \"404 Not Found\". Add one."
+            "\(directory) has no index.html at the top level, so the site's start page is \"404 Not Found\". Add one."
         case .startPage(let message): message
         case .ruleProblem(let problem): "\(problem)"
         case .moreRuleProblems(let count):

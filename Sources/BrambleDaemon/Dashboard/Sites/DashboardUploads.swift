@@ -110,7 +110,7 @@ struct DashboardUploads: Sendable {
         var error = APIError(
             status: 409, code: "looks_partial",
             message: "Replacing the site would remove \(removed ?? "all its other files"). "
-                + (part?.hasOtherHomePage == true ? "Adding it to / changes your home page. " : "")
+                + (part?.hasOtherHomePage == true ? "Adding it to / changes your start page. " : "")
                 + "Nothing is published yet.")
         error.folder = "/" + (part?.folder ?? "")
         return error

@@ -62,7 +62,7 @@ export function partialQuestion({ message, folder, startPages = [] }, context) {
   const [, count, list] = /remove ([\d,]+) files?: (.*)\. Nothing/.exec(message) ?? [];
   const names = list?.split(/, | and /) ?? [];
   const lost = names.filter((path) => path !== "index.html");
-  let text = message.replace(" Nothing is published yet.", "").replace("home page", "start page");
+  let text = message.replace(" Nothing is published yet.", "");
   // The node counts index.html as removed, but the page takes its place.
   if (page && lost.length < names.length) {
     text = lost.length > 0 ? `Replacing the site would remove ${format.count(Number(count.replaceAll(",", "")) - 1, "file")}: ${format.list(lost)}.` : "";
