@@ -192,7 +192,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     const isIncomplete = error instanceof APIError && error.code === "looks_incomplete";
     // These sentences are advice for scripts.
     const text = isIncomplete
-      ? error.message.replace(/(?<=\.) (If it's|To publish these) .*$/, "")
+      ? error.message.replace(/(?<=\.) ((If it's|To publish these) .*$|To make that your start page, add \S+ to the URL\.)/g, "")
       : errorMessage(error).replace(/Check that the command[^.]*/, "Pack it again");
     const found = offers(/** @type {{startPages?: string[]}} */ (error).startPages ?? [], context);
     const mayRetry = source && error instanceof APIError && error.status !== 422;

@@ -12,14 +12,15 @@ extension PublishReport {
         startPages = site.startPages.isEmpty ? nil : site.startPages
     }
 
-    /// Adds ``startPages`` to the refusal of a safety check, or to the warnings of a published site. `advice` says how
+    /// Puts ``startPages`` before the refusal of a safety check, or the warnings of a published site. `advice` says how
     /// to choose one.
     public mutating func offerStartPage(advice: (StartPage) -> String) {
         guard let offer = StartPage.offer(startPages ?? [], advice: advice).map(TerminalText.escape) else { return }
         if let reason = outcome.rejectionReason {
-            if reason.contains("use --force") { outcome.rejectionReason = "\(reason) \(offer)" }
+            guard reason.contains("use --force") else { return }
+            outcome.rejectionReason = "\(offer) \(reason.prefix(1).uppercased())\(reason.dropFirst())"
         } else {
-            warnings = (warnings ?? []) + [offer]
+            warnings = [offer] + (warnings ?? [])
         }
     }
 

@@ -101,7 +101,7 @@ public struct PublishClient: Sendable {
             connection.send(.end)
         } catch {
             if case .tooManyFiles = error, let offer = StartPageAdvice(site: folder, options: options).offer {
-                throw .failed("\(PublishErrorMessage.text(error)) \(offer)")
+                throw .failed("\(offer) As it is, \(PublishErrorMessage.text(error))")
             }
             // If the daemon stopped reading, its report gives the reason.
             if error != .cancelled { throw .failed(PublishErrorMessage.text(error)) }

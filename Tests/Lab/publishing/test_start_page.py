@@ -24,7 +24,7 @@ def test_the_advice_of_the_command_and_the_api_works_as_printed(single, tmp_path
     ):
         said = run(node, "publish", str(site)).stderr
         command = re.search(r"run `bramble ([^`]*)`", " ".join(said.split()))
-        assert command, said
+        assert command and said.startswith("bramble: Found "), said
         assert run(node, *shlex.split(command[1])).returncode == 0
         assert single.http("/").body == site.name.encode()
 

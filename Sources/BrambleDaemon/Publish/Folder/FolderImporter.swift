@@ -146,7 +146,7 @@ struct FolderImporter {
         if let reason = clusterPublisher.folderRejectionReason(for: imported.manifest) {
             let advice = reason.replacing("use --force", with: "run `bramble publish --force`")
             let problem =
-                "\(directory) isn't published: \(advice)" + (startPageOffer(in: directory).map { " " + $0 } ?? "")
+                (startPageOffer(in: directory).map { $0 + " " } ?? "") + "\(directory) isn't published: \(advice)"
             logger.error("\(problem)")
             daemonState.update { $0.siteWarning = problem }
             return imported.skippedFiles
