@@ -23,12 +23,14 @@ final class NetlifyImportTests {
     }
 
     private func publish(
-        _ files: [String: String], over live: ImportedSite? = nil, isAdding: Bool = false, translates: Bool = true
+        _ files: [String: String], over live: ImportedSite? = nil, isAdding: Bool = false, translates: Bool = true,
+        startPage: String? = nil
     ) throws -> ImportedSite {
         var assembler = SiteAssembler(of: "site", into: store)
         for (path, text) in files.merging(["index.html": "home"], uniquingKeysWith: { own, _ in own }) {
             if let file = try assembler.pinStoredFile(store.put(Array(text.utf8))) { try assembler.add(file, at: path) }
         }
+        try assembler.selectStartPage(startPage)
         let site = try assembler.finish(translating: translates ? translator(over: live, isAdding: isAdding) : nil)
         try store.save(site.manifest)
         return site
@@ -168,5 +170,9 @@ final class NetlifyImportTests {
                 .foreignRules(files: "a/Web.config, vercel.json"),
                 .serverCode(files: "config.php.bak, _worker.js, functions/a.ts"),
             ])
+        let next = try publish(["_worker.js": "x", "config.php.bak": "changed", "a.php.gz": "x"])
+        #expect(ForeignFiles.serverCode(in: next.manifest, over: site.manifest) == ["config.php.bak", "a.php.gz"])
+        let built = try publish(["vercel.json": "{}", "dist/index.html": "x"], startPage: "dist/index.html")
+        #expect(built.warnings == [.foreignRules(files: "vercel.json")])
     }
 }

@@ -10,6 +10,8 @@ public struct SiteAssembler: ~Copyable {
     var importer: FileImporter
     var skipTracker: SkipTracker
     var diskSpaceGuard: DiskSpaceGuard
+    /// Other hosts' rule files above the selected start page.
+    private var outerRules: [String] = []
 
     /// Creates an assembler for the folder or archive called `name` in messages.
     ///
@@ -68,6 +70,7 @@ public struct SiteAssembler: ~Copyable {
         guard let path else { return }
         let (site, page, store) = (try importer.finish(), StartPage(path), importer.store)
         try page.checkPasswords(of: site.files) { HeaderRules((try? store.readRulesFile($0, of: site)) ?? []) }
+        outerRules = ForeignFiles.rules(above: page, in: site)
         try page.select(from: site.files) { path, file throws(ImportError) in
             try importer.addEntry(path, file.object, file.size)
         }
@@ -84,7 +87,7 @@ public struct SiteAssembler: ~Copyable {
         let manifest = try precompressor.precompress(files)
         var site = try SiteImporter.makeImportedSite(
             name, manifest, in: self.importer.store, skippedFiles: skipTracker.skippedFiles,
-            filesRead: self.importer.filesRead)
+            filesRead: self.importer.filesRead, outerRules: outerRules)
         site.warnings += edits.warnings
         // A failure here only slows down the next import.
         if self.importer.cache.isDirty { try? self.importer.cache.save(to: self.importer.store, .publishedFiles) }

@@ -61,13 +61,14 @@ public enum SiteImporter {
 
     /// Validates an imported manifest and collects warnings. Throws if it has no files or a Basic-Auth rule is broken.
     static func makeImportedSite(
-        _ name: String, _ manifest: Manifest, in store: ObjectStore, skippedFiles: SkipSummary, filesRead: Int
+        _ name: String, _ manifest: Manifest, in store: ObjectStore, skippedFiles: SkipSummary, filesRead: Int,
+        outerRules: [String] = []
     ) throws(ImportError) -> ImportedSite {
         guard !manifest.files.isEmpty else { throw emptySiteError(in: name, skipping: skippedFiles) }
         var warnings: [ImportWarning] = manifest.hasIndexPage ? [] : [.noIndexPage(directory: name)]
         let (problems, brokenPasswordRule) = store.ruleProblems(in: manifest)
         if let brokenPasswordRule { throw .brokenPasswordRule(store.attribute(brokenPasswordRule, in: manifest)) }
-        warnings += ForeignFiles.warnings(in: manifest, skipping: skippedFiles)
+        warnings += ForeignFiles.warnings(in: manifest, skipping: skippedFiles, outerRules: outerRules)
         warnings += problems.prefix(maxReportedProblems).map { .ruleProblem(store.attribute($0, in: manifest)) }
         if problems.count > maxReportedProblems {
             warnings.append(.moreRuleProblems(problems.count - maxReportedProblems))

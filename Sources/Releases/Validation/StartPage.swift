@@ -14,6 +14,8 @@ public struct StartPage: Hashable, Sendable {
     /// The parameter that chooses this page in an upload's URL.
     public var queryParameter: String { "start_page=" + SiteIndex.percentEncoded(path) }
     private var prefix: String { folder.isEmpty ? "" : folder + "/" }
+    /// The top level and the folders above the page's, with their slashes.
+    var ancestors: [String] { [""] + folder.indices.filter { folder[$0] == "/" }.map { String(folder[...$0]) } }
 
     /// Splits a relative path.
     public init(_ path: String) {
@@ -43,7 +45,6 @@ public struct StartPage: Hashable, Sendable {
         }
         if isCopied { try add("index.html", page) }
         // A project keeps these outside its built site, and they may have passwords.
-        let ancestors: [String] = [""] + folder.indices.filter { folder[$0] == "/" }.map { String(folder[...$0]) }
         for name in ["netlify.toml", "_netlify.toml", "_headers"] where files[prefix + name] == nil {
             if let file = ancestors.compactMap({ files[$0 + name] }).last { try add(name, file) }
         }
