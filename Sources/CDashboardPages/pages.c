@@ -242,8 +242,6 @@ static const dashboard_file files[] = {
 #embed "web/upload/questions.js"
     NEXT("upload/send.js")
 #embed "web/upload/send.js"
-    NEXT("upload/server-code.js")
-#embed "web/upload/server-code.js"
     NEXT("upload/sha256.js")
 #embed "web/upload/sha256.js"
     NEXT("upload/sources.js")

@@ -6,7 +6,6 @@ import { latest, subscribe } from "./stream.js";
 import { announce, button, errorMessage, field, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
 import { nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
 import { offers, partialQuestion, serverCodeQuestion } from "./upload/questions.js";
-import { ServerCodeError } from "./upload/server-code.js";
 import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
 import { publish } from "./upload/transfer.js";
 
@@ -135,7 +134,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
 
   const isBusy = () => [uploads.get(key)].some((upload) => upload && isRunning(upload));
   /** @param {Parameters<typeof run>[2]} read */
-  const start = (read) => run(key, { site, app, draft: isDraft, ask: !app }, read);
+  const start = (read) => run(key, { site, app, draft: isDraft, ask: !app, serverCode: "ask" }, read);
 
   /** @param {DragEvent} event */
   function ondragover(event) {
@@ -187,7 +186,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     /** @param {Upload["target"]} choice */
     const answer = (choice) => void (source && run(key, { ...target, ...choice }, () => source, sent));
     const context = { name: source?.name ?? "", target, answer, cancel: reset };
-    if (error instanceof ServerCodeError) return serverCodeQuestion(error, context);
+    if (error instanceof APIError && error.code === "server_code") return serverCodeQuestion(error, context);
     if (error instanceof APIError && error.code === "looks_partial") return partialQuestion(error, context);
     const isIncomplete = error instanceof APIError && error.code === "looks_incomplete";
     // These sentences are advice for scripts.

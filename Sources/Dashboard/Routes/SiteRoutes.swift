@@ -15,6 +15,7 @@ enum SiteRoutes {
         site, .init("draft", .boolean, "Make a draft, which visitors don't see."),
         .init("force", .boolean, "Publish it even if it looks incomplete."),
         .init("start_page", .string, "The page of the upload to show at /. Only its folder is published."),
+        .init("server_code", .string, "For new files such as config.php: ask, omit or publish. Default: publish."),
     ]
     private static let replaceOptions: [Route.Parameter] =
         publishOptions + [

@@ -62,8 +62,12 @@ extension Call {
             isForced: kind == .program || kind == .netlifyRules || flag("force"), isDraft: flag("draft"),
             origin: principal.tokenName.map { "upload with the token \($0)" } ?? "upload in the dashboard", site: host)
         if kind == .archive || kind == .list { options.startPage = string("start_page") }
+        guard let serverCode = Upload.ServerCode(rawValue: string("server_code") ?? "publish") else {
+            throw APIError.invalid("\"server_code\" must be publish, ask or omit.")
+        }
         let upload = Upload(
-            kind: kind, mode: mode, options: options, principal: principal, authenticator: backend.authenticator)
+            kind: kind, mode: mode, options: options, principal: principal, authenticator: backend.authenticator,
+            serverCode: serverCode)
         return try await releaseStore.receive(upload) { limit, consume in try await readBody(limit: limit, consume) }
     }
 

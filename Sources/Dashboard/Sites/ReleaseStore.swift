@@ -33,13 +33,23 @@ public struct Upload: Sendable {
     }
 
     /// What happens to the live files that the upload lacks.
-    public enum Mode: Sendable {
+    public enum Mode: Equatable, Sendable {
         /// They are removed.
         case replace
         /// They are removed, unless the upload with this name is a `PartialUpload`. That is refused.
         case ask(name: String?)
         /// They stay, and the upload goes into this folder, which is empty for the top level.
         case add(folder: String)
+    }
+
+    /// What happens to server code that the live site doesn't have.
+    public enum ServerCode: String, Sendable {
+        /// It is published with a warning.
+        case publish
+        /// The upload is refused.
+        case ask
+        /// It is left out.
+        case omit
     }
 
     /// What a successful upload has done.
@@ -65,4 +75,6 @@ public struct Upload: Sendable {
     public let principal: Principal
     /// Checks the sender again before publishing.
     public let authenticator: any Authenticator
+    /// What happens to new server code.
+    public var serverCode = ServerCode.publish
 }

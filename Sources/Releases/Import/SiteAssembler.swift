@@ -76,6 +76,19 @@ public struct SiteAssembler: ~Copyable {
         }
     }
 
+    /// Drops the server code that `live` doesn't serve already. With `isAdding`, its version of such a file stays.
+    public mutating func omitServerCode(over live: Manifest?, isAdding: Bool) throws(ImportError) {
+        let site = try importer.finish()
+        let code = Set(ForeignFiles.serverCode(in: site, over: live))
+        for file in site.files {
+            if !code.contains(file.path) {
+                try importer.addEntry(file.path, file.object, file.size)
+            } else if isAdding, let old = live?.files[file.path], try pinStoredFile(old.object) != nil {
+                try importer.addEntry(old.path, old.object, old.size)
+            }
+        }
+    }
+
     /// Makes the objects durable, adds compressed variants and returns the site. The manifest is not saved.
     public mutating func finish(translating translator: (any SiteTranslator)? = nil) throws(ImportError) -> ImportedSite
     {

@@ -1,8 +1,10 @@
 """What the upload box asks, and what its main button does."""
 
+import shutil
+
 from harness.cluster_settings import run
 from harness.dashboard import expect, open_dashboard
-from harness.dashboard_uploads import drop, make_folder, zipped
+from harness.dashboard_uploads import drop, make_folder
 
 
 def publish(dashboard, path, *main_buttons, says="Your site is live"):
@@ -50,10 +52,9 @@ def test_server_code_is_only_published_on_request(single, tmp_path):
     single.wait_formed()
     files = {"index.html": b"page", "config.php": b"<?php"}
     site = make_folder(tmp_path / "site", files)
-    (tmp_path / "site.zip").write_bytes(zipped(files))
     with open_dashboard(single) as dashboard:
         dashboard.go("sites/site/blog.example.org")
-        drop(dashboard, tmp_path / "site.zip")
+        drop(dashboard, shutil.make_archive(str(site), "gztar", site))
         dashboard.button("Leave these files out").click()
         expect(dashboard.main).to_contain_text("Your site is live")
         expect(dashboard.button("Get the certificate")).to_be_visible()
@@ -69,3 +70,7 @@ def test_server_code_is_only_published_on_request(single, tmp_path):
         drop(dashboard, site)
         expect(dashboard.main).to_contain_text("passwords in it: config.php. Nothing is published yet.")
         assert single.http("/config.php", headers=host).body == b"<?php"
+        dashboard.button("Cancel").click()
+        publish(dashboard, site / "config.php", "Add to the site", "Leave these files out", says="Nothing has changed")
+        publish(dashboard, site, "Leave these files out")
+        assert single.http("/config.php", headers=host).status == 404

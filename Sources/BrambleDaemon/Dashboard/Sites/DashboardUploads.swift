@@ -44,7 +44,8 @@ struct DashboardUploads: Sendable {
             return upload.authenticator.isValid(upload.principal)
         }
         let session = UploadSession(
-            options: upload.options, body: pipe, isAuthorized: isAuthorized, service: service, mode: upload.mode)
+            options: upload.options, body: pipe, isAuthorized: isAuthorized, service: service, mode: upload.mode,
+            serverCode: upload.serverCode)
         do throws(UploadService.Busy) {
             return try service.startThread {
                 defer { pipe.closeThreadEnd() }
@@ -85,6 +86,11 @@ struct DashboardUploads: Sendable {
             throw looksIncomplete(
                 "Your start page seems to be \(found), not an index.html at the top level. Nothing is published yet.",
                 startPages: pages)
+        case .failure(.serverCode(let paths)):
+            throw APIError(
+                status: 409, code: "server_code",
+                message: "Bramble doesn't run server code, so visitors could read it, with any passwords in it: "
+                    + "\(TerminalText.escape(ForeignFiles.list(paths))). Nothing is published yet.")
         case .failure(.stopped): throw error(UploadErrorResponses.shuttingDown)
         case .failure(.filesMissing(let count)):
             throw APIError(

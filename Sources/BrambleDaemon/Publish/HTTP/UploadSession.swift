@@ -28,6 +28,7 @@ struct UploadSession: Sendable {
     let isAuthorized: @Sendable () -> Bool
     let service: UploadService
     var mode = Upload.Mode.replace
+    var serverCode = Upload.ServerCode.publish
 
     /// The result of an upload whose body was valid.
     enum Success: Sendable {
@@ -49,6 +50,8 @@ struct UploadSession: Sendable {
         case looksPartial(PartialUpload?, startPages: [String])
         /// The sender has to choose between one of these start pages and the upload as it is.
         case startPageInDoubt([String])
+        /// The sender has to choose between publishing and omitting these files.
+        case serverCode([String])
         /// The response to send, and the error to pass to the store when the import is abandoned.
         case rejected(UploadResponse, ImportError?)
     }
@@ -216,14 +219,20 @@ struct UploadSession: Sendable {
     private func finish(_ assembler: inout SiteAssembler) throws(Failure) -> ImportedSite {
         let host = options.site.flatMap { HostName($0) }
         let live = service.liveRelease(of: host)
+        let isCompared = serverCode != .publish || mode != .replace
+        let base = isCompared ? live.flatMap { try? service.store.manifest($0) } : nil
         do throws(ImportError) { try assembler.selectStartPage(options.startPage) } catch { throw Self.failure(error) }
         var translator = service.translator(of: host)
         if case .add(let folder) = mode {
-            try merge(&assembler, into: live, folder: folder)
+            guard live != nil else { throw Self.refusal(.conflict, "There is no site yet to add the files to.") }
+            try merge(&assembler, into: base, folder: folder)
             translator.isAdding = true
         }
         let site: ImportedSite
-        do throws(ImportError) { site = try assembler.finish(translating: translator) } catch {
+        do throws(ImportError) {
+            if serverCode == .omit { try assembler.omitServerCode(over: base, isAdding: translator.isAdding) }
+            site = try assembler.finish(translating: translator)
+        } catch {
             throw Self.failure(error)
         }
         switch mode {
@@ -235,26 +244,24 @@ struct UploadSession: Sendable {
             }
         case .ask(let name):
             // A generator's sources get a more helpful refusal later.
-            guard options.isForced || SiteGenerator.detect(site.manifest, in: service.store) == nil else { break }
-            if let live {
-                guard let manifest = try? service.store.manifest(live) else {
-                    throw .looksPartial(nil, startPages: site.startPages)
-                }
-                if let part = PartialUpload(
-                    site.manifest, named: name, over: manifest, privatePaths: service.privatePaths)
+            guard options.isForced || SiteGenerator.detect(site.manifest, in: service.store) == nil else { return site }
+            if live != nil {
+                guard let base else { throw .looksPartial(nil, startPages: site.startPages) }
+                if let part = PartialUpload(site.manifest, named: name, over: base, privatePaths: service.privatePaths)
                 {
                     throw .looksPartial(part, startPages: site.startPages)
                 }
             }
             guard options.isForced || site.startPages.isEmpty else { throw .startPageInDoubt(site.startPages) }
         }
+        let code = serverCode == .ask ? ForeignFiles.serverCode(in: site.manifest, over: base) : []
+        guard code.isEmpty else { throw .serverCode(code) }
         return site
     }
 
-    private func merge(_ assembler: inout SiteAssembler, into live: ReleaseID?, folder: String) throws(Failure) {
-        guard let live else { throw Self.refusal(.conflict, "There is no site yet to add the files to.") }
+    private func merge(_ assembler: inout SiteAssembler, into base: Manifest?, folder: String) throws(Failure) {
         var obstacle: MergeObstacle? = .objectMissing
-        if let base = try? service.store.manifest(live) {
+        if let base {
             do throws(ImportError) { obstacle = try assembler.merge(into: base, folder: folder) } catch {
                 throw Self.failure(error)
             }

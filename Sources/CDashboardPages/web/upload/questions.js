@@ -11,7 +11,7 @@ const builtSite = /(^|\/)(dist|build|out|_?site|public|public_html|www)\//;
 const heading = (title, text, { draft }) => [
   h("span", { class: "tile large warn" }, icon("warning")),
   h("p", { class: "state-title" }, title),
-  h("p", { class: "quiet", role: "alert" }, text, draft ? " This only makes a draft. Your live site stays as it is." : " Nothing is published yet."),
+  h("p", { class: "quiet", role: "alert" }, text.replace(" Nothing is published yet.", ""), draft ? " This only makes a draft. Your live site stays as it is." : " Nothing is published yet."),
 ];
 
 /** @param {Target} target @param {string} page relative to the folder that was chosen before */
@@ -28,13 +28,13 @@ export const offers = (pages, { target, answer }, choice) =>
     return button(folder ? `Publish “${folder}”` : `Use “${page}” as the start page`, { kind: index === 0 ? "primary" : undefined, onclick });
   });
 
-/** @param {import("./server-code.js").ServerCodeError} error @param {Context} context */
-export function serverCodeQuestion({ paths, isAll }, { target, answer, cancel }) {
-  const names = format.list(paths.length > 6 ? [...paths.slice(0, 5), `${paths.length - 5} more`] : paths);
+/** @param {Error} error @param {Context} context */
+export function serverCodeQuestion({ message }, { target, answer, cancel }) {
   return [
-    heading("Leave out the server code?", `Bramble doesn't run server code, so visitors could read it, with any passwords in it: ${names}.`, target),
+    heading("Leave out the server code?", message, target),
     row(
-      button("Leave these files out", { kind: "primary", onclick: isAll ? cancel : () => answer({ serverCode: "omit" }) }),
+      // With `ask`, the node would take the omitted files for a sign of a partial upload.
+      button("Leave these files out", { kind: "primary", onclick: () => answer({ ask: false, serverCode: "omit" }) }),
       button("Publish them as text", { onclick: () => answer({ serverCode: "publish" }) }),
       button("Cancel", { onclick: cancel }),
     ),
@@ -62,7 +62,7 @@ export function partialQuestion({ message, folder, startPages = [] }, context) {
   const [, count, list] = /remove ([\d,]+) files?: (.*)\. Nothing/.exec(message) ?? [];
   const names = list?.split(/, | and /) ?? [];
   const lost = names.filter((path) => path !== "index.html");
-  let text = message.replace(" Nothing is published yet.", "");
+  let text = message;
   // The node counts index.html as removed, but the page takes its place.
   if (page && lost.length < names.length) {
     text = lost.length > 0 ? `Replacing the site would remove ${format.count(Number(count.replaceAll(",", "")) - 1, "file")}: ${format.list(lost)}.` : "";

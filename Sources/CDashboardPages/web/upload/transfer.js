@@ -2,7 +2,6 @@
 import { APIError } from "../api.js";
 import { hashAll, UnreadableError } from "./hashes.js";
 import { post, withRetries } from "./send.js";
-import { checkServerCode } from "./server-code.js";
 import { rootOf, withoutPackages } from "./sources.js";
 import { tar } from "./tar.js";
 import { listZip, partOfZip } from "./zip.js";
@@ -11,7 +10,7 @@ import { listZip, partOfZip } from "./zip.js";
 /** @typedef {import("./sources.js").Source} Source */
 /**
  * With `addTo`, the files go into that folder of the live site. With `ask`, the node refuses what looks like a part of it.
- * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, serverCode?: "omit" | "publish"}} Target
+ * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, serverCode?: "ask" | "omit" | "publish"}} Target
  */
 /**
  * @typedef {object} Progress
@@ -61,7 +60,7 @@ async function withMode({ path, blob }) {
  */
 export async function publish(source, target, onprogress, signal) {
   const { site, app, draft, force, ask, addTo, startPage } = target;
-  const query = { site, draft, force, ask, name: ask && source.folder, folder: addTo, start_page: startPage };
+  const query = { site, draft, force, ask, name: ask && source.folder, folder: addTo, start_page: startPage, server_code: target.serverCode };
   const base = addTo ? "/api/site/add" : "/api/site";
   const onretry = () => onprogress({ step: "send", fraction: 0, isRetrying: true });
 
@@ -89,11 +88,8 @@ export async function publish(source, target, onprogress, signal) {
 
   /** @param {Entry[]} all */
   async function sendMissing(all) {
-    const chosen = (startPage ? startPage.includes("/") : ask && !force) ? withoutPackages(all) : all;
-    const chosenHashes = await hashAll(chosen, (fraction) => onprogress({ step: "read", fraction }), signal);
-    const { omitted, remember } = checkServerCode(chosen, chosenHashes, target);
-    const entries = chosen.filter((entry) => !omitted.has(entry));
-    const hashes = chosenHashes.filter((_, index) => !omitted.has(chosen[index]));
+    const entries = (startPage ? startPage.includes("/") : ask && !force) ? withoutPackages(all) : all;
+    const hashes = await hashAll(entries, (fraction) => onprogress({ step: "read", fraction }), signal);
     const list = new Blob([entries.map((entry, index) => `\\${hashes[index]}  ${listed(entry)}\n`).join("")]);
     let rounds = 0;
     /** @param {() => void} succeeded */
@@ -118,7 +114,6 @@ export async function publish(source, target, onprogress, signal) {
       throw new Error("The files keep changing while they are sent. Nothing was published. Choose them again.");
     }
     const report = await withRetries(attempt, onretry, signal);
-    remember(report.outcome.release);
     const netlify = `${rootOf(entries)}netlify.toml`;
     return { ...report, hasNetlifyFile: (addTo ?? "/") === "/" && entries.some(({ path }) => path === netlify) };
   }
