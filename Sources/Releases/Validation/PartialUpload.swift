@@ -38,6 +38,14 @@ public struct PartialUpload: Hashable, Sendable {
         }
     }
 
+    /// Whether `page` is a top-level page of `live` other than its start page, so that an upload of it is an edit.
+    public static func isOrdinaryPage(_ page: String, of live: Manifest) -> Bool {
+        guard let file = live.files[page], let index = live.files["index.html"] ?? live.files["index.htm"] else {
+            return false
+        }
+        return file.object != index.object && !page.contains("/") && !page.lowercased().hasPrefix("index.")
+    }
+
     private static func folder(named name: String, in live: Manifest) -> String? {
         live.files.lazy.compactMap { file -> String? in
             let folders = file.path.split(separator: "/").dropLast()

@@ -46,6 +46,17 @@ def test_the_main_button_changes_the_start_page(single, tmp_path):
             expect(box).to_contain_text(text)
 
 
+def test_an_edited_second_page_is_not_offered_as_the_start_page(single, tmp_path):
+    single.start()
+    site = make_folder(tmp_path / "site", {"index.html": b"start", "about.html": b"old"})
+    assert run(single.wait_formed(), "publish", str(site)).returncode == 0
+    (site / "about.html").write_bytes(b"new")
+    with open_dashboard(single) as dashboard:
+        dashboard.go("sites")
+        publish(dashboard, site / "about.html", "Add to the site")
+    assert (single.http("/").body, single.http("/about.html").body) == (b"start", b"new")
+
+
 def test_server_code_is_only_published_on_request(single, tmp_path):
     single.start()
     host = {"Host": "blog.example.org"}

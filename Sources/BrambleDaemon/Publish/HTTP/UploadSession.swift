@@ -249,7 +249,8 @@ struct UploadSession: Sendable {
                 guard let base else { throw .looksPartial(nil, startPages: site.startPages) }
                 if let part = PartialUpload(site.manifest, named: name, over: base, privatePaths: service.privatePaths)
                 {
-                    throw .looksPartial(part, startPages: site.startPages)
+                    let pages = site.startPages.filter { !PartialUpload.isOrdinaryPage($0, of: base) }
+                    throw .looksPartial(part, startPages: pages)
                 }
             }
             guard options.isForced || site.startPages.isEmpty else { throw .startPageInDoubt(site.startPages) }
