@@ -26,7 +26,7 @@ public struct HeaderRules: Sendable {
     public static func mentionsBasicAuth(_ text: [UInt8]) -> Bool { RuleFile.mentionsBasicAuth(text) }
 
     /// Whether a line starts a block.
-    public static func isPathLine(_ text: String) -> Bool { text.first == "/" || AbsoluteURL(text) != nil }
+    static func isPathLine(_ text: String) -> Bool { text.first == "/" || AbsoluteURL(text) != nil }
 
     /// Whether there are no rules.
     public var isEmpty: Bool { blocks.isEmpty }

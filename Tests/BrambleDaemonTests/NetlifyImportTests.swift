@@ -98,7 +98,7 @@ final class NetlifyImportTests {
         "a mistake near a password closes its pages",
         arguments: [
             ("*'", "*"), ("[headers.values]", ""), ("ann:plum", "plum"), ("'ann:plum'", "[]"),
-            ("Basic-Auth", "Basic_Auth"), ("'", "“"),
+            ("Basic-Auth", "Basic_Auth"), ("'", "“"), ("for", "fro"), ("headers", "header"), ("'/a/*'", "['/a/*']"),
         ])
     func closedPages(old: String, new: String) throws {
         let files = ["netlify.toml": Self.password.replacing("/*", with: "/a/*").replacing(old, with: new)]
@@ -111,14 +111,25 @@ final class NetlifyImportTests {
     }
 
     @Test(
-        "a password without a usable path refuses the site",
-        arguments: [("for =", ""), ("for", "fro"), ("headers", "header"), ("'/*'", "'ftp://a/*'"), ("'/*'", "'/*/:a'")])
-    func brokenPassword(old: String, new: String) {
-        let error = #expect(throws: ImportError.self) {
-            try self.publish(["netlify.toml": Self.password.replacing(old, with: new)])
-        }
-        #expect(error?.description.hasPrefix("netlify.toml, line ") == true)
-        #expect(error?.description.contains("plum") == false)
+        "a password without a usable path gets a warning, and the live passwords stay",
+        arguments: [("for =", ""), ("for = '/*'", ""), ("'/*'", "'ftp://a/*'"), ("'/*'", "'/*/:a'")])
+    func brokenPassword(old: String, new: String) throws {
+        let files = ["netlify.toml": Self.password.replacing(old, with: new)]
+        let site = try publish(files)
+        #expect(site.manifest.files.map(\.path) == ["index.html"])
+        #expect(site.warnings.first?.description.contains("open to everybody") == true)
+        #expect(!"\(site.warnings)".contains("plum"))
+        let update = try publish(files, over: publish(["netlify.toml": Self.password]))
+        #expect(try headers(update).credentials(for: "/a", path: nil) != nil)
+        #expect(try publish(files, over: update).manifest == update.manifest)
+    }
+
+    @Test("generated lines don't get a site refused, and a path is no password")
+    func noRefusal() throws {
+        let full = try publish(["netlify.toml": Self.password, "_headers": String(repeating: "#\n", count: 20_000)])
+        #expect(full.warnings.first?.description.contains("open to everybody") == true)
+        #expect(try headers(publish(["netlify.toml": Self.password.replacing("/*", with: "http://a/*")])).hasPasswords)
+        #expect(try publish(["netlify.toml": "[[headers]]\nfor = '/docs/basic-auth"]).warnings.count == 1)
     }
 
     @Test("an unreadable file is left out, and the live rules stay", arguments: ["[", "a.", "{a="])

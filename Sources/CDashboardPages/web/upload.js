@@ -5,7 +5,7 @@ import { liveURL, siteURL } from "./site-url.js";
 import { latest, subscribe } from "./stream.js";
 import { announce, button, errorMessage, field, format, h, icon, isAbort, notice, row, toast, update } from "./ui/index.js";
 import { nodeChips, previewURL, releasesOf, steps } from "./upload/progress.js";
-import { offers, partialQuestion, serverCodeQuestion } from "./upload/questions.js";
+import { offers, partialQuestion, passwordQuestion, serverCodeQuestion } from "./upload/questions.js";
 import { archiveExtensions, fromDrop, fromFiles, isHidden, isVersionControl } from "./upload/sources.js";
 import { publish } from "./upload/transfer.js";
 
@@ -134,7 +134,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
 
   const isBusy = () => [uploads.get(key)].some((upload) => upload && isRunning(upload));
   /** @param {Parameters<typeof run>[2]} read */
-  const start = (read) => run(key, { site, app, draft: isDraft, ask: !app, serverCode: "ask" }, read);
+  const start = (read) => run(key, { site, app, draft: isDraft, ask: !app, serverCode: "ask", checksPasswords: true }, read);
 
   /** @param {DragEvent} event */
   function ondragover(event) {
@@ -188,6 +188,7 @@ export function publisher({ site, app, title, allowsDraft, onpublished }, signal
     const context = { name: source?.name ?? "", target, answer, cancel: reset };
     if (error instanceof APIError && error.code === "server_code") return serverCodeQuestion(error, context);
     if (error instanceof APIError && error.code === "looks_partial") return partialQuestion(error, context);
+    if (error instanceof APIError && error.code === "unused_password") return passwordQuestion(error, context);
     const isIncomplete = error instanceof APIError && error.code === "looks_incomplete";
     // These sentences are advice for scripts.
     const text = isIncomplete

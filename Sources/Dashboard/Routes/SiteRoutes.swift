@@ -16,6 +16,7 @@ enum SiteRoutes {
         .init("force", .boolean, "Publish it even if it looks incomplete."),
         .init("start_page", .string, "The page of the upload to show at /. Only its folder is published."),
         .init("server_code", .string, "For new files such as config.php: ask, omit or publish. Default: publish."),
+        .init("check_passwords", .boolean, "Refuse a netlify.toml with a password that can't be used."),
     ]
     private static let replaceOptions: [Route.Parameter] =
         publishOptions + [

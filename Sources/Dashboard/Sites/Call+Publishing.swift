@@ -67,7 +67,7 @@ extension Call {
         }
         let upload = Upload(
             kind: kind, mode: mode, options: options, principal: principal, authenticator: backend.authenticator,
-            serverCode: serverCode)
+            serverCode: serverCode, checksPasswords: flag("check_passwords"))
         return try await releaseStore.receive(upload) { limit, consume in try await readBody(limit: limit, consume) }
     }
 

@@ -77,4 +77,6 @@ public struct Upload: Sendable {
     public let authenticator: any Authenticator
     /// What happens to new server code.
     public var serverCode = ServerCode.publish
+    /// Whether a password that protects no page refuses the upload.
+    public var checksPasswords = false
 }

@@ -12,6 +12,13 @@ public struct ImportedSite: Sendable, Equatable {
     public var filesRead: Int
     /// The pages that were more likely meant as the start page than what `/` serves, the most likely first.
     public var startPages: [String] = []
+
+    /// Adds warnings. One about open pages goes first, because a status shows only a few.
+    mutating func add(_ more: [ImportWarning]) {
+        for warning in more {
+            if case .unusedPassword = warning { warnings.insert(warning, at: 0) } else { warnings.append(warning) }
+        }
+    }
 }
 
 /// A non-fatal problem found during a successful import.
@@ -22,6 +29,8 @@ public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
     case startPage(String)
     /// A line of `_redirects` or `_headers` has no effect.
     case ruleProblem(RuleProblem)
+    /// A password of `netlify.toml` protects no page.
+    case unusedPassword(RuleProblem)
     /// The number of further rule problems that are not listed.
     case moreRuleProblems(Int)
     /// The site has rules for another host.
@@ -42,6 +51,8 @@ public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
             "\(directory) has no index.html at the top level, so the site's start page is \"404 Not Found\". Add one."
         case .startPage(let message): message
         case .ruleProblem(let problem): "\(problem)"
+        case .unusedPassword(let problem):
+            "A password in netlify.toml can't be used, so its pages are open to everybody, unless they already have one. \(problem)"
         case .moreRuleProblems(let count):
             "\(count) more \(count == 1 ? "line" : "lines") of _redirects and _headers \(count == 1 ? "has" : "have") no effect"
         case .foreignRules(let files):

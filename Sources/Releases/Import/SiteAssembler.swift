@@ -101,7 +101,7 @@ public struct SiteAssembler: ~Copyable {
         var site = try SiteImporter.makeImportedSite(
             name, manifest, in: self.importer.store, skippedFiles: skipTracker.skippedFiles,
             filesRead: self.importer.filesRead, outerRules: outerRules)
-        site.warnings += edits.warnings
+        site.add(edits.warnings)
         // A failure here only slows down the next import.
         if self.importer.cache.isDirty { try? self.importer.cache.save(to: self.importer.store, .publishedFiles) }
         return site

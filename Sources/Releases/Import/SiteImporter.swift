@@ -45,7 +45,7 @@ public enum SiteImporter {
         }
         var site = try makeImportedSite(
             directory, manifest, in: store, skippedFiles: walker.skippedFiles, filesRead: walker.delegate.filesRead)
-        site.warnings += edits.warnings
+        site.add(edits.warnings)
         if walker.delegate.cache.isDirty {
             do throws(StoreError) {
                 try walker.delegate.cache.save(to: store)

@@ -11,7 +11,7 @@ public struct NetlifyRules: Sendable {
     public private(set) var headers: [String] = []
     /// What those lines can't express.
     public private(set) var problems: [RuleProblem] = []
-    /// The problem with a password whose pages are unknown, so that they can't be closed.
+    /// The problem with a password whose pages are unknown, so that they can't be closed. It isn't in ``problems``.
     public private(set) var brokenPasswordRule: RuleProblem?
     /// Whether the file could be parsed.
     public private(set) var isReadable = true
@@ -30,7 +30,7 @@ public struct NetlifyRules: Sendable {
         do throws(NetlifyFile.Unreadable) { file = try NetlifyFile(content) } catch {
             (line, isReadable) = (error.line, false)
             report("The file can't be read, so none of it counts: \(error.reason).")
-            if !closePasswordPaths(in: content) { brokenPasswordRule = problems.first }
+            closePasswordPaths(in: content)
             return
         }
         func tables(_ key: String, inProduction: Bool) -> [(line: Int, table: Table)] {
@@ -50,6 +50,10 @@ public struct NetlifyRules: Sendable {
             line = rule.line
             addHeaders(rule.table)
         }
+        for rule in tables("header", inProduction: false) {
+            line = rule.line
+            closeLikelyPaths(of: rule.table)
+        }
         for (key, reason) in Self.unsupported {
             guard let first = tables(key, inProduction: false).first else { continue }
             line = first.line
@@ -59,8 +63,7 @@ public struct NetlifyRules: Sendable {
         effective["context"] = .table(file.production)
         line = (passwordLine ?? 0) + 1
         if Self.countPasswords(.table(effective)) > translatedPasswords {
-            report("Each Basic-Auth must be text under [headers.values], below [[headers]] and for = \"/path/*\".")
-            brokenPasswordRule = problems.last
+            reportUnplacedPassword()
         } else if Self.countPasswords(.table(file.document.root)) > translatedPasswords {
             report("Passwords for previews and branches have no effect. Drafts have a secret address instead.")
         }
@@ -78,21 +81,41 @@ public struct NetlifyRules: Sendable {
         problems.append(RuleProblem(file: NetlifyFile.name, line: line, reason: reason))
     }
 
+    private mutating func reportUnplacedPassword() {
+        let reason = "Each Basic-Auth must be text under [headers.values], below [[headers]] and for = \"/path/*\"."
+        brokenPasswordRule = brokenPasswordRule ?? RuleProblem(file: NetlifyFile.name, line: line, reason: reason)
+    }
+
+    /// Closes whatever looks like a path in a malformed rule with a password.
+    private mutating func closeLikelyPaths(of rule: Table) {
+        let count = Self.countPasswords(.table(rule))
+        guard count > 0 else { return }
+        let paths = rule.values.flatMap(Self.texts).filter { $0.first == "/" }.compactMap(Self.headerPath)
+        if paths.isEmpty { reportUnplacedPassword() }
+        for path in paths.sorted() { close(path) }
+        translatedPasswords += count
+    }
+
     private mutating func close(_ path: String) {
         headers += [path, "  Basic-Auth: \(HeaderRules.closedValue)"]
         report(
             "The password for \(path) can't be used, so those pages are closed. Correct the file: "
-                + "it needs Basic-Auth = \"name:password other:secret\" under [headers.values].")
+                + "it needs [[headers]], for = \"/path/*\", and Basic-Auth = \"name:password other:secret\" under [headers.values]."
+        )
     }
 
-    /// Closes the path above each password of a file that isn't TOML. Returns false if a password has none.
-    private mutating func closePasswordPaths(in content: [UInt8]) -> Bool {
+    /// Closes the path above each password of a file that isn't TOML.
+    private mutating func closePasswordPaths(in content: [UInt8]) {
         var (path, isIgnored): (String?, Bool) = (nil, false)
         // Without its zero bytes, UTF-16 is readable enough.
         let lines = content.filter { $0 != 0 }.split(
             separator: 0x0A, maxSplits: 20_000, omittingEmptySubsequences: false)
         for (index, bytes) in lines.enumerated() {
-            if bytes.contains(0x0A) { return !HeaderRules.mentionsBasicAuth(Array(bytes)) }
+            line = index + 1
+            if bytes.contains(0x0A) {
+                if HeaderRules.mentionsBasicAuth(Array(bytes)) { reportUnplacedPassword() }
+                return
+            }
             let text = String(decoding: bytes, as: UTF8.self).trimmed
             if text.hasPrefix("[") {
                 if !text.contains("values") { path = nil }
@@ -105,12 +128,11 @@ public struct NetlifyRules: Sendable {
                 let prefix = value.prefix { $0.isASCII && ($0.isLetter || $0.isNumber || "/-_.".contains($0)) }
                 path = prefix.first == "/" ? "\(prefix)*" : nil
             }
-            guard !isIgnored, !text.hasPrefix("#"), HeaderRules.mentionsBasicAuth(Array(bytes)) else { continue }
-            guard let path else { return false }
-            line = index + 1
-            close(path)
+            // A path such as /docs/basic-auth is no password.
+            let words = text.split(separator: " ").map { $0.prefix { $0 != "/" } }.joined()
+            guard !isIgnored, !text.hasPrefix("#"), HeaderRules.mentionsBasicAuth(Array(words.utf8)) else { continue }
+            if let path { close(path) } else { reportUnplacedPassword() }
         }
-        return true
     }
 
     private mutating func addRedirect(_ rule: Table) {
@@ -141,8 +163,9 @@ public struct NetlifyRules: Sendable {
     }
 
     private mutating func addHeaders(_ rule: Table) {
-        guard let path = rule["for"]?.text.flatMap(Self.address), HeaderRules.isPathLine(path) else {
-            return report("These headers need a path in \"for\". They are left out.")
+        guard let path = rule["for"]?.text.flatMap(Self.headerPath) else {
+            closeLikelyPaths(of: rule)
+            return report("These headers need a valid path in \"for\". They are left out.")
         }
         let values = rule["values"]?.fields ?? [:]
         if values.isEmpty { report("These headers need [headers.values]. They are left out.") }
@@ -203,6 +226,13 @@ public struct NetlifyRules: Sendable {
         guard let first = field.first else { return nil }
         let hasScheme = first.isLetter && field.drop(while: \.isLetter).first == ":"
         return first == "/" || hasScheme ? field : "/" + field
+    }
+
+    /// Returns the path line for a value of `for`; nil if the parser would reject it. `https://` covers both schemes.
+    private static func headerPath(_ text: String) -> String? {
+        address(text.hasPrefix("http://") ? "https\(text.dropFirst(4))" : text).flatMap {
+            HeaderRules(Array($0.utf8)).problems.isEmpty ? $0 : nil
+        }
     }
 
     private static func escape(_ text: String, also reserved: String = "") -> String {

@@ -57,6 +57,22 @@ def test_an_edited_second_page_is_not_offered_as_the_start_page(single, tmp_path
     assert (single.http("/").body, single.http("/about.html").body) == (b"start", b"new")
 
 
+def test_a_password_without_a_path_is_a_question_here_and_a_warning_for_commands(single, tmp_path):
+    single.start()
+    node = single.wait_formed()
+    rules = b'[[headers]]\nvalues = { Basic-Auth = "ann:plum" }\n'
+    site = make_folder(tmp_path / "site", {"index.html": b"page", "netlify.toml": rules})
+    with open_dashboard(single) as dashboard:
+        dashboard.go("sites")
+        drop(dashboard, site)
+        expect(dashboard.main).to_contain_text("Publish without this password?")
+        dashboard.button("Publish anyway").click()
+        expect(dashboard.main).to_contain_text("Your site is live")
+    result = run(node, "publish", "--json", str(site))
+    assert result.returncode == 0 and "open to everybody" in result.stdout
+    assert (single.http("/").body, single.http("/netlify.toml").status) == (b"page", 404)
+
+
 def test_server_code_is_only_published_on_request(single, tmp_path):
     single.start()
     host = {"Host": "blog.example.org"}

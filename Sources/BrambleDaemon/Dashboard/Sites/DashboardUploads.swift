@@ -45,7 +45,7 @@ struct DashboardUploads: Sendable {
         }
         let session = UploadSession(
             options: upload.options, body: pipe, isAuthorized: isAuthorized, service: service, mode: upload.mode,
-            serverCode: upload.serverCode)
+            serverCode: upload.serverCode, checksPasswords: upload.checksPasswords)
         do throws(UploadService.Busy) {
             return try service.startThread {
                 defer { pipe.closeThreadEnd() }
@@ -91,6 +91,10 @@ struct DashboardUploads: Sendable {
                 status: 409, code: "server_code",
                 message: "Bramble doesn't run server code, so visitors could read it, with any passwords in it: "
                     + "\(TerminalText.escape(ForeignFiles.list(paths))). Nothing is published yet.")
+        case .failure(.unusedPassword(let warning)):
+            throw APIError(
+                status: 409, code: "unused_password",
+                message: "\(TerminalText.escape(warning)) Nothing is published yet.")
         case .failure(.stopped): throw error(UploadErrorResponses.shuttingDown)
         case .failure(.filesMissing(let count)):
             throw APIError(

@@ -29,6 +29,7 @@ struct UploadSession: Sendable {
     let service: UploadService
     var mode = Upload.Mode.replace
     var serverCode = Upload.ServerCode.publish
+    var checksPasswords = false
 
     /// The result of an upload whose body was valid.
     enum Success: Sendable {
@@ -52,6 +53,8 @@ struct UploadSession: Sendable {
         case startPageInDoubt([String])
         /// The sender has to choose between publishing and omitting these files.
         case serverCode([String])
+        /// The sender has to accept this warning.
+        case unusedPassword(String)
         /// The response to send, and the error to pass to the store when the import is abandoned.
         case rejected(UploadResponse, ImportError?)
     }
@@ -254,6 +257,9 @@ struct UploadSession: Sendable {
                 }
             }
             guard options.isForced || site.startPages.isEmpty else { throw .startPageInDoubt(site.startPages) }
+        }
+        for warning in site.warnings where checksPasswords {
+            if case .unusedPassword = warning { throw .unusedPassword(warning.description) }
         }
         let code = serverCode == .ask ? ForeignFiles.serverCode(in: site.manifest, over: base) : []
         guard code.isEmpty else { throw .serverCode(code) }

@@ -40,7 +40,6 @@ struct NetlifyImport: SiteTranslator {
         // A damaged release must not keep the owner from replacing it.
         let previous = live.flatMap { try? store.manifest($0) }
         let old = Self.ruleFiles.map { name in MergedRuleFile(previous.flatMap { try? read(name, of: $0) } ?? []) }
-        if let problem = sources.compactMap(\.brokenPasswordRule).first { throw .brokenPasswordRule(problem) }
         var new = own
         let headers = sources.flatMap(\.headers)
         if !isSkipped, sources.contains(where: \.isReadable) {
@@ -50,6 +49,19 @@ struct NetlifyImport: SiteTranslator {
             for index in new.indices where new[index].section.isEmpty { new[index].section = old[index].section }
             if new[1].section.firstRange(of: headers) == nil { new[1].section += headers }
         }
+        var unused = sources.compactMap(\.brokenPasswordRule).first
+        let livePasswords = Self.passwords(in: old[1].section)
+        if unused != nil {
+            // A typo must not open pages that have a password now.
+            let paths = Set(Self.passwords(in: new[1].section).map(\.path))
+            new[1].section += livePasswords.filter { !paths.contains($0.path) }.flatMap { [$0.path, $0.field] }
+        }
+        // The site's own file may be in UTF-16, or leave no room for the section.
+        if livePasswords.isEmpty, let problem = HeaderRules(new[1].content).brokenPasswordRule {
+            unused = MergedRuleFile.attribute(problem, in: new[1].content)
+            new[1] = own[1]
+        }
+        if let unused { edits.warnings.append(.unusedPassword(unused)) }
         if acceptsOffer {
             new[0].isOffered = false
         } else if let previous {
@@ -74,6 +86,15 @@ struct NetlifyImport: SiteTranslator {
         }
         if new[0].isOffered, !new[0].section.isEmpty { edits.warnings.append(.offer(NetlifyOffer(host: host).message)) }
         return edits
+    }
+
+    /// Returns the Basic-Auth lines of a generated section, each with its path line.
+    private static func passwords(in section: [String]) -> [(path: String, field: String)] {
+        var path = ""
+        return section.compactMap { line in
+            if line.first != " ", line.first != "#" { path = line }
+            return line.lowercased().hasPrefix("  basic-auth:") ? (path, line) : nil
+        }
     }
 
     /// Removes the inputs, their sidecars, and copies with a password: `netlify (1).toml`, `old/netlify.toml`.

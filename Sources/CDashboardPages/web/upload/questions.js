@@ -41,6 +41,12 @@ export function serverCodeQuestion({ message }, { target, answer, cancel }) {
   ];
 }
 
+/** @param {Error} error @param {Context} context */
+export const passwordQuestion = ({ message }, { target, answer, cancel }) => [
+  heading("Publish without this password?", message, target),
+  row(button("Cancel", { kind: "primary", onclick: cancel }), button("Publish anyway", { onclick: () => answer({ checksPasswords: false }) })),
+];
+
 /**
  * Asks about files that lack some of the live site's.
  * @param {{message: string, folder?: string, startPages?: string[]}} error @param {Context} context

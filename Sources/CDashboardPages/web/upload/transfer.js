@@ -10,7 +10,7 @@ import { listZip, partOfZip } from "./zip.js";
 /** @typedef {import("./sources.js").Source} Source */
 /**
  * With `addTo`, the files go into that folder of the live site. With `ask`, the node refuses what looks like a part of it.
- * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, serverCode?: "ask" | "omit" | "publish"}} Target
+ * @typedef {{site?: string, app?: string, draft?: boolean, force?: boolean, ask?: boolean, addTo?: string, startPage?: string, skipsOffer?: boolean, checksPasswords?: boolean, serverCode?: "ask" | "omit" | "publish"}} Target
  */
 /**
  * @typedef {object} Progress
@@ -60,7 +60,7 @@ async function withMode({ path, blob }) {
  */
 export async function publish(source, target, onprogress, signal) {
   const { site, app, draft, force, ask, addTo, startPage } = target;
-  const query = { site, draft, force, ask, name: ask && source.folder, folder: addTo, start_page: startPage, server_code: target.serverCode };
+  const query = { site, draft, force, ask, name: ask && source.folder, folder: addTo, start_page: startPage, server_code: target.serverCode, check_passwords: target.checksPasswords };
   const base = addTo ? "/api/site/add" : "/api/site";
   const onretry = () => onprogress({ step: "send", fraction: 0, isRetrying: true });
 
