@@ -126,7 +126,7 @@ def test_a_bucket_can_hold_the_program_of_an_app(single, program):
 GZIP = {"content-encoding": "gzip"}
 
 
-def test_encoded_objects_are_unpacked_and_a_bomb_leaves_the_site(single, server):
+def test_encoded_objects_are_unpacked_and_a_bomb_stays_packed(single, server):
     node, archive, large = single.nodes[0], gzip.compress(b"tar"), os.urandom(5 << 20)
     files = {"": b"one", "a.css": b"p{}", "a.tar.gz": archive, "large": large, "r2.txt": b"by the provider"}
     for key in ("", "large", "r2.txt"):
@@ -143,8 +143,8 @@ def test_encoded_objects_are_unpacked_and_a_bomb_leaves_the_site(single, server)
     downloads(server)
     server.put("z.txt", gzip.compress(bytes(70 << 20)), GZIP)
     upload(server, {})
-    single.wait_until(lambda: "unpacks to more" in source(node).get("problem", ""), "it is reported")
-    assert downloads(server) == ["z.txt"] and single.http("/").body == b"one"
+    single.wait_until(lambda: "unpacks to more" in str(source(node).get("warnings")), "it is reported")
+    assert downloads(server) == ["z.txt"] and single.http("/z.txt").body.startswith(b"\x1f\x8b")
 
 
 def test_a_release_with_undecoded_objects_is_built_again_once(single, server):

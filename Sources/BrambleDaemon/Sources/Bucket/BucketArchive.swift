@@ -23,7 +23,8 @@ struct BucketArchive: Sendable {
 
     /// Writes all files, and returns how many were downloaded.
     /// - Parameter base: The release in which to look for files that are the same.
-    func write(_ files: [BucketContents.Object], base: ReleaseID?) async throws -> Int {
+    func write(_ files: [BucketContents.Object], base: ReleaseID?, log: @Sendable (String) -> Void) async throws -> Int
+    {
         cache.keep(only: files)
         let manifest = await cache.manifest(base)
         // Without this entry, the importer would take a single folder for the site's root.
@@ -34,12 +35,18 @@ struct BucketArchive: Sendable {
             let contents = await NodeRPC.map(batch) { await open($0, sameAs: manifest?.entries[$0.key]) }
             for (object, content) in zip(batch, contents) {
                 let (raw, encoding) = try content.get()
-                let file = try await raw.decoded(contentEncoding: encoding ?? "")
+                var (file, isDecoded) = (raw, true)
+                do { file = try await raw.decoded(contentEncoding: encoding ?? "") } catch let failure as SourceFailure
+                {
+                    isDecoded = false
+                    log("\(BuildLog.warningPrefix)\(failure.message) Until then, visitors get it still compressed.")
+                }
                 try await send(TarHeader.encode(name: file.key, size: UInt64(file.size), mode: mode, time: 0))
                 if encoding == nil {
                     try await file.read { try await send($0) }
                 } else {
-                    cache.remember(object, as: try await send(file))
+                    let id = try await send(file)
+                    cache.remember(object, as: isDecoded ? id : nil)
                     downloadCount += 1
                 }
                 try await send([UInt8](repeating: 0, count: TarHeader.padding(after: UInt64(file.size))))

@@ -70,7 +70,7 @@ final class BucketSource: SourceProvider {
         let releases = context.daemonState.snapshot.node?.site.releases(of: source.site) ?? []
         let base = source.app.isEmpty ? releases.first?.edition.release : nil
         do {
-            let count = try await archive.write(contents.files, base: base)
+            let count = try await archive.write(contents.files, base: base, log: log)
             log("Downloaded \(count) of \(HumanFormat.count(contents.files.count, "file")) from \(source.address).")
             // An upload may have begun meanwhile with files that had been read already.
             guard try await self.contents().version == contents.version else { return Self.changed }
