@@ -57,7 +57,7 @@ function liveCard(site, live, main) {
       ["Size", `${format.count(pairs.files, "file")}, ${format.bytes(pairs.bytes)}`],
     ]),
     live && nodeChips(live, "is away"),
-    main.hosts?.find((/** @type {{name: string}} */ { name }) => name === site)?.advice?.map((/** @type {string} */ text) => notice("accent", h("p", null, advice(withoutCommand(text))), session.isAdmin && adviceButton(text))),
+    main.hosts?.find((/** @type {{name: string}} */ { name }) => name === site)?.advice?.map((/** @type {string} */ text) => notice("accent", h("p", null, advice(session.isAdmin ? withoutCommand(text) : text)), session.isAdmin && adviceButton(text))),
   );
 }
 
