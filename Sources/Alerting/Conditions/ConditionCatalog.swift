@@ -194,7 +194,6 @@ extension Condition.Code {
         case .foreignTraffic: .init(.advice, .nodes, "An unknown Pi is on this network")
         case .nameTaken: .init(.advice, .settings, "Another device is called %", traits: .local)
         case .nodeLimited: .init(.advice, .nodes, "A feature is off on %", of: .node, fix: .logs, traits: .local)
-        case .appNew: .init(.advice, .apps, "The app % isn't running yet", of: .app)
         case .appStopped:
             .init(
                 .advice, .apps, "An app has stopped on %", of: .node, traits: [.local, .light],

@@ -103,7 +103,6 @@ extension Condition {
         case foreignTraffic = "foreign_traffic"
         case nameTaken = "name_taken"
         case nodeLimited = "node_limited"
-        case appNew = "app_new"
         case appStopped = "app_stopped"
         case appStateUnsaved = "app_state_unsaved"
         case backupInconsistent = "backup_inconsistent"

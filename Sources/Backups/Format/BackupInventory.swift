@@ -55,7 +55,6 @@ public enum BackupInventory {
         "working-home": .leftOut("the homes elect one again"),
         "drained": .leftOut("names a node by its ID"),
         "app-drained": .leftOut("names a node by its ID"),
-        "app-stage": .leftOut("the health checks find it again"),
         "state-deletion": .leftOut("names a node by its ID"),
         "hardware": .leftOut("describes a machine"),
         "alert": .leftOut("alerts are raised again if their cause remains"),

@@ -14,16 +14,7 @@ struct AppConditions {
     private var down: Condition? {
         guard !copies.isEmpty, copies.allSatisfy({ $0.state == .down }) else { return nil }
         let reason = copies.first { $0.isNodeUnreachable == nil }?.problem ?? "its nodes can't be reached"
-        var message = "No node can answer for the app \(app.name): \(reason)."
-        if app.isNew == true {
-            let next =
-                app.release == nil
-                ? "Next, publish its program, or start it yourself." : "Its program has yet to start."
-            return Condition(.appNew, app.name, message: "\(message) \(next)")
-        }
-        if app.hasFailedProgram == true {
-            message += " Its program failed to start and was taken back. Read its log, and publish it again."
-        }
+        let message = "No node can answer for the app \(app.name): \(reason)."
         guard let backup = app.upstreams.first(where: { $0.state == .backup }) else {
             return Condition(.appDown, app.name, message: message)
         }

@@ -71,9 +71,6 @@ final class AppHealthMonitor: Service {
             state.rebuildChecks()
             registry.setRoutes(state.apps.map { AppRoute($0) })
             state.reports = state.reports.filter { name, _ in configuredApps.contains { $0.name == name } }
-            for app in state.stages.configure(Set(configuredApps.map(\.name))) {
-                mailbox.post(.updateRecords { $0.write(nil, to: RecordKey<AppStage>(app)) })
-            }
         }
         changeContinuation.yield()
     }
@@ -234,26 +231,11 @@ final class AppHealthMonitor: Service {
         }
         mailbox.post(.appReports(reports))
         let statuses = registry.statuses
-        recordStages(of: statuses)
-        let (programs, added) = state.withLock { ($0.programs, $0.stages.added) }
+        let programs = state.withLock(\.programs)
         let stopped = reports.filter { $0.problem != nil && everHealthy.contains($0.app) }.map(\.app)
         daemonState.update {
             ($0.apps.statuses, $0.apps.programs) = (statuses, programs)
-            ($0.apps.stoppedApps, $0.apps.addedApps) = (stopped, added)
-        }
-    }
-
-    private func recordStages(of apps: [AppRegistry.ProxyStatus]) {
-        guard let node = daemonState.snapshot.node else { return }
-        let isSynced = node.hasCaughtUp && !node.hasUnsyncedPeers
-        for app in apps {
-            let key = RecordKey<AppStage>(app.route.name)
-            let (stored, isHealthy) = (node.records[key], app.upstreams.contains { $0.state.problem == nil })
-            let stage = state.withLock {
-                $0.stages.nextStage(of: key.id, stored: stored, isHealthy: isHealthy, isSynced: isSynced)
-            }
-            // The snapshot may be stale.
-            if let stage { mailbox.post(.updateRecords { if $0.records[key] == stored { $0.write(stage, to: key) } }) }
+            $0.apps.stoppedApps = stopped
         }
     }
 }

@@ -12,7 +12,6 @@ struct AppHealthState {
     var reports: [String: UpstreamReport] = [:]
     /// The apps that have passed a health check at least once since the daemon started.
     var everHealthy: Set<String> = []
-    var stages = AppStageTracker()
     /// The apps that an operator has drained on this node.
     var drainedApps: Set<String> = []
     /// All nodes' traffic to the apps in the last hour.

@@ -18,8 +18,6 @@ struct AppsSnapshot: Sendable {
     var programs: [NodeID: [ProgramReport]] = [:]
     /// The apps that have answered on this node, and no longer do.
     var stoppedApps: [String] = []
-    /// The new apps whose `AppStage` isn't stored yet.
-    var addedApps: Set<String> = []
     /// The other linked homes, which a backup may name.
     var homes: [Home] = []
     /// Whether this home only follows, so that the others refuse its requests.
@@ -76,9 +74,6 @@ enum AppStatusBuilder {
             status.limit = route.maxInFlight < .max ? route.maxInFlight : nil
             status.release = shortID(release?.prefix)
             if let host, status.release != nil { status.releases = ReleaseStatusBuilder.releases(node, of: host) }
-            let stage = node.records[RecordKey<AppStage>(route.name)]
-            if stage == .new || stage == nil && apps.addedApps.contains(route.name) { status.isNew = true }
-            if stage == .programFailed, release == nil { status.hasFailedProgram = true }
             let reportingNodes = Set(app.visibleUpstreams(in: node).map(\.state.node))
             // Right after startup, the other nodes have not sent their reports yet.
             let isPastStartup = node.startedAt.elapsedSeconds(to: now) > 10

@@ -1,5 +1,4 @@
 internal import Balancing
-internal import ClusterState
 internal import Glibc
 internal import Homes
 internal import LinuxPlatform
@@ -263,7 +262,6 @@ final class ProgramDeployer: ThreadService {
     /// - Returns: `release` if the cluster returns to `previous`, otherwise nil.
     private func rollBackCluster(_ release: ReleaseID, of app: String, to previous: ReleaseID?) -> ReleaseID? {
         guard !healthMonitor.isRunningElsewhere(release, of: app), let host = AppSite.host(of: app) else { return nil }
-        if previous == nil { mailbox.post(.updateRecords { $0.write(AppStage.programFailed, to: RecordKey(app)) }) }
         mailbox.post(
             .updateSite { site, now in
                 let actions = SiteRegisters.reject(release, of: host, isRemoval: previous == nil, in: &site, at: now)

@@ -52,9 +52,7 @@ struct VisitorAddressBuilder {
             let isAlone = StoredHomes(node.settings.values).linked?.others.isEmpty != false
             let cause = (isAlone ? problem(.offline) : nil) ?? (works ? nil : problem(.visitFailed))
             let app = snapshot.configuration.apps.first { $0.allRoutes.contains { $0.host == host && $0.path == "/" } }
-            let appProblem = app.flatMap {
-                problem(.appDown, $0.name) ?? problem(.appNew, $0.name) ?? problem(.appVisitFailed, $0.name)
-            }
+            let appProblem = app.flatMap { problem(.appDown, $0.name) ?? problem(.appVisitFailed, $0.name) }
             return Self.entry(
                 .public, name, url: "\(names.usesHTTPS(host) || names.hasProxy ? "https" : "http")://\(name)/",
                 problem: problem(.publicDown, name) ?? problem(.visitFailed, name) ?? appProblem ?? cause,

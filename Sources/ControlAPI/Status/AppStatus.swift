@@ -73,10 +73,6 @@ public struct AppStatus: Codable, Hashable, Sendable {
     public var release: String?
     /// The program's releases, the current one first; nil if there are none.
     public var releases: [ReleaseStatus]?
-    /// True if no copy has answered since the app was added, and no program has failed; otherwise nil.
-    public var isNew: Bool?
-    /// True if the app has no program because its only release was rolled back; otherwise nil.
-    public var hasFailedProgram: Bool?
     /// The nodes whose configuration lacks the app; nil if there are none.
     public var unconfiguredNodes: [String]?
     /// The number of requests queued on all nodes for an upstream with free capacity.
@@ -96,8 +92,6 @@ public struct AppStatus: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case name, port, release, releases, limit
-        case isNew = "new"
-        case hasFailedProgram = "program_failed"
         case routes = "places"
         case upstreams = "copies"
         case unconfiguredNodes = "missing"

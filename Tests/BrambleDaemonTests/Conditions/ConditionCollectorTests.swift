@@ -150,9 +150,6 @@ struct ConditionCollectorTests {
         var app = AppStatus(name: "shop", routes: [], port: 1, upstreams: [])
         app.unconfiguredNodes = ["elm"]
         #expect(AppConditions(app: app).all.map(\.code) == [.appMissing])
-        (app.unconfiguredNodes, app.isNew) = (nil, true)
-        app.upstreams = [AppStatus.Upstream(node: "1", name: "oak", state: .down, sinceSeconds: 0)]
-        #expect(AppConditions(app: app).all.map(\.code) == [.appNew])
         let state = RestoredAppState(from: "oak", id: "", apps: [], bytes: 1, to: "elm", problem: "no")
         let restore = RestoreStatus(waiting: ["DNS"], appState: [state])
         #expect(RestoreReporting.conditions(restore).map(\.code) == [.restoreWaiting, .restoreFailed])

@@ -9,7 +9,6 @@ import pytest
 from harness.alert_services import SECRET, Ntfy, StandIns, inline_table, stand_ins
 from harness.cluster_settings import config, run, wait_warning, warnings
 from harness.hardware import Hardware
-from harness.programs import Program
 from lab import Lab
 from node import PROJECT, Node
 
@@ -195,29 +194,7 @@ def test_a_sender_that_was_cut_off_does_not_report_the_others(lab, services, cut
     assert not [each for each in lab.nodes if "don't arrive" in warnings(each)]
 
 
-def test_a_new_app_alerts_only_once_it_has_answered_also_after_restarts(lab, services):
-    def restart(code: str) -> None:
-        for each in lab.nodes:
-            each.stop()
-        lab.start()
-        lab.wait_settled()
-        lab.wait_until(lambda: code in str(node.status().report["conditions"]), f"{code} is reported")
-
-    lab.start()
-    lab.wait_settled()
-    node = set_up(lab, services, "json")
-    config(node, "set", "app.shop", '{ path = "/shop", port = 8000 }')
-    lab.wait_until(lambda: "app_new" in str(node.status().report["conditions"]), "the app is new")
-    lab.stays_true(lambda: not services.events(), "there is no alert", QUIET)
-    restart("app_new")
-    program = Program(node)
-    lab.wait_until(lambda: "new" not in node.status().report["apps"][0], "it has answered")
-    program.kill()
-    restart("app_down")
-    wait_event(lab, services, "app_down", "shop", "raised")
-
-
-def test_the_certificate_and_the_hardware_are_reported(lab, services):
+def test_an_app_the_certificate_and_the_hardware_are_reported(lab, services):
     pis = [Hardware(node) for node in lab.nodes]
     for node, pi in zip(lab.nodes, pis, strict=True):
         node.start(through=pi.through)
@@ -225,6 +202,7 @@ def test_the_certificate_and_the_hardware_are_reported(lab, services):
     node = set_up(lab, services, "json")
     pis[1].set(voltage_alarm=1, throttled="10001")
     pis[2].set(temperature=86000, card_errors=3)
+    config(node, "set", "app.shop", '{ path = "/shop", port = 8000 }')
     # The stand-ins are no issuer.
     config(node, "set", "https.issuer", services.base.replace("http:", "https:") + "/directory")
     config(node, "set", "https.names", "www.example.org")
@@ -232,6 +210,7 @@ def test_the_certificate_and_the_hardware_are_reported(lab, services):
         ("undervoltage", "n2"),
         ("heat", "n3"),
         ("card_failing", "n3"),
+        ("app_down", "shop"),
         ("certificate", ""),
     }
     lab.wait_until(lambda: {event[:2] for event in services.events()} >= expected, "all are reported", 180)

@@ -6,7 +6,6 @@ import shutil
 from pathlib import Path
 
 import pytest
-from harness.commands import command
 from harness.dashboard import expect, open_dashboard
 from harness.dashboard_uploads import MARKUP, choose, confirm, drop
 from harness.programs import ask
@@ -128,11 +127,12 @@ def test_an_app_is_added_edited_and_removed(single):
 
 
 def test_a_new_app_asks_for_its_program_and_says_when_that_is_taken_back(single, program):
-    with cluster(single) as node, open_dashboard(single) as dashboard:
+    with cluster(single), open_dashboard(single) as dashboard:
         main = dashboard.main
-        command(node, "config", "set", "app.shop", '{ path = "/shop", port = 8001, start_timeout = "10s" }')
-        dashboard.go("apps/shop")
-        expect(main).to_contain_text(re.compile("Next, publish its program.*Drop your program here"))
+        dashboard.go("apps")
+        expect(main).to_contain_text("The app guestbook is down")
+        dashboard.go("apps/guestbook")
+        expect(main).to_contain_text(re.compile("Next, drop your program.*Drop your program here.*Nothing listens"))
         expect(main).not_to_contain_text("is down")
         folder = Path(program("bad", "#!/bin/sh\nexit 1\n"))
         (folder / "link").unlink()

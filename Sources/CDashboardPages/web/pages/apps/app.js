@@ -3,11 +3,11 @@ import { api } from "../../api.js";
 import { href } from "../../router.js";
 import { session } from "../../session.js";
 import { latest } from "../../stream.js";
-import { badge, button, card, confirmDialog, figures, format, h, keep, meter, notice, table, toast } from "../../ui/index.js";
+import { badge, button, card, confirmDialog, figures, format, h, keep, meter, notice, table, toast, update } from "../../ui/index.js";
 import { publisher } from "../../upload.js";
 import { sourceCard } from "../deploy/source.js";
 import { makeLiveButton, releaseName, releaseTable } from "../sites/releases.js";
-import { currentFigures, isChanging, orDash, visibleErrors } from "./state.js";
+import { currentFigures, isChanging, isNew, orDash, visibleErrors } from "./state.js";
 
 /** @typedef {import("./state.js").App} App */
 /** @typedef {import("./state.js").Copy} Copy */
@@ -114,22 +114,44 @@ function stateCard(name) {
 }
 
 /**
+ * The next step for an app without a program. Only the events remember a first release that was rolled back.
+ * @param {App} app @param {AbortSignal} signal
+ */
+function nextStep({ name }, signal) {
+  const element = h("div", { role: "status" }, notice("accent", "Next, drop your program below, or start it on each Pi yourself."));
+  /** @param {{events: {text: string}[]}} report */
+  function explain({ events }) {
+    if (!events.some(({ text }) => text.endsWith(` of the app ${name} is live.`))) return;
+    const log = h("a", { href: href("apps", name, "log") }, "Read the log");
+    update(element, notice("warn", "Your last program is no longer on the Pis. Unless you removed it, it failed to start and was taken back. ", log, ", and drop it again."));
+  }
+  // The first text is still true if the events can't be read.
+  api.get("/api/events", { query: { kinds: "release" }, signal }).then(explain, () => {});
+  return keep(element);
+}
+
+/**
  * Returns the function that makes the tab's content.
  * @param {string} name @param {AbortSignal} signal
  */
 export function appView(name, signal) {
   const isAdmin = session.isAdmin;
   const upload = isAdmin && keep(publisher({ app: name }, signal));
+  /** @type {import("../../ui/dom.js").Child} */
+  let step;
   /** @param {App} app @param {import("../../types.js").Member[]} members */
   return (app, members) => {
     const live = app.releases?.find((release) => release.current);
     /** @param {import("../../upload/progress.js").Release} release */
     const actions = (release) => release.release !== live?.release && makeLiveButton(release, { app: name });
     const remove = isAdmin && button("Remove the program", { icon: "trash", small: true, onclick: () => removeProgram(name) });
-    const copies = card({ key: "copies", class: "app-copies" }, !app.new && figures(currentFigures(app)), notices(app), copyTable(app, members));
+    const isEmpty = isAdmin && !app.release && app.copies.every((copy) => !copy.node || copy.state === "down");
+    step = isEmpty && (step || nextStep(app, signal));
+    const copies = card({ key: "copies", class: "app-copies" }, !isNew(app) && figures(currentFigures(app)), notices(app), copyTable(app, members));
     const source = sourceCard(latest("status"), { app: name });
     return [
-      app.new || app.program_failed ? [upload, source, copies] : [copies, source, upload],
+      step,
+      isNew(app) ? [upload, source, copies] : [copies, source, upload],
       app.releases && card({ key: "releases", title: "Releases", actions: remove }, releaseTable("Releases", app.releases, isAdmin && actions, true)),
       isAdmin && stateCard(name),
     ];

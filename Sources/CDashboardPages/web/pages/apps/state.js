@@ -25,8 +25,6 @@ import { badge, format } from "../../ui/index.js";
  * @property {Copy[]} copies
  * @property {string} [release] the one that all Pis should run
  * @property {import("../../upload/progress.js").Release[]} [releases]
- * @property {boolean} [new] it has never answered
- * @property {boolean} [program_failed]
  * @property {string[]} [missing] the Pis whose settings lack the app
  * @property {number} [waiting]
  * @property {number} [limit]
@@ -47,13 +45,21 @@ export const visibleErrors = ({ failures, repeated, errors, turned_away }) => Ma
 export const isChanging = (copy, { release }) =>
   !!release && !!copy.node && !copy.absent && copy.release !== release && copy.refused_release !== release;
 
+/**
+ * Whether an app seems to wait for its first program. The status only knows the last hour's requests.
+ * @param {App} app
+ */
+export const isNew = (app) =>
+  !app.hour?.requests &&
+  app.copies.every((copy) => !copy.node || (copy.state === "down" && copy.since_seconds < 3600 && !copy.release && (!app.release || isChanging(copy, app))));
+
 /** @param {App} app */
 export function stateBadge(app) {
   const copies = app.copies.filter((copy) => copy.node);
   const up = copies.filter((copy) => copy.state === "up").length;
   if (copies.some((copy) => isChanging(copy, app))) return badge("Updating", "accent", "refresh");
   if (copies.length === 0) return badge("Not checked yet");
-  if (app.new) return badge("Not running");
+  if (isNew(app)) return badge("Not running");
   if (copies.every((copy) => copy.state === "down")) return badge("Down", "bad", "error");
   return badge(`Up on ${up} of ${copies.length}`, up === copies.length ? "good" : "warn");
 }
