@@ -97,6 +97,12 @@ def test_the_status_names_why_a_build_has_failed(one):
     for files, cause in (
         ({"hugo.sh": "no-such-tool"}, "needs the program no-such-tool"),
         ({"hugo.sh": "env other-tool"}, "needs the program other-tool"),
+        ({"hugo.sh": "third-tool; true"}, "needs the program third-tool"),
+        ({"hugo.sh": "hugo\r\n"}, "Windows line ends"),
+        ({"hugo.sh": "./hugo.toml"}, "./hugo.toml isn't executable"),
+        ({"hugo.sh": "cd web"}, "can't cd to web"),
+        ({"hugo.sh": "python3 -m plums"}, "needs the package plums"),
+        ({"hugo.sh": "echo 'Error: no jam! Please install it.'; false"}, "It says: no jam."),
         ({"hugo.sh": "hugo", "themes/plain-main/theme.toml": ""}, "The folder themes has: plain-main"),
         ({layout: '{{ errorf "too ripe" }}'}, "too ripe"),
         ({layout: "{{ future }}"}, 'doesn\'t know "future"'),

@@ -5,6 +5,7 @@
 # The lines of the build's output that are kept in `clues`.
 # shellcheck disable=SC2034
 clue_pattern='error|not found|no such file|not compatible|no layout|no space|is required'
+clue_pattern+='|fatal|exception|denied|cannot|can.t|could not|no module|illegal option|invalid option|\*\*\* '
 
 # clue REGEX: prints what the first match has after \K.
 clue() { grep --text --only-matching --perl-regexp --max-count=1 -- "$1" "$clues" | sed -n 1p | cut -c "1-${2:-40}" | grep --text .; }
@@ -57,6 +58,10 @@ diagnose() {
   local text
   if has_clue '[Nn]o space left'; then
     echo "This Pi's card is full. Free some space."
+  elif has_clue '(\r|\\r.|\^M): (.*not found|No such file|bad interpreter|invalid option)|Illegal option -\r'; then
+    echo "A script has Windows line ends. Save it with Unix line ends (LF), and commit it."
+  elif [ "$status" = 126 ] && text=$(clue '[^\s:]+(?=: Permission denied)' 60); then
+    echo "$text isn't executable. Run \"git update-index --chmod=+x $text\" on your computer, and commit that."
   elif text=$(missing_program); then
     case $text in
       hugo) echo "Hugo isn't installed on this Pi. $set_hugo the version on your computer, and Bramble downloads it." ;;
@@ -64,9 +69,11 @@ diagnose() {
       go) echo "It needs the program go, which isn't installed on this Pi. For Hugo Modules, run \"hugo mod vendor\" on your computer, and commit _vendor. Or $elsewhere" ;;
       *) echo "It needs the program $text, which isn't installed on this Pi. Do without it, or $elsewhere" ;;
     esac
+  elif text=$(clue '(Could not find gem|No module named|Cannot find (module|package)|JSBUILD.*Could not resolve) [\x22\x27]?\K[\w@][\w@./-]*'); then
+    echo "It needs the package $text, which isn't on this Pi. Do without it, or $elsewhere"
   elif ! { { [[ $command = *hugo* ]] || has_clue '[Hh]ugo|rror building site'; } && diagnose_hugo; }; then
-    text=$(clue '^(ERROR|Error:) +\K.*' 4000 || clue '.*(?i:error:).*' 4000) || return
-    text=${text//"$site/"/}
+    text=$(clue '^(ERROR|Error:) +\K.*' 4000 || clue '.*(?i:error:).*' 4000 || clue '^(?!WARN).+' 4000) || return
+    text=$(sed -E 's/[.;!] [^.]*\binstall\b.*//I' <<<"${text//"$site/"/}")
     [ ${#text} -le 230 ] || text="${text:0:90} ... ${text: -135}"
     echo "It says: ${text%.}."
   fi
