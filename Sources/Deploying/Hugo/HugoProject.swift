@@ -10,7 +10,9 @@ public struct HugoProject: Sendable {
         ".tool-versions", "mise.toml", ".mise.toml", "hugoblox.yaml", "vercel.json", "package.json", ".gitlab-ci.yml",
         "build.sh",
     ]
-    private static let versionKeys = ["hugo_version", "hugo-version", "wc_hugo_version", "hugo-extended", "hugo"]
+    private static let versionKeys = [
+        "hugo_version", "hugo-version", "wc_hugo_version", "hugo-extended", "hugo_extended", "hugo",
+    ]
     private static let foreignHosts = [".github.io", ".gitlab.io", ".netlify.app", ".pages.dev", ".vercel.app"]
 
     /// Looks at the project in `folder`. `files` has texts by path, and the paths of folders end with a slash.
@@ -45,7 +47,9 @@ public struct HugoProject: Sendable {
             let section = Self.words(text).drop { $0.lowercased().split(separator: ".").last != "hugoversion" }
             words += Self.values(of: ["max"], in: Array(section.prefix(7)))
         }
-        return words.compactMap { word in HugoVersion(word.prefix { $0 != "/" }) }.first
+        // The tag of a container image has a variant before or after the version.
+        let parts: [Substring] = words.flatMap { word in word.prefix { $0 != "/" }.split(separator: "-") }
+        return parts.compactMap { HugoVersion($0) }.first
     }
 
     private var configuration: [String] {
@@ -65,7 +69,9 @@ public struct HugoProject: Sendable {
         return words.map { String($0) }.filter { $0 != "http" && $0 != "https" }
     }
 
+    /// The words that follow a key, which may be the last segment of an image's or a module's path.
     private static func values(of keys: [String], in words: [String]) -> [String] {
-        zip(words, words.dropFirst()).filter { keys.contains($0.0.lowercased()) }.map(\.1)
+        zip(words, words.dropFirst()).filter { keys.contains($0.0.split(separator: "/").last?.lowercased() ?? "") }.map(
+            \.1)
     }
 }

@@ -11,11 +11,11 @@ public struct HugoVersion: Hashable, Sendable, CustomStringConvertible {
 
     private init(numbers: [UInt16]) { self.numbers = numbers }
 
-    /// Parses `0.150.1`, `v0.150` or `extended_0.150.1`.
+    /// Parses `0.150.1`, `v0.150`, `extended_0.150.1` or the output of `hugo version`.
     public init?(_ text: some StringProtocol) {
         var rest = Substring(text)
-        for prefix in ["extended_", "extended-", "withdeploy_", "withdeploy-", "v"] { rest.trimPrefix(prefix) }
-        let parts = rest.split(separator: ".", omittingEmptySubsequences: false)
+        for prefix in ["hugo ", "extended_", "extended-", "withdeploy_", "withdeploy-", "v"] { rest.trimPrefix(prefix) }
+        let parts = rest.prefix { !"+- ".contains($0) }.split(separator: ".", omittingEmptySubsequences: false)
         let numbers = parts.compactMap { UInt16($0) }
         guard (2...3).contains(parts.count), numbers.count == parts.count else { return nil }
         self.numbers = Array((numbers + [0]).prefix(3))
