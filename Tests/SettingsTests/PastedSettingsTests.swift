@@ -63,6 +63,17 @@ struct PastedSettingsTests {
                 "endpoint = 'https://fra1.digitaloceanspaces.com', region = 'fra1'"
             ),
             ("https://site.s3.fr-par.scw.cloud", "endpoint = 'https://s3.fr-par.scw.cloud', region = 'fr-par'"),
+            ("gs://site", "endpoint = 'https://storage.googleapis.com'"),
+            ("storage.googleapis.com/site/index.html", "endpoint = 'https://storage.googleapis.com'"),
+            (
+                "console.cloud.google.com/storage/browser/site;tab=objects",
+                "endpoint = 'https://storage.googleapis.com'"
+            ),
+            ("https://site.s3.gra.io.cloud.ovh.net/", "endpoint = 'https://s3.gra.io.cloud.ovh.net', region = 'gra'"),
+            (
+                "https://f003.backblazeb2.com/file/site/index.html",
+                "endpoint = 'https://s3.eu-central-003.backblazeb2.com', region = 'eu-central-003'"
+            ),
             ("http://nas.local:9001/browser/site", "endpoint = 'http://nas.local:9000'"),
         ])
     func buckets(address: String, fields: String) throws {
@@ -89,6 +100,22 @@ struct PastedSettingsTests {
             (
                 "source", "repository = 'me:hush@github.com/a/b/tree/x/y/z', branch = 'x/y'",
                 "repository = 'https://github.com/a/b', token = 'me:hush', branch = 'x/y', folder = 'z'"
+            ),
+            (
+                "source", "repository = 'git clone --depth 1 -b x/y git@github.com:a/b.git www/b'",
+                "repository = 'git@github.com:a/b.git', branch = 'x/y'"
+            ),
+            (
+                "source", "repository = 'git clone https://me@bitbucket.org/a/b.git', token = 'hush'",
+                "repository = 'https://bitbucket.org/a/b.git', token = 'hush'"
+            ),
+            (
+                "source", "repository = 'https://a@dev.azure.com/a/b/_git/c'",
+                "repository = 'https://dev.azure.com/a/b/_git/c'"
+            ),
+            (
+                "source", "repository = 'https://hush@github.com/a/b'",
+                "repository = 'https://github.com/a/b', token = 'hush'"
             ),
         ])
     func entries(kind: String, typed: String, stored: String) throws { try expect(kind, typed, is: stored) }

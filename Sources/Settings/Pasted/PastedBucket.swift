@@ -13,13 +13,21 @@ public struct PastedBucket: Hashable, Sendable {
     /// Whether the text can only mean S3. Any other URL is read as `ENDPOINT/BUCKET/PREFIX`.
     public private(set) var isCertain = true
 
+    private static let google = "https://storage.googleapis.com"
+    /// The regions of the hosts in Backblaze's "friendly URLs".
+    private static let backblazeRegions = [
+        "f000": "us-west-000", "f001": "us-west-001", "f002": "us-west-002", "f003": "eu-central-003",
+        "f004": "us-west-004", "f005": "us-east-005",
+    ]
+
     /// Parses `text`; nil if it isn't an address, or has a password.
     public init?(_ text: String) {
         var path: [String]
-        if let scheme = ["s3://", "arn:aws:s3:::"].first(where: text.lowercased().hasPrefix) {
+        if let scheme = ["s3://", "gs://", "arn:aws:s3:::"].first(where: text.lowercased().hasPrefix) {
             path = text.dropFirst(scheme.count).split(separator: "/").map(String.init)
             if scheme != "s3://", path.last == "*" { path.removeLast() }
             if path.isEmpty { return nil }
+            if scheme == "gs://" { endpoint = Self.google }
         } else if let url = PastedURL(text), url.userInfo == nil {
             if let found = readConsole(url) ?? readProvider(url) {
                 path = found
@@ -45,6 +53,9 @@ public struct PastedBucket: Hashable, Sendable {
         } else if host == "console.scaleway.com", path.count > 3, path[1] == "buckets", TOMLNode.isBareKey(name) {
             (endpoint, region) = ("https://s3.\(name).scw.cloud", name)
             return [path[3]]
+        } else if host == "console.cloud.google.com", path[1] == "browser", name != "_details" {
+            endpoint = Self.google
+            return path.dropFirst(2).map { segment in String(segment.prefix { $0 != ";" }) }
         } else if url.origin.port == 9001, path[1] == name {
             // MinIO's console, whose S3 API is one port below.
             endpoint = "\(url.root.dropLast())0"
@@ -63,6 +74,14 @@ public struct PastedBucket: Hashable, Sendable {
         // The labels before this one are the bucket's name.
         let start: Int
         switch domain {
+        case "backblazeb2.com" where labels.count == 1 && url.segments.first == "file":
+            guard let known = Self.backblazeRegions[labels[0]] else { return nil }
+            (endpoint, region) = ("https://s3.\(known).\(domain)", known)
+            return Array(url.segments.dropFirst())
+        case "googleapis.com" where labels.last == "storage": start = labels.count - 1
+        case "ovh.net":
+            guard let index = labels.dropLast().lastIndex(of: "s3") else { return nil }
+            (start, region) = (index, labels[index + 1])
         case "amazonaws.com", "backblazeb2.com", "wasabisys.com", "scw.cloud":
             guard labels.last != "vpce", let index = labels.lastIndex(where: { $0 == "s3" || $0.hasPrefix("s3-") })
             else { return nil }

@@ -4,7 +4,7 @@ internal import Wire
 public struct PastedRepository: Hashable, Sendable {
     /// The address for `git clone`, or the text itself if it isn't understood.
     public private(set) var address: String
-    /// The branch that the page shows; empty for none.
+    /// The branch that the page or the command names; empty for none.
     public private(set) var branch = ""
     /// The folder that the page shows; empty for none.
     public private(set) var folder = ""
@@ -19,8 +19,14 @@ public struct PastedRepository: Hashable, Sendable {
     public init(_ text: String, knownBranch: String = "") {
         let words = text.split(separator: " ").map(String.init)
         address = text
-        if words.count == 3, words.starts(with: ["git", "clone"]) { address = words[2] }
+        if words.starts(with: ["git", "clone"]) {
+            branch = words.drop { $0 != "-b" && $0 != "--branch" }.dropFirst().first ?? ""
+            if let option = words.first(where: { $0.hasPrefix("--branch=") }) { branch = String(option.dropFirst(9)) }
+            address =
+                words.first { [branch] in $0 != branch && $0.first != "-" && $0.contains(where: ":/".contains) } ?? text
+        }
         if words.count == 4, words.starts(with: ["gh", "repo", "clone"]) { address = "github.com/" + words[3] }
+        address = Self.removingAccount(from: address)
         guard let url = PastedURL(address) else { return }
         let segments = url.segments
         guard let length = Self.repositoryLength(of: segments, at: url.origin.host),
@@ -48,6 +54,14 @@ public struct PastedRepository: Hashable, Sendable {
             page = file.hasPrefix("index.htm") ? page.dropLast() : []
         }
         folder = page.joined(separator: "/")
+    }
+
+    /// Removes the account name that Bitbucket and Azure DevOps put into a clone address. It would become the token.
+    private static func removingAccount(from address: String) -> String {
+        guard let url = PastedURL(address), let user = url.userInfo, !user.contains(":"),
+            url.origin.host == "bitbucket.org" || url.segments.first == String(user)
+        else { return address }
+        return address.replacing("\(user)@", with: "", maxReplacements: 1)
     }
 
     /// Returns how many segments name the repository; nil if that isn't known.
