@@ -84,6 +84,6 @@ export const entryForms = {
     keys: ({ kind }) => [[kind === "cloudflare" ? "token" : "command"]],
     shows: (key, { kind }) => kind !== "cloudflare" || !["command", "files", "trusted_headers"].includes(key),
     choose: (table) => ({ port: unusedPort(table, tunnelPort(table)) }),
-    suggestName: () => "tunnel",
+    suggestName: () => "visitors",
   },
 };
