@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import subprocess
 import sys
 
 from harness.links import entries, wait_linked
@@ -88,3 +89,20 @@ def test_an_upload_above_the_limit_arrives_in_parts(internet, tmp_path):
         assert "don't match the checksum" in send(2)
         home.bramble("config", "set", "http.max_upload", "1KB")
         assert "Part 1 of 2" in send(1) and "together are larger" in send(2)
+
+
+def test_an_upload_in_parts_starts_again_when_the_tunnel_moves_to_another_node(internet, tmp_path):
+    home = internet.add_home("home", 2, forward=())
+    internet.start()
+    (tmp_path / "public").mkdir()
+    (tmp_path / "public/index.html").write_text("moved", encoding="ascii")
+    (tmp_path / "public/film.mp4").write_bytes(os.urandom(120_000))
+    secret = home.bramble("token", "new", "--name", "ci").split()[0]
+    first, second = (node.address for node in home.nodes)
+    script = f"""TOKEN={secret}; NODE={first}
+        curl() {{ command curl "$@" --retry 2 --connect-to ::$NODE: && NODE={second}; }}
+        {block("upload.md", "split -b").replace("50m", "50k").replace(f"https://{SITE}", "http://bramble.local")}"""
+    command = ["nsenter", f"--net=/run/netns/{home.client}", "sh", "-ec", script]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == 0 and "doesn't have the earlier parts" in done.stdout, done
+    home.wait_until(lambda: home.http().body == b"moved", "it is live")
