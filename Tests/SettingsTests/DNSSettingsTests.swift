@@ -30,6 +30,13 @@ struct DNSSettingsTests {
         #expect(file.problems.map { $0.description.contains(message) } == [true])
     }
 
+    @Test("the update URL from a provider's guide loses its example parameters")
+    func pastedUpdateURL() {
+        let url = "https://dns.eu.ovhapis.com/nic/update"
+        let pasted = TOMLNode.string(url + "?system=dyndns&hostname=$HOSTNAME&myip=$IP")
+        #expect(PastedSettings.converting(["server": pasted], in: "dns")["server"] == .string(url))
+    }
+
     @Test(
         "invalid values are refused",
         arguments: [

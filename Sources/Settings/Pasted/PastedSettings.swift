@@ -50,7 +50,7 @@ enum PastedSettings {
         case "dns.homes": return home
         case "app.backup": return { $0.contains(".") || $0.contains(":") ? Pasted.url($0) : Pasted.name($0) }
         // RFC 2136 takes a bare host.
-        case "dns.server": return { fields["provider"]?.text == "dyndns2" || $0.contains("/") ? Pasted.url($0) : $0 }
+        case "dns.server": return { fields["provider"]?.text == "dyndns2" || $0.contains("/") ? updateURL($0) : $0 }
         case "internet.stun_servers": return { $0.contains(".") ? String($0.trimmingPrefix("stun:")) : $0 }
         case "https.email": return { String($0.trimmingPrefix("mailto:")) }
         case "tunnel.token" where fields["kind"]?.text == "cloudflare": return { CloudflareToken.find(in: $0) ?? $0 }
@@ -81,6 +81,13 @@ enum PastedSettings {
             table["endpoint"] = .string(Pasted.url(text))
             if let region = pasted.region { fill("region", region, &table) }
         }
+    }
+
+    /// Drops the query of a provider's example if it only has parameters that each update sets.
+    private static func updateURL(_ text: String) -> String {
+        let (base, known) = (text.prefix { $0 != "?" }, ["system=", "hostname=", "myip=", "myipv4=", "myipv6="])
+        let query = text.dropFirst(base.count + 1).split(separator: "&")
+        return Pasted.url(query.allSatisfy { known.contains(where: $0.hasPrefix) } ? String(base) : text)
     }
 
     private static func home(_ text: String) -> String { NodeName.isValid(text) ? text : Pasted.name(text) }
