@@ -16,9 +16,17 @@ struct SharedCredentials {
     let all: [Credential]
     private let own: HomeID
 
+    private static let unsharedTunnel = SettingKey(["tunnel", Configuration.Tunnel.unsharedName])
+
+    /// Whether the tunnel that doesn't cross is another home's, from a version in which all tunnels crossed.
+    static func hasReceivedUnsharedTunnel(_ store: SettingsStore, own: HomeID) -> Bool {
+        store.values[unsharedTunnel] != nil && SettingRegisters(store).author(of: unsharedTunnel) ?? own != own
+    }
+
     init(_ store: SettingsStore, own: HomeID) {
         let registers = SettingRegisters(store)
-        let keys = store.values.keys.filter { $0.crossing == .credential && !$0.isHostKey }.sorted()
+        var keys = store.values.keys.filter { $0.crossing == .credential && !$0.isHostKey }.sorted()
+        if Self.hasReceivedUnsharedTunnel(store, own: own) { keys.append(Self.unsharedTunnel) }
         self.own = own
         all = keys.filter(\.isSecret).map { secret in
             let section = keys.filter { $0.parts.first == secret.parts.first }

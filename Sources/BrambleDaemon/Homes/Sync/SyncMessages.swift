@@ -9,6 +9,10 @@ enum SyncMessages {
     /// The maximum length of another home's name for its release.
     static let maxLabelLength = 32
 
+    static let unsharedTunnel =
+        "The tunnel this-home came from another home. It still runs, but homes no longer share changes to a tunnel with "
+        + "that name. Remove it here. If all homes need it, remove it in each, and add it under another name."
+
     /// Returns this home's problems, those that the other homes should know of first.
     static func problems(failures: [String], plans: [(Home, SyncPlan)], local: SyncStores.Snapshot) -> [String] {
         var problems = failures

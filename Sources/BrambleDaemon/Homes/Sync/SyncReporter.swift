@@ -31,8 +31,11 @@ struct SyncReporter {
         let shared = entries.map { $0.values.compactMap(\.value?.release) + listed } ?? []
         server.share(Set(shared.map(\.edition.release)))
         let release = local.replica.isJoining ? "" : local.site.served.map { "\($0)" } ?? ""
-        var problems = SyncMessages.problems(
-            failures: failures, plans: plans, local: local)
+        var failures = failures
+        if SharedCredentials.hasReceivedUnsharedTunnel(local.settings, own: homes.own.id) {
+            failures.append(SyncMessages.unsharedTunnel)
+        }
+        var problems = SyncMessages.problems(failures: failures, plans: plans, local: local)
         let summary = failures.isEmpty && local.rejectedPrograms.isEmpty ? "" : problems.first ?? ""
         var outgoing = SyncState(entries: entries, release: release, problem: summary)
         outgoing.linkedReleases = connected.mapValues(\.state.release)
