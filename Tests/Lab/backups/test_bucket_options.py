@@ -29,7 +29,9 @@ def back_up(lab: Lab, count: int = 1) -> dict:
     return json.loads([succeed(lab.nodes[0], "backup", "now", "--json") for _ in range(count)][-1])
 
 
-def test_expired_versions_and_uploads_are_freed_and_others_stay(single, bucket):
+@pytest.mark.parametrize("is_google", [False, True])
+def test_expired_versions_and_uploads_are_freed_and_others_stay(single, bucket, is_google):
+    bucket.is_google = is_google
     (first,) = bucket.stored()
     others = {FOREIGN, first + ".mine"}
     for key in others:
@@ -56,6 +58,13 @@ def test_a_missing_permission_is_reported_and_then_a_full_bucket_recovers(single
     assert "cap or quota" in fails(single.nodes[0], "backup", "now")
     bucket.denied = set()
     assert "warning" not in back_up(single) and bucket.stored() == set(bucket.current())
+
+
+def test_only_a_lifecycle_rule_that_spares_no_version_replaces_the_permission(single, bucket):
+    bucket.denied, bucket.expiration = {"versionId"}, {"NoncurrentDays": 1}
+    assert "warning" not in back_up(single, 2)
+    bucket.expiration["NewerNoncurrentVersions"] = 1
+    assert "still take up space" in back_up(single)["warning"]
 
 
 def test_a_locked_bucket_that_demands_encryption_works_and_is_freed_later(single, bucket):

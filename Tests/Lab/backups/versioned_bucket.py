@@ -9,6 +9,8 @@ from urllib.parse import parse_qsl
 from harness.garage import Request, error
 from lab import Answer
 
+MARK = "x-amz-meta-bramble"
+
 
 class Version(NamedTuple):
     """Without a body, it is a delete marker."""
@@ -16,6 +18,7 @@ class Version(NamedTuple):
     key: str
     id: str
     body: bytes | None
+    mark: str = ""
 
 
 def element(name: str, *children: str, **fields: object) -> str:
@@ -38,10 +41,13 @@ class VersionedBucket:
         self.is_locked = False
         self.encryption: str | None = None
         self.cap = 1000
+        self.is_google = False
+        # The fields of a lifecycle rule's NoncurrentVersionExpiration.
+        self.expiration: dict[str, int] = {}
 
-    def add(self, key: str, *bodies: bytes | None) -> None:
+    def add(self, key: str, *bodies: bytes | None, mark: str = "") -> None:
         """Adds versions, the latest last."""
-        self.versions += [Version(key, secrets.token_hex(4) + "+/", body) for body in bodies]
+        self.versions += [Version(key, secrets.token_hex(4) + "+/", body, mark) for body in bodies]
 
     def stored(self) -> set[str]:
         """The keys that take up space."""
@@ -55,16 +61,28 @@ class VersionedBucket:
     def answer(self, request: Request) -> Answer:
         """Executes a request."""
         query = dict(parse_qsl(request.query, keep_blank_values=True))
+        if "delete" in query:
+            return error(501, "NotImplemented")
+        if "lifecycle" in query and self.expiration:
+            rule = element("Rule", element("NoncurrentVersionExpiration", **self.expiration), Status="Enabled")
+            return document("LifecycleConfiguration", rule)
         if self.denied & {request.method, *query} or not (request.key or "prefix" in query):
             return error(403, "AccessDenied")
         if not request.key:
-            return self._list(query)
+            is_native = self.is_google and "x-amz-interop-list-objects-format" not in request.headers
+            return document("ListBucketResult") if is_native and "versions" in query else self._list(query)
         if request.method == "PUT":
             return self._put(request)
         if request.method == "DELETE":
             return self._delete(request.key, query)
-        body = self.current().get(request.key)
-        return error(404, "NoSuchKey") if body is None else Answer(200, {"etag": '"no-md5"'}, body)
+        return self._get(request.key, query.get("versionId"))
+
+    def _get(self, key: str, version: str | None) -> Answer:
+        found = next((each for each in self.versions[::-1] if each.key == key and version in (None, each.id)), None)
+        if not found or found.body is None:
+            return error(404, "NoSuchKey")
+        name = "x-goog-generation" if self.is_google else "x-amz-version-id"
+        return Answer(200, {"etag": '"no-md5"', name: found.id, MARK: found.mark}, found.body)
 
     def _put(self, request: Request) -> Answer:
         checksum = base64.b64encode(hashlib.md5(request.body).digest()).decode()
@@ -74,7 +92,7 @@ class VersionedBucket:
             return error(403, "AccessDenied")
         if len(self.stored()) >= self.cap:
             return error(403, "QuotaExceeded")
-        self.add(request.key, request.body)
+        self.add(request.key, request.body, mark=request.headers.get(MARK, ""))
         return Answer(200, {"etag": '"no-md5"'}, b"")
 
     def _delete(self, key: str, query: dict[str, str]) -> Answer:
