@@ -16,16 +16,23 @@ struct StaticFilesTests {
         }
     }
 
-    @Test("pages.c lists every file of the folder once, and each is served with all its lines")
+    @Test("pages.c lists every file of the folder once, and all but imported modules are served")
     func complete() async throws {
         #expect(StaticFiles.paths.sorted() == files().sorted())
         for path in files() {
             let source = StaticFiles.content(of: path) ?? []
             let isSame = try String(decoding: source, as: UTF8.self) == TestFiles.read(Self.folder + path)
             #expect(isSame, "\(path)")
-            let served = try await api.send("GET", "/" + path).body
-            #expect(served.count { $0 == 10 } == source.count { $0 == 10 }, "\(path)")
+            let isServed = !path.hasSuffix(".js") || StaticFiles.entryPoints.contains(path)
+            #expect(try await api.send("GET", "/" + path).status == (isServed ? 200 : 404), "\(path)")
         }
+    }
+
+    @Test("every module with code is in a bundle")
+    func bundles() throws {
+        let scripts = try StaticFiles.entryPoints.flatMap { try StaticFiles.bundle($0) ?? [] }
+        let lines = Set(String(decoding: scripts, as: UTF8.self).split(separator: "\n"))
+        #expect(files().filter { $0.hasSuffix(".js") && !lines.contains("\"\($0)\":async()=>{") } == ["types.js"])
     }
 
     @Test(
@@ -48,17 +55,15 @@ struct StaticFilesTests {
     func size() async throws {
         var total = 0
         for path in StaticFiles.paths {
-            total += try await api.send("GET", "/" + path, headers: ["Accept-Encoding": "gzip"]).body.count
+            let reply = try await api.send("GET", "/" + path, headers: ["Accept-Encoding": "gzip"])
+            if reply.status == 200 { total += reply.body.count }
         }
-        withKnownIssue("The target is missed, because each module is compressed by itself.") {
-            #expect(total < 150_000)
-        }
-        #expect(total < 160_000, "The files must not grow while they are over the target.")
+        #expect(total < 150_000)
     }
 
     @Test(
         "the coding is one that the client accepts",
-        arguments: [("gzip, deflate, br", "br"), ("gzip, br;q=0", "gzip"), ("zstd", nil)] as [(String, String?)])
+        arguments: [("gzip, deflate, br", "gzip"), ("gzip;q=0, br", nil), ("zstd", nil)] as [(String, String?)])
     func coding(accepted: String, coding: String?) async throws {
         #expect(
             try await api.send("GET", "/", headers: ["Accept-Encoding": accepted]).headers["Content-Encoding"] == coding

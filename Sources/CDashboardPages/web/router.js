@@ -1,6 +1,6 @@
 // Shows the page that the URL's fragment names, such as "#/sites/example.org?tab=releases".
 import { session } from "./session.js";
-import { button, emptyState, errorState, h, isAbort, loadingState, update } from "./ui/index.js";
+import { button, emptyState, errorState, h, isAbort, update } from "./ui/index.js";
 
 /**
  * What a page's `show` function gets. It is called again, with a new root, whenever the fragment changes.
@@ -53,14 +53,7 @@ function parseFragment() {
 }
 
 /** @param {string} name @returns {Promise<{show: (page: Page) => unknown}>} */
-async function importPage(name) {
-  try {
-    return await import(`./pages/${name}.js`);
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
-    throw new Error("The connection broke while this page was loading.");
-  }
-}
+const importPage = (name) => import(`./pages/${name}.js`);
 
 /** @param {Page} page @param {(typeof pages)[number] | undefined} entry */
 async function showPage(page, entry) {
@@ -71,13 +64,10 @@ async function showPage(page, entry) {
     const text = "You signed in with the read-only password. Sign out, and sign in with the admin password.";
     return update(page.root, heading, emptyState({ icon: "lock", title: "This page is for the admin", text, actions }));
   }
-  const timer = setTimeout(() => update(page.root, heading, loadingState()), 150);
   try {
-    const module = await importPage(entry.name).finally(() => clearTimeout(timer));
-    update(page.root);
+    const module = await importPage(entry.name);
     if (!page.signal.aborted) await module.show(page);
   } catch (error) {
-    // Browsers remember a failed import until the next reload.
     if (!isAbort(error)) update(page.root, heading, errorState(error, () => location.reload()));
   }
 }

@@ -1,4 +1,4 @@
-"""The dashboard serves its scripts and style sheets without comments and indentation. That must not change them."""
+"""The dashboard bundles its scripts, and minifies them and its style sheets. That must not change them."""
 
 import json
 import re
@@ -27,19 +27,24 @@ def test_each_file_means_the_same_as_its_source(single):
     single.start()
     address = single.wait_formed().address
 
-    def pairs(pattern):
-        names = [str(path.relative_to(WEB)) for path in WEB.rglob(pattern)]
-        served = {name: single.http(f"/{name}", address, port=PORT).body.decode() for name in names}
-        return {name: ((WEB / name).read_text(encoding="utf-8"), text) for name, text in served.items()}
+    def source_of(name):
+        return (WEB / name).read_text(encoding="utf-8")
 
-    scripts, styles = pairs("*.js"), pairs("*.css")
+    def get(name):
+        return single.http(f"/{name}", address, port=PORT).body.decode()
+
+    scripts = {name: (source_of(name), bundle) for bundle in map(get, ("main.js", "upload/worker.js"))
+               for name in re.findall(r'^"(.+)":async', bundle, re.MULTILINE)}
+    styles = {name: (source_of(name), get(name)) for name in (path.relative_to(WEB) for path in WEB.rglob("*.css"))}
     assert "@param" in scripts["api.js"][0]
     assert "@param" not in scripts["api.js"][1]
     # The comparison has to find these.
     damaged = {
         "indented template": ("a = `b\n  c`;", "a = `b\nc`;"),
         "comment in a template": ("a = `${`b\n// c\n`}`;", "a = `${`b\n\n`}`;"),
-        "lost line": ("// a\nb();", "b();"),
+        "lost export": ("export const a = 1;", "const a = 1;"),
     }
-    assert different_scripts(scripts | damaged) == list(damaged), ADVICE
+    for name, (source, code) in damaged.items():
+        scripts[name] = (source, f'const $modules = {{"{name}": () => {{ {code} return {{}} }} }};')
+    assert different_scripts(scripts) == list(damaged), ADVICE
     assert [name for name, (source, served) in styles.items() if css_tokens(source) != css_tokens(served)] == [], ADVICE

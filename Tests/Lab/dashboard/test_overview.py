@@ -151,7 +151,9 @@ def test_fifty_nodes_fit_and_their_names_stay_text(single):
     markup = "<img src=x onerror=alert(1)>"
     with open_dashboard(single) as dashboard:
         page = dashboard.page
-        vitals = page.evaluate("import('/api.js').then(({api}) => api.get('/api/vitals'))")
+        token = page.evaluate("JSON.parse(localStorage['bramble.session']).token")
+        vitals = page.evaluate("headers => fetch('/api/vitals', {headers}).then(reply => reply.json())",
+                               {"Authorization": f"Bearer {token}"})
         for members in (status["cluster"]["members"], vitals["nodes"]):
             members += [copy.deepcopy(members[0]) | {"id": f"{index:032x}", "name": f"pi-{index}", "self": False}
                         for index in range(49)]

@@ -6,7 +6,7 @@
         expect(dashboard.toasts).to_contain_text("blinks")
 
 Leaving the `with` fails the test if a script threw or logged an error, the CSP was violated, or the API answered 500.
-With DASHBOARD_PAGES=FOLDER, all files but index.html come from that folder instead of the program. With
+With DASHBOARD_PAGES=FOLDER, all files but index.html come from that folder instead of the program, unbundled. With
 DASHBOARD_SCREENSHOTS=FOLDER, `check` saves screenshots there.
 """
 

@@ -8,9 +8,7 @@ export async function show(page) {
   if (!guide) return update(page.root, pageHeader("Guides", { text: "Short steps, and Bramble tests each one." }), guideLinks());
   const [name, , title, text] = guide;
   const root = keep(h("div", { class: "stack guide" }));
-  const module = await import(`./guides/${name}.js`).catch(() => {
-    throw new Error("The connection broke while this page was loading.");
-  });
+  const module = await import(`./guides/${name}.js`);
   if (page.signal.aborted) return;
   update(page.root, pageHeader(title, { text, back: { href: "#/guides", label: "Guides" } }), root);
   await module.show({ ...page, root, path: page.path.slice(1) });

@@ -33,8 +33,6 @@ export async function show(page) {
     h("div", { class: "settings" }, tabs("Settings", links), root),
   );
   if (!links.some((link) => link.current)) return update(root, emptyState({ icon: "search", title: "There's no such section" }));
-  const section = await import(`./settings/${name}.js`).catch(() => {
-    throw new Error("The connection broke while this page was loading.");
-  });
+  const section = await import(`./settings/${name}.js`);
   if (!page.signal.aborted) await section.show({ ...page, root, path });
 }

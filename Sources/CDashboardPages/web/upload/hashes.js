@@ -1,7 +1,7 @@
 // Hashes files in a worker, so that the page stays responsive.
 
 const batchSize = 256;
-const workerURL = new URL("worker.js", import.meta.url).href;
+const workerURL = "upload/worker.js";
 /** The only Trusted Types policy that the CSP allows. It returns one URL, whatever it's given. */
 const policy = /** @type {any} */ (globalThis).trustedTypes?.createPolicy("worker", { createScriptURL: () => workerURL });
 

@@ -4,7 +4,7 @@ import { latest, subscribe } from "../../stream.js";
 import { button, errorMessage, format, h, icon, meter, row, toastError, update } from "../../ui/index.js";
 import { placeCard } from "./places.js";
 import { previewView, resultView } from "./preview.js";
-import { changes, needsKey, reset, restore, retryWithKey, stageFile } from "./staging.js";
+import { changes, currentRestore, needsKey, reset, retryWithKey, stageFile } from "./staging.js";
 import { waitingCards } from "./waiting.js";
 
 /** @typedef {import("../../ui/dom.js").Child} Child */
@@ -61,6 +61,7 @@ export function restoreView(signal) {
   function render() {
     const [status, hadFocus] = [latest("status"), element.contains(document.activeElement)];
     const waiting = status && waitingCards(status);
+    const restore = currentRestore();
     update(element, restore ? [step(restore), restore.result && waiting] : [waiting, invitation(), places]);
     if (hadFocus && !element.contains(document.activeElement)) element.focus();
   }
@@ -70,7 +71,7 @@ export function restoreView(signal) {
     // This also keeps the browser from leaving the page for the file.
     event.preventDefault();
     element.querySelector("[data-state=idle]")?.classList.toggle("over", event.type === "dragover");
-    if (event.type === "drop" && !restore) take(event.dataTransfer?.files);
+    if (event.type === "drop" && !currentRestore()) take(event.dataTransfer?.files);
   }
   for (const type of /** @type {const} */ (["dragover", "dragleave", "drop"])) addEventListener(type, ondrag, { signal });
   changes.addEventListener("change", render, { signal });

@@ -24,7 +24,8 @@ const maxKeyFileSize = 4096;
 /** Has an event "change". */
 export const changes = new EventTarget();
 /** @type {Restore | undefined} */
-export let restore;
+let restore;
+export const currentRestore = () => restore;
 
 const notify = () => changes.dispatchEvent(new Event("change"));
 /** Whether the page that shows the restore is open. Otherwise its outcome is a toast. */
