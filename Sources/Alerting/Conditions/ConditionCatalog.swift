@@ -211,7 +211,6 @@ extension Condition.Code {
         case .portForwarding:
             .init(.advice, .outside, "The router refuses to open ports", traits: .local, causes: [.offline])
         case .dnsRecord: .init(.advice, .dns, "% also points elsewhere")
-        case .mirrorVersions: .init(.advice, .mirrors, "The mirror % keeps old files", of: .mirror, traits: .notice)
         case .homeAddress: .init(.advice, .homes, "The link to \"%\" needs a new address", traits: .notice)
         case .homeDuplicate: .init(.advice, .homes, "Two homes have joined as \"%\"", traits: .notice)
         case .restoreWaiting: .init(.advice, .restore, "A restore isn't finished")

@@ -115,7 +115,6 @@ extension Condition {
         case settingsTrial = "settings_trial"
         case portForwarding = "port_forwarding"
         case dnsRecord = "dns_record"
-        case mirrorVersions = "mirror_versions"
         case homeAddress = "home_address"
         case homeDuplicate = "home_duplicate"
         case restoreWaiting = "restore_waiting"

@@ -105,23 +105,12 @@ final class MirrorJob: Job {
     }
 
     func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
-        snapshot.configuration.mirrors.flatMap { settings -> [Condition] in
-            let record = MirrorRecord(of: settings, in: snapshot.node?.records)
-            let mirror = record.status(of: settings, in: context)
-            let versions = record.purgeFailure.map {
-                Condition(
-                    .mirrorVersions, mirror.name,
-                    message:
-                        "The mirror \(mirror.name) works, but old versions of its files take up space. Bramble can't delete "
-                        + "them, because \($0). Allow the access key s3:ListBucketVersions, s3:GetObjectVersion and "
-                        + "s3:DeleteObjectVersion. Or add a lifecycle rule that deletes old versions, and allow "
-                        + "s3:GetLifecycleConfiguration.")
-            }
+        statuses(snapshot).flatMap { mirror in
             let exposed = mirror.warning.map {
                 Condition(.mirrorExposed, mirror.name, message: $0)
                     .with(\.warnings, ["The mirror \(mirror.name) needs you. \($0)"])
             }
-            return [Self.lag(of: mirror), exposed, versions].compactMap { $0 }
+            return [Self.lag(of: mirror), exposed].compactMap { $0 }
         }
     }
 

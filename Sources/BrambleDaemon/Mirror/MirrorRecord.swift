@@ -9,8 +9,6 @@ struct MirrorRecord: Codable, Hashable, Sendable {
     /// The fingerprint of the `MirrorTarget` that the status is about; nil before the first sync has ended.
     var target: UInt64?
     var status: MirrorStatus
-    /// A clause that says why old versions stay in the bucket.
-    var purgeFailure: String?
 
     /// Reads the record of a mirror. One about another site or bucket counts as none.
     init(of mirror: Configuration.Mirror, in records: SharedRecords?) {

@@ -17,8 +17,6 @@ actor MirrorSync {
         var firstRefusal: String?
         /// Whether a page couldn't be replaced, so that the files of its old version are still needed.
         var hasOldPages = false
-        /// Whether the old versions are gone, or why not; nil if the sync hasn't found out.
-        var purge: Result<Void, S3Error>?
     }
 
     /// The max number of objects under the prefix: two releases of the max size.
@@ -34,7 +32,6 @@ actor MirrorSync {
     private let store: ObjectStore
     private var inventory: MirrorInventory
     private var findings = Findings()
-    private var needsPurge = true
     private var isCurrent: @Sendable () -> Bool = { true }
     /// How far the running or the last sync is.
     private(set) var progress = MirrorStatus.Progress()
@@ -47,7 +44,7 @@ actor MirrorSync {
     /// - Parameters:
     ///   - content: What belongs into the bucket; nil to delete only what is at `privatePaths`.
     ///   - privatePaths: The paths that the settings protect.
-    ///   - isThorough: Whether to read back the marks of earlier writes, and to purge old versions.
+    ///   - isThorough: Whether to read back the marks of earlier writes.
     ///   - isCurrent: Whether to go on. Requests in flight always end first, so that the next listing shows them.
     func run(
         _ content: MirrorContent?, privatePaths: [String], isThorough: Bool, isCurrent: @escaping @Sendable () -> Bool
@@ -74,33 +71,7 @@ actor MirrorSync {
             }
         }
         if !findings.hasOldPages { try await deleteOwn(plan.obsolete, isNameSecret: false) }
-        if isThorough, needsPurge, findings.refusalCount == 0 {
-            do throws(MirrorFailure) {
-                try await purgeVersions()
-                (needsPurge, findings.purge) = (false, .success(()))
-            } catch {
-                if case .bucket(let cause) = error, cause.kind != .unavailable { findings.purge = .failure(cause) }
-            }
-        }
         return findings
-    }
-
-    /// Deletes the noncurrent versions that have the mirror's mark, unless the owner has chosen when they expire.
-    private func purgeVersions() async throws(MirrorFailure) {
-        let (leftovers, prefix) = (client.leftovers, inventory.prefix)
-        if await leftovers.versionsExpire(prefix: "", completely: false) { return }
-        let objects: [[S3Leftovers.Item]]
-        do { objects = Array(try await leftovers.versions(prefix: "").values) } catch { throw .bucket(error) }
-        try await forEach(objects) { versions throws(MirrorFailure) in
-            do throws(S3Error) {
-                try await leftovers.deleteNoncurrent(versions) { key, headers in
-                    let owner = MirrorMark(prefix: prefix, key: key, version: 0).owner
-                    return MirrorMark(headers[MirrorMark.header] ?? "")?.owner == owner
-                }
-            } catch {
-                throw .bucket(error)
-            }
-        }
     }
 
     private func plan(_ files: [MirrorFile]?, isThorough: Bool, isWithheld: (String) -> Bool)
@@ -131,7 +102,6 @@ actor MirrorSync {
 
     private func send(_ file: MirrorFile, with uploader: MirrorUploader) async throws(MirrorFailure) {
         inventory.forgetOrigin(of: file.key)
-        needsPurge = true
         do {
             let etag = try await uploader.send(file)
             inventory.didWrite(file.key, etag: etag, version: file.version)
@@ -158,7 +128,6 @@ actor MirrorSync {
             }
             let own = batch.filter { if case .own? = inventory.origin(of: $0) { true } else { false } }
             guard isCurrent() else { throw .superseded }
-            if !own.isEmpty { needsPurge = true }
             let kept: [(key: String, reason: String)]
             do { kept = try await client.delete(own) } catch { throw .bucket(error) }
             for (key, reason) in kept { recordRefusal(of: isNameSecret ? nil : key, "can't be deleted: \(reason)") }

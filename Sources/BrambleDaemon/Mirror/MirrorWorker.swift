@@ -123,9 +123,6 @@ struct MirrorWorker {
         }
         record.status.warning = findings.exposed.isEmpty ? nil : warning
         record.status.limitations = content?.limitations(of: target) ?? []
-        if let purge = findings.purge {
-            record.purgeFailure = if case .failure(let error) = purge { error.description } else { nil }
-        }
         if let refusal = findings.firstRefusal {
             let others = findings.refusalCount > 1 ? " That is one of \(findings.refusalCount) such objects." : ""
             return fail("In the bucket, \(refusal).\(others)", "Check the name, and what the key may do.")

@@ -112,7 +112,7 @@ struct BucketStore: NightlyStore {
     }
 
     private func explain(_ error: S3Error, prefix: String) async -> UnfreedSpace? {
-        if await client.leftovers.versionsExpire(prefix: prefix, completely: true) { return nil }
+        if await client.leftovers.versionsExpire(prefix: prefix) { return nil }
         return .failed(
             "Deleted backups still take up space, because the bucket keeps old versions. Allow the access key "
                 + "s3:ListBucketVersions and s3:DeleteObjectVersion. Or add a lifecycle rule that deletes all old versions, "

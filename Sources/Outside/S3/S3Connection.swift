@@ -77,11 +77,7 @@ final class S3Connection: Sendable {
             }
             guard let failure = S3Response.failure(of: response, mayFailLate: request.method == "POST") else {
                 state.withLock { $0.isVerified = true }
-                // Some providers without versioning answer a write with a version ID.
-                let version = request.method == "HEAD" ? response.headers["x-amz-version-id"] : nil
-                if response.headers["x-amz-delete-marker"] == "true" || version ?? "null" != "null" {
-                    state.withLock { $0.keepsVersions = true }
-                }
+                if response.headers["x-amz-delete-marker"] == "true" { state.withLock { $0.keepsVersions = true } }
                 return response
             }
             if accepted.contains(response.status) { return response }

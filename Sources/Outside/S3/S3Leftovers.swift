@@ -1,4 +1,4 @@
-/// Finds and deletes what takes up space in a bucket without being listed: the old versions of objects, and
+/// Finds and deletes what takes up space in a bucket without being listed: the versions of deleted objects, and
 /// unfinished multipart uploads.
 public struct S3Leftovers: Sendable {
     /// A version, a delete marker or an upload.
@@ -23,40 +23,16 @@ public struct S3Leftovers: Sendable {
 
     let connection: S3Connection
 
-    /// Returns all versions of each object, by key. It has none if the provider or the key can't list them, unless an
-    /// earlier response has shown that there are some: then it throws.
-    public func versions(prefix: String) async throws(S3Error) -> [String: [Item]] {
+    /// Returns all versions of each deleted object, by key. It has none if the provider or the key can't list them,
+    /// unless an earlier deletion has shown that there are some: then it throws.
+    public func deletedObjects(prefix: String) async throws(S3Error) -> [String: [Item]] {
         do {
             return Dictionary(grouping: try await list("versions", prefix: prefix), by: \.key)
+                .filter { !$0.value.contains(where: \.isCurrent) }
         } catch {
             if connection.keepsVersions { throw error }
             return [:]
         }
-    }
-
-    /// Returns the ``versions(prefix:)`` of the deleted objects.
-    public func deletedObjects(prefix: String) async throws(S3Error) -> [String: [Item]] {
-        try await versions(prefix: prefix).filter { !$0.value.contains(where: \.isCurrent) }
-    }
-
-    /// Deletes those noncurrent versions of one key whose headers pass `isOwn`. If all do, the delete markers go too.
-    public func deleteNoncurrent(_ items: [Item], isOwn: (_ key: String, _ headers: [String: String]) -> Bool)
-        async throws(S3Error)
-    {
-        let old = items.filter { $0.kind == .version && !$0.isCurrent }
-        var deletedCount = 0
-        for item in old {
-            let request = S3Connection.Request(method: "HEAD", key: item.key, query: [("versionId", item.id)])
-            let headers = try await connection.send(request, accepting: [404]).headers
-            guard isOwn(item.key, headers) else { continue }
-            // A provider that ignores the parameter would delete the current object.
-            guard headers["x-amz-version-id"] ?? headers["x-goog-generation"] ?? "null" == item.id else {
-                throw S3Error(.invalidResponse, "the provider answers with another version than was asked for")
-            }
-            try await delete([item])
-            deletedCount += 1
-        }
-        if deletedCount > 0, deletedCount == old.count { try await delete(items.filter { $0.kind == .deleteMarker }) }
     }
 
     /// Returns the unfinished uploads; none if the provider or the key can't list them.
@@ -73,10 +49,9 @@ public struct S3Leftovers: Sendable {
     /// Whether the bucket is known to have a default retention period.
     public func hasRetention() async -> Bool { await configuration("object-lock")?["Rule"] != nil }
 
-    /// Whether a lifecycle rule is known to delete the old versions below `prefix`. With `completely`, a rule doesn't
-    /// count if it spares the latest or the large ones.
-    public func versionsExpire(prefix: String, completely: Bool) async -> Bool {
-        let exceptions = ["Tag"] + (completely ? ["NewerNoncurrentVersions", "ObjectSizeLessThan"] : [])
+    /// Whether a lifecycle rule is known to delete all old versions below `prefix`.
+    public func versionsExpire(prefix: String) async -> Bool {
+        let exceptions = ["Tag", "NewerNoncurrentVersions", "ObjectSizeLessThan"]
         return await configuration("lifecycle")?.children.contains { rule in
             rule["Status"]?.text == "Enabled" && rule["NoncurrentVersionExpiration"] != nil
                 && exceptions.allSatisfy { rule.descendants(named: $0).isEmpty }

@@ -9,8 +9,6 @@ from urllib.parse import parse_qsl
 from harness.garage import Request, error
 from lab import Answer
 
-MARK = "x-amz-meta-bramble"
-
 
 class Version(NamedTuple):
     """Without a body, it is a delete marker."""
@@ -18,7 +16,6 @@ class Version(NamedTuple):
     key: str
     id: str
     body: bytes | None
-    mark: str = ""
 
 
 def element(name: str, *children: str, **fields: object) -> str:
@@ -45,9 +42,9 @@ class VersionedBucket:
         # The fields of a lifecycle rule's NoncurrentVersionExpiration.
         self.expiration: dict[str, int] = {}
 
-    def add(self, key: str, *bodies: bytes | None, mark: str = "") -> None:
+    def add(self, key: str, *bodies: bytes | None) -> None:
         """Adds versions, the latest last."""
-        self.versions += [Version(key, secrets.token_hex(4) + "+/", body, mark) for body in bodies]
+        self.versions += [Version(key, secrets.token_hex(4) + "+/", body) for body in bodies]
 
     def stored(self) -> set[str]:
         """The keys that take up space."""
@@ -61,8 +58,6 @@ class VersionedBucket:
     def answer(self, request: Request) -> Answer:
         """Executes a request."""
         query = dict(parse_qsl(request.query, keep_blank_values=True))
-        if "delete" in query:
-            return error(501, "NotImplemented")
         if "lifecycle" in query and self.expiration:
             rule = element("Rule", element("NoncurrentVersionExpiration", **self.expiration), Status="Enabled")
             return document("LifecycleConfiguration", rule)
@@ -75,14 +70,8 @@ class VersionedBucket:
             return self._put(request)
         if request.method == "DELETE":
             return self._delete(request.key, query)
-        return self._get(request.key, query.get("versionId"))
-
-    def _get(self, key: str, version: str | None) -> Answer:
-        found = next((each for each in self.versions[::-1] if each.key == key and version in (None, each.id)), None)
-        if not found or found.body is None:
-            return error(404, "NoSuchKey")
-        name = "x-goog-generation" if self.is_google else "x-amz-version-id"
-        return Answer(200, {"etag": '"no-md5"', name: found.id, MARK: found.mark}, found.body)
+        body = self.current().get(request.key)
+        return error(404, "NoSuchKey") if body is None else Answer(200, {"etag": '"no-md5"'}, body)
 
     def _put(self, request: Request) -> Answer:
         checksum = base64.b64encode(hashlib.md5(request.body).digest()).decode()
@@ -92,7 +81,7 @@ class VersionedBucket:
             return error(403, "AccessDenied")
         if len(self.stored()) >= self.cap:
             return error(403, "QuotaExceeded")
-        self.add(request.key, request.body, mark=request.headers.get(MARK, ""))
+        self.add(request.key, request.body)
         return Answer(200, {"etag": '"no-md5"'}, b"")
 
     def _delete(self, key: str, query: dict[str, str]) -> Answer:

@@ -3,7 +3,6 @@
 from pathlib import Path
 
 from backups.nightly import confirm_key
-from backups.versioned_bucket import VersionedBucket
 from conditions.rows import Fault, Steps
 from conditions.scene import Scene
 from deploy import bucket_sources, mirrors
@@ -67,19 +66,6 @@ def a_mirror_has_another_programs_copy_of_a_private_page(scene: Scene) -> Steps:
     yield
     bucket.delete("about/index.html")
     scene.press_button("mirror_exposed")
-
-
-@Fault("mirror_versions", "advice", "mirrors", alerts=("raised",))
-def a_mirrors_key_may_not_list_old_versions(scene: Scene) -> Steps:
-    bucket, versioned = start_with_bucket(scene), VersionedBucket()
-    bucket.proxy.fault, versioned.denied = versioned.answer, {"versions"}
-    yield
-    mirrors.add(scene.observer, bucket, prefix="p")
-    mirrors.wait_state(scene.observer)
-    mirrors.succeed(scene.observer, "mirror", "sync")
-    yield
-    versioned.denied = set()
-    mirrors.succeed(scene.observer, "mirror", "sync")
 
 
 @Fault("backup", "risk", "backups")

@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from backups.versioned_bucket import VersionedBucket
 from deploy.mirrors import add, after_puts, many, publish, succeed, tags, wait_state, writes
 from harness.alert_services import inline_table, stand_ins
 from harness.cluster_settings import config, make_blank, run, wait_warning, warnings
@@ -29,24 +28,6 @@ def node(single: Lab) -> Node:
 def bucket(single: Lab) -> Iterator[Garage]:
     with garage(single) as server:
         yield server
-
-
-@pytest.mark.parametrize("has_rule", [False, True])
-def test_only_the_mirrors_old_versions_are_freed_unless_a_lifecycle_rule_does_that(node, bucket, has_rule):
-    versioned = VersionedBucket()
-    bucket.proxy.fault, versioned.expiration = versioned.answer, {"NoncurrentDays": 30} if has_rule else {}
-    versioned.add("p/a.css", b"overwritten")
-    versioned.add("p/theirs", b"deleted", None)
-    publish(node, {"index.html": "1"})
-    add(node, bucket, prefix="p")
-    for files in ({"index.html": "1", "a.css": "a"}, {"index.html": "2", "b.css": "b"}, {"index.html": "3"}):
-        publish(node, files)
-        wait_state(node)
-        succeed(node, "mirror", "sync")
-    assert versioned.current() == {"p/index.html": b"3"}
-    old = {version.body for version in versioned.versions} - {None, b"3"}
-    assert old == {b"overwritten", b"deleted"} | ({b"1", b"2", b"a", b"b"} if has_rule else set())
-    assert any(version.key == "p/b.css" for version in versioned.versions) == has_rule
 
 
 def test_a_wrong_clock_throttling_and_lost_answers_only_delay_a_sync(node, bucket):
