@@ -96,7 +96,7 @@ final class LinkReporter: Sendable {
                 guard problem.value == text else { continue }
             }
             last = .now
-            context.logger.notice("the home \"\(name)\" can't be reached. \(text)")
+            context.logger.notice("no link to \"\(name)\". \(text)")
             update { if !$0.isReachable { $0.problem = text } }
         }
     }
