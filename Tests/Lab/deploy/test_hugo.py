@@ -105,6 +105,7 @@ def test_the_status_names_why_a_build_has_failed(one):
         ({"hugo.sh": "echo 'Error: no jam! Please install it.'; false"}, "It says: no jam."),
         ({"hugo.sh": "hugo", "themes/plain-main/theme.toml": ""}, "The folder themes has: plain-main"),
         ({layout: '{{ errorf "too ripe" }}'}, "too ripe"),
+        ({"themes/plain-main/theme.toml": 'min_version = "0.999.0"'}, "too ripe"),
         ({layout: "{{ future }}"}, 'doesn\'t know "future"'),
         ({"themes/plain/theme.toml": 'min_version = "0.999.0"'}, "too old: the site or its theme needs 0.999.0"),
         ({"themes/plain/theme.toml": "", layout: None}, "has found no layout"),

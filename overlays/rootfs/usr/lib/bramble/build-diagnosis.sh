@@ -18,12 +18,16 @@ missing_program() {
     clue '(: (line )?\d+|sh): \K[^\s:]+(?=: (command )?not found$)|(env|make): [^a-z]*\K[\w.-]+(?=[^a-z:]*: No such file)'
 }
 
-# The highest version that the output, the site or a theme asks for.
+# The highest version that the output, the site or a theme in use asks for.
 minimum_hugo() {
+  local theme unused=()
+  for theme in themes/*; do
+    [[ $command = *"${theme##*/}"* ]] || grep -qsrwF -- "${theme##*/}" hugo.* config config.* || unused+=(-not -path "./$theme/*")
+  done
   {
     clue 'Min \K[\d.]+|hugo v\K[\d.]+(?= or greater)'
     find . -maxdepth 6 -type f -regextype posix-extended -regex '.*/(theme|hugo|config|module)\.(toml|ya?ml)' -not -path '*/exampleSite/*' \
-      -exec grep --no-filename --only-matching --perl-regexp '^\s*min(_version)?\s*[=:]\W*v?\K0\.\d{2,3}(\.\d+)?' {} +
+      "${unused[@]}" -exec grep --no-filename --only-matching --perl-regexp '^\s*min(_version)?\s*[=:]\W*v?\K0\.\d{2,3}(\.\d+)?' {} +
   } | sort --version-sort | tail -n 1
 }
 
