@@ -126,7 +126,7 @@ def test_a_bucket_can_hold_the_program_of_an_app(single, program):
 GZIP = {"content-encoding": "gzip"}
 
 
-def test_encoded_objects_are_unpacked_and_a_bomb_stays_packed(single, server):
+def test_encoded_objects_are_unpacked_and_a_bomb_is_left_out(single, server):
     node, archive, large = single.nodes[0], gzip.compress(b"tar"), os.urandom(5 << 20)
     files = {"": b"one", "a.css": b"p{}", "a.tar.gz": archive, "large": large, "r2.txt": b"by the provider"}
     for key in ("", "large", "r2.txt"):
@@ -144,7 +144,13 @@ def test_encoded_objects_are_unpacked_and_a_bomb_stays_packed(single, server):
     server.put("z.txt", gzip.compress(bytes(70 << 20)), GZIP)
     upload(server, {})
     single.wait_until(lambda: "unpacks to more" in str(source(node).get("warnings")), "it is reported")
-    assert downloads(server) == ["z.txt"] and single.http("/z.txt").body.startswith(b"\x1f\x8b")
+    assert downloads(server) == ["z.txt"] and single.http("/z.txt").status == 404
+
+    server.put("_headers", gzip.compress(b"/secret.txt\n  Basic-Auth: ann:plum\n")[:-9], GZIP)
+    server.put("secret.txt", gzip.compress(b"secret"), GZIP)
+    upload(server, {})
+    single.wait_until(lambda: "_headers" in source(node).get("problem", ""), "damaged rules stop the source")
+    assert single.http("/secret.txt").status == 404 and single.http("/").body == b"one"
 
 
 def test_a_release_with_undecoded_objects_is_built_again_once(single, server):

@@ -24,7 +24,7 @@ struct NetlifyImport: SiteTranslator {
     var acceptsOffer = false
 
     static let ruleFiles = ["_redirects", "_headers"]
-    private static let inputs = [NetlifyProject.importName, NetlifyFile.name]
+    static let inputs = [NetlifyProject.importName, NetlifyFile.name]
     private static let maxProblems = 20
 
     func edits(to site: Manifest, skipping skippedFiles: SkipSummary) throws(ImportError) -> SiteEdits {

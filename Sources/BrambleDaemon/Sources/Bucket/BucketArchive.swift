@@ -14,9 +14,11 @@ struct BucketArchive: Sendable {
     let client: S3Client
     let cache: BucketCache
     let pipe: ThreadPipe
-    /// The permissions of all files.
-    let mode: UInt64
+    /// Whether the files are an app's, which needs all of them.
+    let isProgram: Bool
 
+    /// Without one of these, a site would lose its start page or expose private pages.
+    private static let essentialFiles = ["index.html", "index.htm"] + NetlifyImport.ruleFiles + NetlifyImport.inputs
     /// The number of files that are requested together. Each holds one chunk in memory.
     private static let batchSize = 4
     private static let resized = S3Error(.changed, "an object has another size")
@@ -35,18 +37,20 @@ struct BucketArchive: Sendable {
             let contents = await NodeRPC.map(batch) { await open($0, sameAs: manifest?.entries[$0.key]) }
             for (object, content) in zip(batch, contents) {
                 let (raw, encoding) = try content.get()
-                var (file, isDecoded) = (raw, true)
-                do { file = try await raw.decoded(contentEncoding: encoding ?? "") } catch let failure as SourceFailure
-                {
-                    isDecoded = false
-                    log("\(BuildLog.warningPrefix)\(failure.message) Until then, visitors get it still compressed.")
+                let file: BucketFile
+                do {
+                    file = try await raw.decoded(contentEncoding: encoding ?? "")
+                } catch let failure as SourceFailure where !isProgram && !Self.essentialFiles.contains(object.key) {
+                    log("\(BuildLog.warningPrefix)\(failure.message) Until then, it is left out of the site.")
+                    continue
                 }
+                // A bucket has no permissions, and a program needs some files that it may run.
+                let mode: UInt64 = isProgram ? 0o755 : 0o644
                 try await send(TarHeader.encode(name: file.key, size: UInt64(file.size), mode: mode, time: 0))
                 if encoding == nil {
                     try await file.read { try await send($0) }
                 } else {
-                    let id = try await send(file)
-                    cache.remember(object, as: isDecoded ? id : nil)
+                    cache.remember(object, as: try await send(file))
                     downloadCount += 1
                 }
                 try await send([UInt8](repeating: 0, count: TarHeader.padding(after: UInt64(file.size))))

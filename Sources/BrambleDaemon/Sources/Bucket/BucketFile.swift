@@ -22,7 +22,12 @@ struct BucketFile: Sendable {
     var looksEncoded: Bool {
         get async {
             for format in StreamDecoder.Format.allCases {
-                if let file = try? await decoded(format, limit: limit), file.size > 0 { return true }
+                do {
+                    if let file = try await decoded(format, limit: limit), file.size > 0 { return true }
+                } catch {
+                    // Only a magic number tells a damaged stream from other content.
+                    if error is SourceFailure, format == .gzip || format == .zstd { return true }
+                }
             }
             return false
         }

@@ -65,8 +65,7 @@ final class BucketSource: SourceProvider {
         -> SourceFailure?
     {
         defer { pipe.finishSending() }
-        // A bucket has no permissions, and a program needs some files that it may run.
-        let archive = BucketArchive(client: client, cache: cache, pipe: pipe, mode: source.app.isEmpty ? 0o644 : 0o755)
+        let archive = BucketArchive(client: client, cache: cache, pipe: pipe, isProgram: !source.app.isEmpty)
         let releases = context.daemonState.snapshot.node?.site.releases(of: source.site) ?? []
         let base = source.app.isEmpty ? releases.first?.edition.release : nil
         do {
