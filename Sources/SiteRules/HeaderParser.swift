@@ -10,6 +10,7 @@ struct HeaderParser {
         }
 
         let line: Int
+        let pathLine: String
         /// The pattern that the host must match; nil for all hosts.
         let host: PathPattern?
         let path: PathPattern
@@ -65,7 +66,9 @@ struct HeaderParser {
         let path = PathPattern(RulePath.canonical((url?.remainder ?? line.text).utf8))
         if let reason = Self.validationError(for: line.text, url, path) { return reject(line, reason) }
         blocks.append(
-            Block(line: line.number, host: url.map { PathPattern($0.host) }, path: path, decodedPath: path.decoded))
+            Block(
+                line: line.number, pathLine: line.text, host: url.map { PathPattern($0.host) }, path: path,
+                decodedPath: path.decoded))
         return nil
     }
 

@@ -28,6 +28,14 @@ public struct HeaderRules: Sendable {
     /// Whether a line starts a block.
     static func isPathLine(_ text: String) -> Bool { text.first == "/" || AbsoluteURL(text) != nil }
 
+    /// The path line and a Basic-Auth line for each block that requires a password.
+    public var passwordLines: [(path: String, field: String)] {
+        blocks.compactMap { block in
+            guard let pairs = block.credentials else { return nil }
+            return (block.pathLine, "  Basic-Auth: \(pairs.isEmpty ? Self.closedValue : pairs.joined(separator: " "))")
+        }
+    }
+
     /// Whether there are no rules.
     public var isEmpty: Bool { blocks.isEmpty }
     /// Whether any block is restricted to a host.

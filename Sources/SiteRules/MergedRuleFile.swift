@@ -3,7 +3,7 @@
 /// All markers are comments, so every version can serve the file. The section comes last, which is Netlify's order.
 public struct MergedRuleFile: Equatable, Sendable {
     /// The site's own content.
-    public let own: [UInt8]
+    public var own: [UInt8]
     /// The generated lines.
     public var section: [String] = []
     /// Whether the section is commented out until the owner accepts it.

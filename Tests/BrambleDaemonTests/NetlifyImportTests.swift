@@ -99,6 +99,7 @@ final class NetlifyImportTests {
         arguments: [
             ("*'", "*"), ("[headers.values]", ""), ("ann:plum", "plum"), ("'ann:plum'", "[]"),
             ("Basic-Auth", "Basic_Auth"), ("'", "“"), ("for", "fro"), ("headers", "header"), ("'/a/*'", "['/a/*']"),
+            ("/a/*", "/a*/:b"),
         ])
     func closedPages(old: String, new: String) throws {
         let files = ["netlify.toml": Self.password.replacing("/*", with: "/a/*").replacing(old, with: new)]
@@ -112,7 +113,9 @@ final class NetlifyImportTests {
 
     @Test(
         "a password without a usable path gets a warning, and the live passwords stay",
-        arguments: [("for =", ""), ("for = '/*'", ""), ("'/*'", "'ftp://a/*'"), ("'/*'", "'/*/:a'")])
+        arguments: [
+            ("for =", ""), ("for = '/*'", ""), ("'/*'", "'ftp://a/*'"), ("'/*'\n[headers.values]\n", "['/*'],"),
+        ])
     func brokenPassword(old: String, new: String) throws {
         let files = ["netlify.toml": Self.password.replacing(old, with: new)]
         let site = try publish(files)
@@ -122,11 +125,15 @@ final class NetlifyImportTests {
         let update = try publish(files, over: publish(["netlify.toml": Self.password]))
         #expect(try headers(update).credentials(for: "/a", path: nil) != nil)
         #expect(try publish(files, over: update).manifest == update.manifest)
+        let moved = try publish(files, over: publish(["_headers": "/a\r\n\tBasic-Auth: ann:plum\r\n"]))
+        #expect(try headers(moved).credentials(for: "/a", path: nil) != nil)
     }
 
     @Test("generated lines don't get a site refused, and a path is no password")
     func noRefusal() throws {
-        let full = try publish(["netlify.toml": Self.password, "_headers": String(repeating: "#\n", count: 20_000)])
+        let comments = String(repeating: "#\n", count: 20_000)
+        #expect(try headers(publish(["netlify.toml": Self.password, "_headers": comments])).hasPasswords)
+        let full = try publish(["netlify.toml": Self.password, "_headers": "/*\n X-A: b\n" + comments])
         #expect(full.warnings.first?.description.contains("open to everybody") == true)
         #expect(try headers(publish(["netlify.toml": Self.password.replacing("/*", with: "http://a/*")])).hasPasswords)
         #expect(try publish(["netlify.toml": "[[headers]]\nfor = '/docs/basic-auth"]).warnings.count == 1)

@@ -90,7 +90,11 @@ public struct NetlifyRules: Sendable {
     private mutating func closeLikelyPaths(of rule: Table) {
         let count = Self.countPasswords(.table(rule))
         guard count > 0 else { return }
-        let paths = rule.values.flatMap(Self.texts).filter { $0.first == "/" }.compactMap(Self.headerPath)
+        let paths = rule.values.flatMap(Self.texts).filter { $0.first == "/" }.compactMap { path in
+            // The parser rejects a placeholder after a wildcard.
+            Self.headerPath(path)
+                ?? Self.headerPath(path.split(separator: "/").map { $0.first == ":" ? "/*" : "/\($0)" }.joined())
+        }
         if paths.isEmpty { reportUnplacedPassword() }
         for path in paths.sorted() { close(path) }
         translatedPasswords += count
@@ -129,7 +133,7 @@ public struct NetlifyRules: Sendable {
                 path = prefix.first == "/" ? "\(prefix)*" : nil
             }
             // A path such as /docs/basic-auth is no password.
-            let words = text.split(separator: " ").map { $0.prefix { $0 != "/" } }.joined()
+            let words = text.split { " \t\"',".contains($0) }.map { $0.prefix { $0 != "/" } }.joined()
             guard !isIgnored, !text.hasPrefix("#"), HeaderRules.mentionsBasicAuth(Array(words.utf8)) else { continue }
             if let path { close(path) } else { reportUnplacedPassword() }
         }

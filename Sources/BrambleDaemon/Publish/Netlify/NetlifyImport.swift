@@ -49,14 +49,20 @@ struct NetlifyImport: SiteTranslator {
             for index in new.indices where new[index].section.isEmpty { new[index].section = old[index].section }
             if new[1].section.firstRange(of: headers) == nil { new[1].section += headers }
         }
+        // A file that is ignored anyway, such as one in UTF-16, must not disable the section's passwords.
+        let ownRules = HeaderRules(own[1].own)
+        if ownRules.isEmpty, ownRules.brokenPasswordRule == nil, HeaderRules(new[1].content).brokenPasswordRule != nil {
+            new[1].own = []
+            edits.warnings += ownRules.problems.prefix(1).map { .ruleProblem($0) }
+        }
         var unused = sources.compactMap(\.brokenPasswordRule).first
-        let livePasswords = Self.passwords(in: old[1].section)
+        let livePasswords = HeaderRules(old[1].content).passwordLines
         if unused != nil {
             // A typo must not open pages that have a password now.
-            let paths = Set(Self.passwords(in: new[1].section).map(\.path))
+            let paths = Set(HeaderRules(new[1].content).passwordLines.map(\.path))
             new[1].section += livePasswords.filter { !paths.contains($0.path) }.flatMap { [$0.path, $0.field] }
         }
-        // The site's own file may be in UTF-16, or leave no room for the section.
+        // The site's own file may leave no room for the section.
         if livePasswords.isEmpty, let problem = HeaderRules(new[1].content).brokenPasswordRule {
             unused = MergedRuleFile.attribute(problem, in: new[1].content)
             new[1] = own[1]
@@ -86,15 +92,6 @@ struct NetlifyImport: SiteTranslator {
         }
         if new[0].isOffered, !new[0].section.isEmpty { edits.warnings.append(.offer(NetlifyOffer(host: host).message)) }
         return edits
-    }
-
-    /// Returns the Basic-Auth lines of a generated section, each with its path line.
-    private static func passwords(in section: [String]) -> [(path: String, field: String)] {
-        var path = ""
-        return section.compactMap { line in
-            if line.first != " ", line.first != "#" { path = line }
-            return line.lowercased().hasPrefix("  basic-auth:") ? (path, line) : nil
-        }
     }
 
     /// Removes the inputs, their sidecars, and copies with a password: `netlify (1).toml`, `old/netlify.toml`.
