@@ -1,5 +1,6 @@
 import LinuxPlatform
 import Releases
+import Settings
 import SiteRules
 import Testing
 
@@ -30,7 +31,7 @@ final class NetlifyImportTests {
         for (path, text) in files.merging(["index.html": "home"], uniquingKeysWith: { own, _ in own }) {
             if let file = try assembler.pinStoredFile(store.put(Array(text.utf8))) { try assembler.add(file, at: path) }
         }
-        try assembler.selectStartPage(startPage)
+        try assembler.selectStartPage(startPage, passwords: NetlifyProject.passwords(reading:))
         let site = try assembler.finish(translating: translates ? translator(over: live, isAdding: isAdding) : nil)
         try store.save(site.manifest)
         return site
@@ -137,6 +138,25 @@ final class NetlifyImportTests {
         #expect(full.warnings.first?.description.contains("open to everybody") == true)
         #expect(try headers(publish(["netlify.toml": Self.password.replacing("/*", with: "http://a/*")])).hasPasswords)
         #expect(try publish(["netlify.toml": "[[headers]]\nfor = '/docs/basic-auth"]).warnings.count == 1)
+    }
+
+    @Test(
+        "a start page is refused if it would lose its password",
+        arguments: [
+            ("netlify.toml", "a/index.html"), ("_netlify.toml", "a/index.html"), ("netlify.toml", "dist/a/index.html"),
+            ("p/netlify.toml", "p/a/index.html"), ("netlify.toml", "dist/a.html"),
+        ])
+    func privateStartPage(file: String, page: String) {
+        #expect(throws: ImportError.passwordLost(path: page, newPath: "index.html")) {
+            try self.publish([file: Self.password.replacing("/*", with: "/a*"), page: "x"], startPage: page)
+        }
+    }
+
+    @Test("a chosen folder keeps the project's passwords", arguments: ["dist/b.txt", "dist/netlify.toml"])
+    func chosenFolder(other: String) throws {
+        let rules = Self.password.replacing("/*", with: "/a/*")
+        let files = ["netlify.toml": rules, "dist/index.html": "x", "dist/a/b": "x", other: Self.redirect]
+        #expect(try headers(publish(files, startPage: "dist/index.html")).credentials(for: "/a/b", path: nil) != nil)
     }
 
     @Test("an unreadable file is left out, and the live rules stay", arguments: ["[", "a.", "{a="])

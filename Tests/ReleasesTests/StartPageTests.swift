@@ -23,7 +23,7 @@ struct StartPageTests {
 
     @Test("isn't offered if it would lose its password")
     func password() throws {
-        let files = try site("a/index.html", "b/index.html")
+        let files = try site("a/index.html", "b/index.html", "dist/a/index.html")
         let found = StartPageSearch.candidates(in: files, headers: HeaderRules(Array("/a/*\n  Basic-Auth: a:b".utf8)))
         #expect(found == ["b/index.html"])
     }

@@ -60,7 +60,7 @@ public enum PublishErrorMessage {
         switch error {
         case .missing, .notADirectory: "Write the path of your site's folder."
         case .startPageMissing: "Write its path within the site, such as dist/index.html."
-        case .passwordLost: "Change the rule in _headers to the new address, then publish again."
+        case .passwordLost: "Change the rule in _headers or netlify.toml to the new address, then publish again."
         case .empty: "Put your site into it, with an index.html at the top level."
         case .unreadable:
             "Visitors can read it now, so the site isn't published without it. Make it readable (chmod a+rX), or use "

@@ -15,20 +15,24 @@ public struct StartPageAdvice {
     public func add(to report: inout PublishReport) {
         // The daemon refuses a folder without an index page before it has read it.
         if report.files == nil, site != "-" {
-            let pages = StartPageSearch.candidates(inDirectory: site)
+            let pages = candidates
             report.startPages = pages.isEmpty ? nil : pages
         }
         report.offerStartPage(advice: advice)
     }
 
     /// The advice for a folder that has too many files, as with `node_modules`.
-    var offer: String? { StartPage.offer(StartPageSearch.candidates(inDirectory: site), advice: advice) }
+    var offer: String? { StartPage.offer(candidates, advice: advice) }
 
     /// The refusal for a page that was given in place of a folder; nil for any other name.
     var singlePageRefusal: String? {
         guard [".html", ".htm"].contains(where: site.lowercased().hasSuffix) else { return nil }
         return "\(site) is a single page, and a site is a folder. To publish only this page, run `mkdir new-site && "
             + "cp \(ShellWord.quoted(site)) new-site/index.html && \(command) new-site`. \(PublishErrorMessage.nothingPublished)"
+    }
+
+    private var candidates: [String] {
+        StartPageSearch.candidates(inDirectory: site, headers: NetlifyProject.passwords(in: site))
     }
 
     private var command: String {
@@ -41,7 +45,8 @@ public struct StartPageAdvice {
         let root = site.hasSuffix("/") ? site : site + "/"
         func has(_ path: String) -> Bool { access(root + path, F_OK) == 0 }
         // Only the option brings the project's rules along.
-        return page.isIndex && has(page.path) && !has("netlify.toml") && !has("_headers")
+        let hasRules = page.ancestors.contains { folder in StartPage.passwordFiles.contains { has(folder + $0) } }
+        return page.isIndex && has(page.path) && !hasRules && NetlifyProject.file(above: site) == nil
             ? "run `\(command) \(ShellWord.quoted(root + page.folder))`"
             : "run `\(command) \(option) \(ShellWord.quoted(site))`"
     }

@@ -1,4 +1,4 @@
-internal import SiteRules
+public import SiteRules
 internal import SystemPackage
 
 /// Builds a release from files that are supplied one by one, by a command or from an archive.
@@ -66,10 +66,15 @@ public struct SiteAssembler: ~Copyable {
     }
 
     /// Narrows the received files to the site of the ``StartPage`` at `path`. Does nothing for nil.
-    public mutating func selectStartPage(_ path: String?) throws(ImportError) {
+    /// `passwords` returns a folder's rules, given a function that reads its files by name.
+    public mutating func selectStartPage(_ path: String?, passwords: ((String) -> [UInt8]) -> HeaderRules)
+        throws(ImportError)
+    {
         guard let path else { return }
         let (site, page, store) = (try importer.finish(), StartPage(path), importer.store)
-        try page.checkPasswords(of: site.files) { HeaderRules((try? store.readRulesFile($0, of: site)) ?? []) }
+        try page.checkPasswords(of: site.files) { paths in
+            passwords { name in paths[name].flatMap { try? store.readRulesFile($0, of: site) } ?? [] }
+        }
         outerRules = ForeignFiles.rules(above: page, in: site)
         try page.select(from: site.files) { path, file throws(ImportError) in
             try importer.addEntry(path, file.object, file.size)

@@ -15,7 +15,11 @@ public struct StartPage: Hashable, Sendable {
     public var queryParameter: String { "start_page=" + SiteIndex.percentEncoded(path) }
     private var prefix: String { folder.isEmpty ? "" : folder + "/" }
     /// The top level and the folders above the page's, with their slashes.
-    var ancestors: [String] { [""] + folder.indices.filter { folder[$0] == "/" }.map { String(folder[...$0]) } }
+    public var ancestors: [String] { [""] + folder.indices.filter { folder[$0] == "/" }.map { String(folder[...$0]) } }
+    /// The folders that a rule's path may be relative to: the ancestors and the page's own.
+    var roots: [String] { folder.isEmpty ? ancestors : ancestors + [prefix] }
+    /// The names of the files that can hold passwords.
+    public static let passwordFiles = ["netlify.toml", "_netlify.toml", "_headers"]
 
     /// Splits a relative path.
     public init(_ path: String) {
@@ -45,23 +49,41 @@ public struct StartPage: Hashable, Sendable {
         }
         if isCopied { try add("index.html", page) }
         // A project keeps these outside its built site, and they may have passwords.
-        for name in ["netlify.toml", "_netlify.toml", "_headers"] where files[prefix + name] == nil {
-            if let file = ancestors.compactMap({ files[$0 + name] }).last { try add(name, file) }
+        func above(_ name: String) -> Manifest.Entry? { roots.dropLast().compactMap { files[$0 + name] }.last }
+        let shadowed = files[prefix + "netlify.toml"] == nil ? nil : above("netlify.toml")
+        for name in Self.passwordFiles where files[prefix + name] == nil {
+            if let file = above(name) ?? (name == "_netlify.toml" ? shadowed : nil) { try add(name, file) }
         }
     }
 
-    /// Throws if a file that the top-level `_headers` protects would be public at its new path.
-    func checkPasswords(of files: Manifest.Entries, rules: (String) -> HeaderRules) throws(ImportError) {
-        let before = rules("_headers")
-        guard before.hasPasswords else { return }
+    /// Throws if a file that the rules in or above the page's folder protect would be public at its new path.
+    /// `rules` gets the paths of a folder's ``passwordFiles`` by name.
+    func checkPasswords(of files: Manifest.Entries, rules: ([String: String]) -> HeaderRules) throws(ImportError) {
         var moves: [(from: String, to: String)] = []
-        try select(from: files) { path, file in moves.append((file.path, path)) }
-        let after = rules(moves.first { $0.to == "_headers" }?.from ?? "_headers")
-        func isPrivate(_ path: String, _ rules: HeaderRules) -> Bool {
-            rules.credentials(for: "/" + path, path: "/" + path) != nil
+        var ruleFiles: [String: String] = [:]
+        try select(from: files) { path, file in
+            if Self.passwordFiles.contains(path) {
+                ruleFiles[path] = file.path
+            } else {
+                moves.append((file.path, path))
+            }
         }
-        for move in moves where isPrivate(move.from, before) && !isPrivate(move.to, after) {
-            throw .passwordLost(path: move.from, newPath: move.to)
+        let (after, roots) = (rules(ruleFiles), roots)
+        moves.removeAll { after.protects($0.to, below: "") }
+        for (level, folder) in roots.enumerated() {
+            let before = rules(Dictionary(uniqueKeysWithValues: Self.passwordFiles.map { ($0, folder + $0) }))
+            guard before.hasPasswords else { continue }
+            for move in moves where roots[level...].contains(where: { before.protects(move.from, below: $0) }) {
+                throw .passwordLost(path: move.from, newPath: move.to)
+            }
         }
+    }
+}
+
+extension HeaderRules {
+    /// Whether `file` has a password in a site whose root is `root`, a prefix of its path.
+    func protects(_ file: String, below root: String) -> Bool {
+        let path = "/" + String(decoding: file.utf8.dropFirst(root.utf8.count), as: UTF8.self)
+        return credentials(for: path, path: path) != nil
     }
 }

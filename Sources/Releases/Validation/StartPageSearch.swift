@@ -1,5 +1,5 @@
 internal import Glibc
-internal import SiteRules
+public import SiteRules
 
 /// Looks for the intended start page of files that have no index page, or whose index page is a bundler's input.
 public struct StartPageSearch {
@@ -24,17 +24,12 @@ public struct StartPageSearch {
     }
 
     /// Returns the candidates in a directory that hasn't been imported.
-    public static func candidates(inDirectory root: String) -> [String] {
+    public static func candidates(inDirectory root: String, headers: @autoclosure () -> HeaderRules) -> [String] {
         guard access(root + "/index.html", F_OK) != 0 || access(root + "/package.json", F_OK) == 0 else { return [] }
         var search = StartPageSearch { folder in
             (try? DirectoryListing.read(SiteImporter.openDirectory(root + "/" + folder)))?.markedNames ?? []
         }
-        let file = open(root + "/_headers", O_RDONLY | O_NONBLOCK | O_CLOEXEC)
-        guard file >= 0 else { return search.pages(in: "") }
-        defer { close(file) }
-        var bytes = [UInt8](repeating: 0, count: Int(RuleProblem.maxFileSize))
-        let count = bytes.withUnsafeMutableBytes { read(file, $0.baseAddress, $0.count) }
-        return search.pages(headers: HeaderRules(Array(bytes.prefix(max(0, count)))))
+        return search.pages(headers: headers())
     }
 
     private init(list: @escaping (String) -> [String]) { self.list = list }
@@ -42,7 +37,11 @@ public struct StartPageSearch {
     /// A page with a password of its own is no candidate, because the rule wouldn't match its new path.
     private mutating func pages(headers: HeaderRules) -> [String] {
         let isAllPrivate = headers.credentials(for: "/", path: nil) != nil
-        return pages(in: "").filter { isAllPrivate || headers.credentials(for: "/" + $0, path: "/" + $0) == nil }
+        return pages(in: "").filter { path in
+            let page = StartPage(path)
+            return isAllPrivate
+                || !(page.isIndex ? page.ancestors : page.roots).contains { headers.protects(path, below: $0) }
+        }
     }
 
     /// `isTop` means that the folders above contain nothing else.

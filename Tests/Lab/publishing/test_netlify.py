@@ -34,6 +34,15 @@ def test_a_push_brings_the_file_from_the_root_and_a_broken_one_keeps_the_rules(n
     assert answers(node) == IN_FORCE
 
 
+def test_a_private_page_is_neither_advised_nor_taken_as_the_start_page(node):
+    project = f"{node.directory}/project"
+    fill(project, {"netlify.toml": RULES, "dist/members/index.html": "secret"})
+    for folder, start in ((project, "dist/members/index.html"), (f"{project}/dist", "members/index.html")):
+        said = " ".join(run(node, "publish", folder).stderr.split())
+        assert "index.html" in said and "Found" not in said
+        assert "has no password" in " ".join(run(node, "publish", f"--start-page={start}", folder).stderr.split())
+
+
 def test_a_second_site_has_its_own_rules_and_its_own_offer(node):
     def at(host: str) -> list[int]:
         paths = ("/old/x", "/members/", "/netlify.toml", "/_netlify.toml")

@@ -160,7 +160,9 @@ struct FolderImporter {
     // MARK: - Reporting
 
     private func startPageOffer(in directory: String) -> String? {
-        StartPage.offer(StartPageSearch.candidates(inDirectory: directory)) {
+        StartPage.offer(
+            StartPageSearch.candidates(inDirectory: directory, headers: NetlifyProject.passwords(in: directory))
+        ) {
             "run `bramble publish --start-page=\(ShellWord.quoted($0.path))`"
         }.map(TerminalText.escape)
     }

@@ -224,7 +224,9 @@ struct UploadSession: Sendable {
         let live = service.liveRelease(of: host)
         let isCompared = serverCode != .publish || mode != .replace
         let base = isCompared ? live.flatMap { try? service.store.manifest($0) } : nil
-        do throws(ImportError) { try assembler.selectStartPage(options.startPage) } catch { throw Self.failure(error) }
+        do throws(ImportError) {
+            try assembler.selectStartPage(options.startPage, passwords: NetlifyProject.passwords(reading:))
+        } catch { throw Self.failure(error) }
         var translator = service.translator(of: host)
         if case .add(let folder) = mode {
             guard live != nil else { throw Self.refusal(.conflict, "There is no site yet to add the files to.") }

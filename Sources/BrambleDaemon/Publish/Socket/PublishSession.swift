@@ -4,6 +4,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import Releases
+internal import Settings
 internal import Wire
 
 /// Publishes an imported site, and blocks until it is live or has been rejected.
@@ -149,7 +150,7 @@ struct PublishSession {
         }
         let site: ImportedSite
         do throws(ImportError) {
-            try assembler.selectStartPage(header.options.startPage)
+            try assembler.selectStartPage(header.options.startPage, passwords: NetlifyProject.passwords(reading:))
             site = try assembler.finish(translating: translator(host, store))
         } catch { throw .importFailed(error) }
         guard channel.isOpen else { throw .disconnected }
