@@ -196,6 +196,14 @@ final class NetlifyImportTests {
         #expect(site.warnings.map { $0.description.prefix(20) } == ["netlify.toml, line 9", "netlify.toml, line 4"])
     }
 
+    @Test("the scripts mark the rule files that the import knows")
+    func scriptNames() throws {
+        let root = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let script = try WholeFile.read("/\(root)/overlays/rootfs/usr/lib/bramble/project-files.sh", limit: 1 << 16)
+        let words = String(decoding: script, as: UTF8.self).split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        #expect(words.contains("outer_rules=(\(OuterRules.names.joined(separator: " ")))"))
+    }
+
     @Test("other hosts' rules and server code get a warning, and files that only look like them don't")
     func foreignFiles() throws {
         let paths = [

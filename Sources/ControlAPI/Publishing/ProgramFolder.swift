@@ -1,6 +1,7 @@
 public import Archives
 internal import Glibc
 internal import LinuxPlatform
+internal import Releases
 internal import Settings
 internal import SystemPackage
 
@@ -32,7 +33,8 @@ public struct ProgramFolder: Sendable {
         } catch {
             throw Failure(description: Self.message(error, limit: limit))
         }
-        // The scripts of a source add this for sites.
+        // The scripts of a source add these for sites.
+        for name in OuterRules.names { unlink("\(root)/\(OuterRules.markerPrefix)\(name)") }
         unlink("\(root)/\(NetlifyProject.importName)")
         let names = Directory.names(in: root).filter { $0 != "__MACOSX" && $0 != ".DS_Store" && !$0.hasPrefix("._") }
         func fileType(_ name: String) -> FileType? { try? Stat("\(root)/\(name)", followTargetSymlink: false).type }

@@ -97,7 +97,7 @@ public struct PublishClient: Sendable {
         connection.sendRequest(request, with: site.descriptor)
         do throws(ImportError) {
             try site.enumerateItems { connection.forward($0) }
-            connection.sendProjectFile(above: folder)
+            connection.sendProjectFiles(above: folder)
             connection.send(.end)
         } catch {
             if case .tooManyFiles = error, let offer = StartPageAdvice(site: folder, options: options).offer {
@@ -148,8 +148,11 @@ private final class PublishConnection {
         return isWritable
     }
 
-    /// Adds the `netlify.toml` of the project that `folder` belongs to.
-    func sendProjectFile(above folder: String) {
+    /// Adds the `netlify.toml` of the project that `folder` belongs to, and names its rule files for other hosts.
+    func sendProjectFiles(above folder: String) {
+        for name in OuterRules.find(above: folder) {
+            send(.skipped(SkippedFile(path: OuterRules.markerPrefix + name, reason: .hidden)))
+        }
         let name = NetlifyProject.importName
         guard fileCount > 0, access("\(folder)/\(name)", F_OK) != 0, let path = NetlifyProject.file(above: folder)
         else { return }

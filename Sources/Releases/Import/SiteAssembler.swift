@@ -75,7 +75,7 @@ public struct SiteAssembler: ~Copyable {
         try page.checkPasswords(of: site.files) { paths in
             passwords { name in paths[name].flatMap { try? store.readRulesFile($0, of: site) } ?? [] }
         }
-        outerRules = ForeignFiles.rules(above: page, in: site)
+        outerRules = OuterRules.find(above: page, in: site)
         try page.select(from: site.files) { path, file throws(ImportError) in
             try importer.addEntry(path, file.object, file.size)
         }

@@ -44,7 +44,8 @@ public enum SiteImporter {
             throw error
         }
         var site = try makeImportedSite(
-            directory, manifest, in: store, skippedFiles: walker.skippedFiles, filesRead: walker.delegate.filesRead)
+            directory, manifest, in: store, skippedFiles: walker.skippedFiles, filesRead: walker.delegate.filesRead,
+            outerRules: OuterRules.find(above: directory))
         site.add(edits.warnings)
         if walker.delegate.cache.isDirty {
             do throws(StoreError) {

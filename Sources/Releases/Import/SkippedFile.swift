@@ -132,6 +132,8 @@ public struct SkipSummary: Sendable, Hashable {
     public private(set) var ignored = CappedList()
     /// The number of common hidden entries such as `.git` and `.DS_Store`, not counting their contents.
     public private(set) var clutterCount = 0
+    /// The names from the markers of ``OuterRules``, which don't count as skipped files.
+    private(set) var outerRules: Set<String> = []
 
     /// Creates an empty summary.
     public init() {}
@@ -147,6 +149,7 @@ public struct SkipSummary: Sendable, Hashable {
         problems.add(other.problems)
         ignored.add(other.ignored)
         clutterCount += other.clutterCount
+        outerRules.formUnion(other.outerRules)
         hasChangingFiles = hasChangingFiles || other.hasChangingFiles
     }
 
@@ -155,6 +158,8 @@ public struct SkipSummary: Sendable, Hashable {
         if file.reason == .changing { hasChangingFiles = true }
         if file.reason.isProblem {
             problems.add(file)
+        } else if let name = OuterRules.name(markedBy: file.path) {
+            outerRules.insert(name)
         } else if file.isClutter {
             clutterCount += 1
         } else {

@@ -1,11 +1,7 @@
 /// Finds the files that other hosts interpret or execute, and Bramble doesn't.
 public enum ForeignFiles {
     /// Lowercased names that count at the top level.
-    private static let ruleFiles: Set<Substring> = [
-        "vercel.json", "now.json", "firebase.json", "staticwebapp.config.json", "static.json", "_routes.json",
-        "wrangler.toml", "wrangler.json", "wrangler.jsonc", "nginx.conf", "caddyfile", "app.yaml", "render.yaml",
-        "customhttp.yml", "serve.json", "staticfile", "staticfile.auth", "netlify.yml", "netlify.yaml",
-    ]
+    private static let ruleFiles = Set(OuterRules.names.map { $0.lowercased()[...] })
     /// Lowercased names that count in any folder.
     private static let folderRuleFiles: Set<Substring> = ["web.config", "netlify.toml"]
     private static let serverExtensions: Set<Substring> = [
@@ -26,17 +22,11 @@ public enum ForeignFiles {
             let path = $0.lowercased()
             return ruleFiles.contains(path[...]) || folderRuleFiles.contains(path.split(separator: "/").last ?? "")
         }
-        let rules = outerRules.filter { !published.contains($0) } + hidden + published
+        let rules =
+            skippedFiles.outerRules.union(outerRules).subtracting(hidden + published).sorted() + hidden + published
         let code = serverCode(in: site)
         return (rules.isEmpty ? [] : [.foreignRules(files: list(rules))])
             + (code.isEmpty ? [] : [.serverCode(files: list(code))])
-    }
-
-    /// Returns the rule files in the folders above `page`.
-    static func rules(above page: StartPage, in project: Manifest) -> [String] {
-        page.ancestors.flatMap { folder in ruleFiles.sorted().map { folder + String($0) } }.filter {
-            project.files[$0] != nil
-        }
     }
 
     /// Returns the paths of the server code that `live` doesn't serve already, those with likely passwords first.

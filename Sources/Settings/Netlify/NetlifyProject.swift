@@ -4,10 +4,10 @@ public import SiteRules
 
 /// Finds the `netlify.toml` of the project that a site's folder was built from.
 public enum NetlifyProject {
-    /// The name under which that file joins the site's files. `build-site`, `fetch-checkout.sh` and `publish-push` use it too.
+    /// The name under which that file joins the site's files. `project-files.sh` and `publish-push` use it too.
     public static let importName = "_netlify.toml"
 
-    /// Returns the passwords that a site has after translation. `read` returns a top-level file; empty if it is missing.
+    /// Returns a site's passwords after translation. `read` returns a top-level file; empty if it is missing.
     public static func passwords(reading read: (String) -> [UInt8]) -> HeaderRules {
         let sources = [importName, NetlifyFile.name].map(read).filter { !$0.isEmpty }.map(NetlifyRules.init)
         let file = MergedRuleFile(read("_headers"))

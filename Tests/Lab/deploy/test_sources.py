@@ -336,9 +336,10 @@ def test_a_source_uses_netlify_toml_from_the_root_and_shows_its_warnings(one, bu
     cluster, gitea = one
     repository = gitea.repository("blog")
     rule = "[[redirects]]\nfrom = '/app/*'\nto = '/index.html'\nstatus = 200\n"
-    repository.push({"netlify.toml": rule, "public/index.html": "one", "public/config.php": "<?php"})
+    repository.push({"netlify.toml": rule, "now.json": "{}", "public/index.html": "one", "public/config.php": "<?php"})
     cluster.start()
     cluster.lab.wait_formed()
     cluster.bramble("source", "add", repository.url, "--folder", "public", *build)
-    assert "config.php" in str(cluster.wait_state("live")["warnings"])
+    warnings = str(cluster.wait_state("live")["warnings"])
+    assert "config.php" in warnings and "the rules in now.json" in warnings
     assert cluster.page("/app/x") == "one"

@@ -34,6 +34,16 @@ def test_a_push_brings_the_file_from_the_root_and_a_broken_one_keeps_the_rules(n
     assert answers(node) == IN_FORCE
 
 
+def test_another_hosts_rules_above_the_folder_get_a_warning(node):
+    files = {"vercel.json": "{}", "package.json": "{}", "web/Caddyfile": ":80", "web/dist/index.html": "home"}
+    clone = Clone(node)
+    clone.commit(files)
+    fill(f"{node.directory}/project", files)
+    pushed = clone.push("-o", "folder=web/dist", "main")
+    for said in (pushed, str(command(node, "publish", f"{node.directory}/project/web/dist"))):
+        assert "the rules in Caddyfile, vercel.json." in said and "bramble-above" not in said, said
+
+
 def test_a_private_page_is_neither_advised_nor_taken_as_the_start_page(node):
     project = f"{node.directory}/project"
     fill(project, {"netlify.toml": RULES, "dist/members/index.html": "secret"})

@@ -166,7 +166,7 @@ inspect() {
 }
 
 fetch_branch() {
-  local commit source top above
+  local commit source top
   submodule_count=0
   tree=$(mktemp -d "$work/XXXXXXXXXXXX") && select_remote "$address" && download "$1" "+refs/heads/$branch:refs/bramble/tip" || return
   source=$GIT_DIR
@@ -182,13 +182,6 @@ fetch_branch() {
     [[ $top/ = "$tree/"* && -d $top ]] ||
       fail content "There is no folder \"$folder\" in the branch. Correct folder under [[source]], or set build if a program makes it." || return
   fi
-  # The nearest netlify.toml above the folder goes along. The import translates it.
-  above=$top
-  while [[ $above = "$tree"/* ]]; do
-    above=${above%/*}
-    [ -f "$above/netlify.toml" ] || continue
-    cp -T --remove-destination -- "$above/netlify.toml" "$top/_netlify.toml" || return
-    break
-  done
+  add_project_files "$tree" "$top" || return
   printf %s "$top" >"$scratch/top"
 }
