@@ -69,7 +69,7 @@ def test_a_site_follows_a_repository_with_a_token_a_webhook_and_previews(single,
         blog.push({"index.html": "spring"}, "Try new colours", "spring")
         with page.context.expect_page() as opened:
             main.get_by_role("link", name="Preview spring").click()
-        expect(opened.value.locator("body")).to_have_text("spring")
+        expect(opened.value.locator("body")).to_contain_text(re.compile("^spring.*This is a draft"))
         opened.value.close()
         blog.push({"build.sh": "echo too ripe; false"}, "Break it", "autumn")
         dashboard.button("Log of autumn").click()
