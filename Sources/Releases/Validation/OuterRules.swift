@@ -1,3 +1,4 @@
+internal import CLinux
 internal import Glibc
 
 /// Finds other hosts' rule files above the published folder.
