@@ -81,6 +81,11 @@ RULES = [
     ),
     Rule(
         "status",
+        "a path in another case leads to its only match (docs/reference/web-server.md)",
+        lambda a: (a.ours, a.theirs) == (301, 404) and any(map(str.isupper, unquote(a.request.target.split("?")[0]))),
+    ),
+    Rule(
+        "status",
         "ranges are for GET only (RFC 9110 §14.2)",
         lambda a: a.request.method == "HEAD" and a.request.has("range") and a.ours == 200 and a.theirs in (206, 416),
     ),
