@@ -70,7 +70,7 @@ struct TokenUpload: Sendable {
                 "\(HumanFormat.count(count, "file")) of the list missing here. Send the list to "
                 + "\(UploadRequest.basePath)/missing to see which. \(PublishErrorMessage.nothingPublished)"
             return reject(UploadResponse(.conflict, text))
-        case .failure(.looksPartial), .failure(.startPageInDoubt):
+        case .failure(.looksPartial), .failure(.startPageInDoubt), .failure(.serverCode), .failure(.unusedPassword):
             return reject(UploadResponse(.conflict, PublishErrorMessage.nothingPublished))
         case .failure(.rejected(let response, _)): return reject(response)
         }
