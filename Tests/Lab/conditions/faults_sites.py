@@ -20,6 +20,8 @@ UNPRIVILEGED = ("setpriv", "--bounding-set", "-dac_override,-dac_read_search")
 def start_with_large_blog(scene: Scene) -> None:
     """Starts a home, and cables a new Pi as the victim."""
     scene.start()
+    # A site that was never published is shared only after a pause, which is longer than these rows' alert delay.
+    scene.publish({"index.html": "main"})
     scene.publish({"index.html": "blog", "film.mp4": secrets.token_hex(8 << 20)}, "--site", BLOG)
     scene.visit_path("/", BLOG)
     scene.victim = scene.home.add_node()
