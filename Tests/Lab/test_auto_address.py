@@ -86,7 +86,10 @@ def test_two_clusters_that_become_one_keep_one_of_their_two_addresses():
         assert one.run_command("admit", shown[1], "--socket", one.socket_path).returncode == 0
         address = wait_leased(lab)
         assert address in addresses
-        lab.stays_true(lambda: leased(lab) == address, "there is one address", seconds=15)
+        # The joining half hands the address over meanwhile, and a handover has two holders for a moment.
+        lab.stays_true(lambda: {lease(node)["address"] for node in lab.nodes} == {address} and lab.holders(address),
+                       "there is one address", seconds=15)
+        assert wait_leased(lab) == address
         gone, = set(addresses) - {address}
         assert not lab.holders(gone)
 
