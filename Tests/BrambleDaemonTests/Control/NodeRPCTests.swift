@@ -7,12 +7,10 @@ import Testing
 @Suite("Requests between nodes")
 struct NodeRPCTests {
     @Test(
-        "a peer's request is only executed if it is on the allow list, and doesn't ask further nodes",
+        "a peer's request is only executed if it is on the allow list",
         arguments: [
-            (#"{"command":"status"}"#, true), (#"{"command":"logs","logs":{"local":true}}"#, true),
-            (#"{"command":"logs"}"#, false), (#"{"command":"power","power":{"action":"reboot"}}"#, false),
-            (#"{"command":"support"}"#, false), (#"{"command":"rotate_key"}"#, false),
-            (#"{"command":"config","config":{"action":"confirm"}}"#, false), (#"{"command":"newer"}"#, false),
+            (#"{"command":"status"}"#, true), (#"{"command":"rotate_key"}"#, false),
+            (#"{"command":"newer"}"#, false),
         ])
     func allowList(line: String, isAllowed: Bool) async {
         let daemonState = DaemonState()

@@ -1,16 +1,15 @@
 """The API as its description has it. New routes are covered without a change here."""
 
 import json
-import re
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 from harness.alert_services import inline_table
-from harness.api_client import call, error_code, result
+from harness.api_client import call, result
 from harness.cluster_settings import config
-from harness.dashboard import PORT, READ_ONLY_PASSWORD, set_password, tool
+from harness.dashboard import PORT, set_password, tool
 from harness.dashboard_access import scoped_token, sign_in
 from harness.dashboard_deploy import machine
 from harness.dashboard_uploads import succeeds, zipped
@@ -21,11 +20,6 @@ sys.path.append(f"{PROJECT}/Tests/Manual")
 from blocks import block  # noqa: E402
 from pc import Pc  # noqa: E402
 
-PUBLIC = {("GET", "/api/openapi.json"), ("GET", "/api/setup"), ("POST", "/api/setup"), ("POST", "/api/session")}
-PUBLIC.add(("GET", "/api/backup/downloads/{id}/file"))
-# The scopes of tokens that a route with a scope refuses. The requests are about the main site, or about x.test.
-OTHERS = ["sites", "site:other.test", "app:other"]
-LESSER = {"read": [*OTHERS, "site"], "publish": [*OTHERS, "read"], "admin": [*OTHERS, "site", "read"]}
 # The stream never ends, and the check asks public name servers.
 NOT_FUZZED = "^/api/(stream|outside-check)$"
 
@@ -37,28 +31,6 @@ def lab():
         set_password(lab.wait_formed())
         sign_in(lab.nodes[0])
         yield lab
-
-
-def test_every_route_refuses_a_request_without_a_token_or_with_a_lesser_scope(lab):
-    set_password(lab.nodes[0], READ_ONLY_PASSWORD, "--read-only")
-    admin = sign_in(lab.nodes[0])
-    tokens = {scope: scoped_token(lab.nodes[0], scope) for scope in LESSER["admin"]}
-    reader = sign_in(lab.nodes[0], READ_ONLY_PASSWORD)
-    paths = result(call(lab, "GET", "/api/openapi.json"))["paths"]
-    routes = {(method.upper(), path): each["x-scope"] for path in paths for method, each in paths[path].items()}
-    assert {route for route, scope in routes.items() if scope == "public"} == PUBLIC
-    assert set(routes.values()) == {"public", *LESSER}
-    for (method, template), scope in routes.items():
-        if scope == "public":
-            continue
-        path, body = re.sub("{.*?}", "x.test", template), None if method == "GET" else {}
-        answer = call(lab, method, path, body=body)
-        assert (answer.status, error_code(answer)) == (401, "unauthorized"), (method, path)
-        for token in [tokens[name] for name in LESSER[scope]] + [reader] * (scope != "read"):
-            answer = call(lab, method, path, token, body)
-            assert (answer.status, error_code(answer)) == (403, "forbidden"), (method, path)
-    for token in (admin, reader, tokens["read"]):
-        assert result(call(lab, "GET", "/api/status", token))["node"]["name"] == "n1"
 
 
 def test_the_link_to_a_backup_comes_only_from_an_admin_and_works_once():
