@@ -49,6 +49,9 @@ def test_new_settings_restart_one_copy_at_a_time_and_bad_ones_stop_at_the_first(
         lab.wait_until(lambda: fewest.append(well(leader)) or condition(), what, timeout=120)
         assert min(fewest) >= 2
 
+    def has_committed(node) -> bool:
+        return "the program of guestbook is release" in node.log().rpartition("port 8001")[2]
+
     def started(line: str) -> bool:
         return all(line in Path(node.directory, "started/guestbook").read_text(encoding="utf-8") for node in lab.nodes)
 
@@ -59,6 +62,7 @@ def test_new_settings_restart_one_copy_at_a_time_and_bad_ones_stop_at_the_first(
             change("env.WHO", "ann")
             change("port", "8001")
             wait_until(lambda: started("PORT=8001\n") and started("ann") and well(leader) == 3, "all have restarted")
+            wait_until(lambda: all(map(has_committed, lab.nodes)), "no restart can be rolled back any more")
             change("env.WHO", "hunter2")
             wait_until(lambda: "its new env" in str(leader.status().report["warnings"]), "the status says so")
             wait_until(lambda: well(leader) == 3, "the first copy is back")
