@@ -33,6 +33,7 @@ def test_connections_go_where_the_service_is():
             lab.wait_until(lambda: {who(place) for place in places} == {"n2"}, "all get to the one that has it")
             with program(third, "0.0.0.0"):
                 lab.wait_until(lambda: {who(place) for place in places * 8} == {"n2", "n3"}, "two of them share")
+                lab.wait_until(lambda: who(lab.client) == "n3", "the leader knows the second one too")
                 counts = collections.Counter(who(lab.client) for _ in range(60))
                 assert min(counts.values()) > 10, counts
             lab.wait_until(lambda: {who(place) for place in places} == {"n2"}, "one is left")
