@@ -14,7 +14,8 @@ def test_it_removes_the_address_that_a_killed_daemon_left(single):
     tidied = node.run_command("tidy", "--config", node.config_path)
     assert tidied.returncode == 0, tidied.stderr
     # Within the second of its lease, unless this machine was away for longer.
-    assert tidied.stdout in (f"removed {FLOATING} from eth0\n", "")
+    rules = "removed the rules by which this node answered together with others\n"
+    assert tidied.stdout.removeprefix(rules) in (f"removed {FLOATING} from eth0\n", "")
     assert single.holders() == []
     again = node.run_command("tidy", "--config", node.config_path)
     assert (again.returncode, again.stdout, again.stderr) == (0, "", "")
