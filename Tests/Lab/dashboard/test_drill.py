@@ -1,5 +1,6 @@
 """The dialog "Test my cluster" in Chromium."""
 
+import pytest
 from harness.dashboard import expect, open_dashboard
 from harness.internet_lines import nft
 
@@ -11,6 +12,8 @@ def start(dashboard):
     expect(dashboard.dialog).to_contain_text("Now pull the power plug")
 
 
+# A browser without enough CPU misses whole turns, and then says nothing about those Pis.
+@pytest.mark.alone
 def test_the_pi_that_serves_the_dashboard_is_unplugged(lab):
     lab.start()
     leader = lab.wait_settled()
