@@ -65,6 +65,7 @@ def test_a_password_without_a_path_is_a_question_here_and_a_warning_for_commands
     with open_dashboard(single) as dashboard:
         dashboard.go("sites")
         drop(dashboard, site)
+        dashboard.button("Replace the site").click()
         expect(dashboard.main).to_contain_text("Publish without this password?")
         dashboard.button("Publish anyway").click()
         expect(dashboard.main).to_contain_text("Your site is live")
