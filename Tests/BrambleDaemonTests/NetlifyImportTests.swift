@@ -100,7 +100,7 @@ final class NetlifyImportTests {
         arguments: [
             ("*'", "*"), ("[headers.values]", ""), ("ann:plum", "plum"), ("'ann:plum'", "[]"),
             ("Basic-Auth", "Basic_Auth"), ("'", "“"), ("for", "fro"), ("headers", "header"), ("'/a/*'", "['/a/*']"),
-            ("/a/*", "/a*/:b"),
+            ("/a/*", "/a*/:b"), ("'/a/*'", "['/c/*', 'a/*']"),
         ])
     func closedPages(old: String, new: String) throws {
         let files = ["netlify.toml": Self.password.replacing("/*", with: "/a/*").replacing(old, with: new)]

@@ -90,12 +90,14 @@ public struct NetlifyRules: Sendable {
     private mutating func closeLikelyPaths(of rule: Table) {
         let count = Self.countPasswords(.table(rule))
         guard count > 0 else { return }
-        let paths = rule.values.flatMap(Self.texts).filter { $0.first == "/" }.compactMap { path in
+        let candidates = rule.flatMap { key, value in Self.texts(value).filter { key == "for" || $0.first == "/" } }
+        let paths = candidates.compactMap { path -> String? in
+            guard path.first == "/" else { return Self.headerPath(path) }
             // The parser rejects a placeholder after a wildcard.
-            Self.headerPath(path)
+            return Self.headerPath(path)
                 ?? Self.headerPath(path.split(separator: "/").map { $0.first == ":" ? "/*" : "/\($0)" }.joined())
         }
-        if paths.isEmpty { reportUnplacedPassword() }
+        if paths.isEmpty || paths.count < candidates.count { reportUnplacedPassword() }
         for path in paths.sorted() { close(path) }
         translatedPasswords += count
     }
