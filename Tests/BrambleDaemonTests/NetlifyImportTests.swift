@@ -134,6 +134,8 @@ final class NetlifyImportTests {
     func noRefusal() throws {
         let comments = String(repeating: "#\n", count: 20_000)
         #expect(try headers(publish(["netlify.toml": Self.password, "_headers": comments])).hasPasswords)
+        let rejected = Self.password + "\nContent-Length = 'basicauth'\n"
+        #expect(try headers(publish(["netlify.toml": rejected])).credentials(for: "/a", path: nil) != nil)
         let full = try publish(["netlify.toml": Self.password, "_headers": "/*\n X-A: b\n" + comments])
         #expect(full.warnings.first?.description.contains("open to everybody") == true)
         #expect(try headers(publish(["netlify.toml": Self.password.replacing("/*", with: "http://a/*")])).hasPasswords)

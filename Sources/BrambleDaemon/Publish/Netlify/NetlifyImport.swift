@@ -26,6 +26,9 @@ struct NetlifyImport: SiteTranslator {
     static let ruleFiles = ["_redirects", "_headers"]
     static let inputs = [NetlifyProject.importName, NetlifyFile.name]
     private static let maxProblems = 20
+    private static let onlyPasswords = RuleProblem(
+        file: NetlifyFile.name, line: 1,
+        reason: "An invalid header mentions Basic-Auth. The passwords work, but the other headers are left out.")
 
     func edits(to site: Manifest, skipping skippedFiles: SkipSummary) throws(ImportError) -> SiteEdits {
         var edits = try removals(from: site)
@@ -48,6 +51,12 @@ struct NetlifyImport: SiteTranslator {
             // Neither an unreadable file nor an added rule file takes the live rules away.
             for index in new.indices where new[index].section.isEmpty { new[index].section = old[index].section }
             if new[1].section.firstRange(of: headers) == nil { new[1].section += headers }
+        }
+        // A rejected header whose value mentions Basic-Auth must not disable the valid passwords.
+        let translated = HeaderRules(Array(new[1].section.joined(separator: "\n").utf8))
+        if translated.brokenPasswordRule != nil, translated.hasPasswords {
+            new[1].section = translated.passwordLines.flatMap { [$0.path, $0.field] }
+            edits.warnings.append(.ruleProblem(Self.onlyPasswords))
         }
         // A file that is ignored anyway, such as one in UTF-16, must not disable the section's passwords.
         let ownRules = HeaderRules(own[1].own)
