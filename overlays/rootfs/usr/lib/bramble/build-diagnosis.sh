@@ -76,7 +76,9 @@ diagnose() {
   elif text=$(clue '(Could not find gem|No module named|Cannot find (module|package)|JSBUILD.*Could not resolve) [\x22\x27]?\K[\w@][\w@./-]*'); then
     echo "It needs the package $text, which isn't on this Pi. Do without it, or $elsewhere"
   elif ! { { [[ $command = *hugo* ]] || has_clue '[Hh]ugo|rror building site'; } && diagnose_hugo; }; then
-    text=$(clue '^(ERROR|Error:) +\K.*' 4000 || clue '.*(?i:error:).*' 4000 || clue '^(?!WARN).+' 4000) || return
+    # Lines from `set -x` start with a plus, and can have secrets.
+    text=$(clue '^(ERROR|Error:) +\K.*' 4000 || clue '^(?!\+).*(?i:error:).*' 4000 ||
+      clue '^(?!WARN|\+).*(?i:fatal|exception|denied|cannot|can.t|could not|no such|not found|option|\*\*\* ).*' 4000) || return
     text=$(sed -E 's/[.;!] [^.]*\binstall\b.*//I' <<<"${text//"$site/"/}")
     [ ${#text} -le 230 ] || text="${text:0:90} ... ${text: -135}"
     echo "It says: ${text%.}."
