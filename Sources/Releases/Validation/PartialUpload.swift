@@ -6,7 +6,7 @@ public struct PartialUpload: Hashable, Sendable {
     public private(set) var examples: [String] = []
     /// The folder of the site that the upload most likely belongs in; empty for the top level.
     public private(set) var folder = ""
-    /// Whether adding the upload at the top level replaces the home page.
+    /// Whether adding the upload at the top level replaces the start page.
     public let hasOtherHomePage: Bool
 
     /// Returns nil if the upload can replace `live` without a question. `name` is that of the uploaded folder or
