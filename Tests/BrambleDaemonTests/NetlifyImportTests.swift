@@ -130,6 +130,14 @@ final class NetlifyImportTests {
         #expect(try headers(moved).credentials(for: "/a", path: nil) != nil)
     }
 
+    @Test("pages that lose their password with the file get a warning")
+    func missingFile() throws {
+        let live = try publish(["netlify.toml": Self.password.replacing("/*", with: "/a/*"), "a/b": "x"])
+        #expect(try publish(["a/b": "x"], over: live).warnings.first?.description.contains("missing now") == true)
+        #expect(try publish([:], over: live).warnings.isEmpty)
+        #expect(try publish(["a/b": "x", "_headers": "/a/*\n Basic-Auth: ann:plum"], over: live).warnings.isEmpty)
+    }
+
     @Test("generated lines don't get a site refused, and a path is no password")
     func noRefusal() throws {
         let comments = String(repeating: "#\n", count: 20_000)

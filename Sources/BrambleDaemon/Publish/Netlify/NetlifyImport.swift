@@ -26,6 +26,10 @@ struct NetlifyImport: SiteTranslator {
     static let ruleFiles = ["_redirects", "_headers"]
     static let inputs = [NetlifyProject.importName, NetlifyFile.name]
     private static let maxProblems = 20
+    private static let missing = RuleProblem(
+        file: NetlifyFile.name, line: 1,
+        reason: "The file is missing now, so the pages that had its password are open to everybody. "
+            + "To protect them again, roll back, or publish it with the site.")
     private static let onlyPasswords = RuleProblem(
         file: NetlifyFile.name, line: 1,
         reason: "An invalid header mentions Basic-Auth. The passwords work, but the other headers are left out.")
@@ -38,11 +42,14 @@ struct NetlifyImport: SiteTranslator {
         let (inner, outer) = (try read(NetlifyFile.name, of: site), project ?? [])
         let sources = (inner == outer ? [inner] : [outer, inner]).filter { !$0.isEmpty }.map(NetlifyRules.init)
         let own = try Self.ruleFiles.map { name throws(ImportError) in MergedRuleFile(try read(name, of: site)) }
-        guard !sources.isEmpty || isAdding || isSkipped || own[0].isOffered else { return edits }
 
         // A damaged release must not keep the owner from replacing it.
         let previous = live.flatMap { try? store.manifest($0) }
         let old = Self.ruleFiles.map { name in MergedRuleFile(previous.flatMap { try? read(name, of: $0) } ?? []) }
+        guard !sources.isEmpty || isAdding || isSkipped || own[0].isOffered else {
+            if Self.opensPages(site, with: own[1], after: old[1]) { edits.warnings.append(.ruleProblem(Self.missing)) }
+            return edits
+        }
         var new = own
         let headers = sources.flatMap(\.headers)
         if !isSkipped, sources.contains(where: \.isReadable) {
@@ -103,6 +110,16 @@ struct NetlifyImport: SiteTranslator {
         return edits
     }
 
+    /// Whether `site` has a file that the translated section of `old` protects, and `new` doesn't.
+    private static func opensPages(_ site: Manifest, with new: MergedRuleFile, after old: MergedRuleFile) -> Bool {
+        let before = HeaderRules(Array(old.section.joined(separator: "\n").utf8))
+        guard before.hasPasswords else { return false }
+        let after = HeaderRules(new.content)
+        return site.files.lazy.map { "/" + $0.path }.contains {
+            before.credentials(for: $0, path: $0) != nil && after.credentials(for: $0, path: $0) == nil
+        }
+    }
+
     /// Removes the inputs, their sidecars, and copies with a password: `netlify (1).toml`, `old/netlify.toml`.
     private func removals(from site: Manifest) throws(ImportError) -> SiteEdits {
         var edits = SiteEdits()
@@ -121,7 +138,9 @@ struct NetlifyImport: SiteTranslator {
             let reason =
                 "The file is left out, because it has a password. It protects no page: only netlify.toml at the top level counts."
             if edits.warnings.count < Self.maxProblems {
-                edits.warnings.append(.ruleProblem(RuleProblem(file: path, line: 1, reason: reason)))
+                let problem = RuleProblem(file: path, line: 1, reason: reason)
+                // Under its real name, it belongs to a site that has become a subfolder.
+                edits.warnings.append(name == NetlifyFile.name ? .unusedPassword(problem) : .ruleProblem(problem))
             }
         }
         return edits

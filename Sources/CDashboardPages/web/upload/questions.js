@@ -73,7 +73,7 @@ export function partialQuestion({ message, folder, startPages = [] }, context) {
   if (page && lost.length < names.length) {
     text = lost.length > 0 ? `Replacing the site would remove ${format.count(Number(count.replaceAll(",", "")) - 1, "file")}: ${format.list(lost)}.` : "";
   }
-  if (/ _(headers|redirects)\b/.test(text)) text += " Rules from an earlier netlify.toml are in _headers and _redirects.";
+  if (/ _(headers|redirects)\b/.test(text)) text += " Passwords and other rules from an earlier netlify.toml are in _headers and _redirects.";
   const replace = button("Replace the site", { onclick: () => answer({ ask: false, force: true, startPage }) });
   /** @param {"primary"} [kind] */
   const use = (kind) => button("Use as the start page", { kind, onclick: () => answer({ ask: false, addTo: "/", startPage }) });
