@@ -101,6 +101,7 @@ function success(upload, { outcome, files, bytes, warnings = [], left_out: leftO
   const name = outcome.number ? `Release ${outcome.number}` : `Draft ${outcome.release.slice(0, 8)}`;
   const size = target.app ? format.bytes(bytes) : `${format.count(files, "file")}, ${format.bytes(bytes)}`;
   const saved = !sent ? " No file had to be sent." : sent.files && sent.files < files && !hasNetlifyFile ? ` Only ${format.count(sent.files, "file")} had to be sent.` : "";
+  const place = target.addTo && target.addTo !== "/" ? ` Your files are in ${target.addTo}.` : "";
   const next = outcome.draft ? " Visitors don't see it yet." : target.app && !outcome.unchanged ? " They start it one after the other." : "";
   const skipped = [leftOut?.faults, leftOut?.others].flatMap((list) => list?.files ?? []).map((file) => `${file.path} (${file.reason})`);
   /** @type {string[]} what the site's card shows already */
@@ -110,7 +111,7 @@ function success(upload, { outcome, files, bytes, warnings = [], left_out: leftO
   return [
     h("span", { class: "tile large good" }, icon("check")),
     h("p", { class: "state-title" }, headline(upload)),
-    h("p", { class: "quiet" }, `${name}: ${size}.${saved}${next}`),
+    h("p", { class: "quiet" }, `${name}: ${size}.${saved}${place}${next}`),
     nodeChips(releasesOf(latest("status"), target).find((release) => release.release === outcome.release)),
     note && notice("accent", advice(note)),
     hasNetlifyFile && notice("neutral", "Bramble translates the rules of netlify.toml into the files _redirects and _headers."),

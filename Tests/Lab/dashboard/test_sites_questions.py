@@ -74,6 +74,23 @@ def test_a_password_without_a_path_is_a_question_here_and_a_warning_for_commands
     assert (single.http("/").body, single.http("/netlify.toml").status) == (b"page", 404)
 
 
+def test_a_built_site_replaces_by_default_and_loses_its_password_only_on_request(single, tmp_path):
+    single.start()
+    single.wait_formed()
+    rules = b'[[headers]]\nfor = "/a/*"\nvalues = { Basic-Auth = "ann:plum" }\n'
+    site = make_folder(tmp_path / "dist", {"index.html": b"page", "a/index.html": b"private", "netlify.toml": rules})
+    with open_dashboard(single) as dashboard:
+        dashboard.go("sites")
+        drop(dashboard, site)
+        expect(dashboard.main).to_contain_text("Replace your site with “dist”?")
+        dashboard.button("Other choices").click()
+        dashboard.button("Add to the site").click()
+        expect(dashboard.main).to_contain_text("Publish without this password?")
+        assert single.http("/dist/a/").status == 404
+        dashboard.button("Publish anyway").click()
+        expect(dashboard.main).to_contain_text("Your files are in /dist")
+
+
 def test_server_code_is_only_published_on_request(single, tmp_path):
     single.start()
     host = {"Host": "blog.example.org"}

@@ -74,7 +74,9 @@ export function partialQuestion({ message, folder, startPages = [] }, context) {
     text = lost.length > 0 ? `Replacing the site would remove ${format.count(Number(count.replaceAll(",", "")) - 1, "file")}: ${format.list(lost)}.` : "";
   }
   if (/ _(headers|redirects)\b/.test(text)) text += " Passwords and other rules from an earlier netlify.toml are in _headers and _redirects.";
-  const replace = button("Replace the site", { onclick: () => answer({ ask: false, force: true, startPage }) });
+  const isWholeSite = !target.skipsOffer && message.includes("changes your start page") && builtSite.test(`${name}/index.html`);
+  const replace = button("Replace the site", { kind: isWholeSite ? "primary" : undefined, onclick: () => answer({ ask: false, force: true, startPage }) });
+  if (isWholeSite) return [heading(`Replace ${site} with “${name}”?`, text, target), row(replace, other, cancel)];
   /** @param {"primary"} [kind] */
   const use = (kind) => button("Use as the start page", { kind, onclick: () => answer({ ask: false, addTo: "/", startPage }) });
   const isOnlyPage = list && !lost.some((path) => /(?<!^404)\.html?$|^\d+ more$/i.test(path));
