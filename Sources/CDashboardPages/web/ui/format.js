@@ -89,7 +89,7 @@ export function list(items, max = 4) {
 }
 
 /**
- * Starts `text` with a capital letter and ends it with a full stop.
+ * Starts `text` with a capital letter, unless it starts with a file or a host, and ends it with a full stop.
  * @param {string} text
  */
-export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".");
+export const sentence = (text) => text.replace(/^(?!\S+[./]\w)./, (first) => first.toUpperCase()) + (/[.!?]$/.test(text) ? "" : ".");
