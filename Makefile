@@ -104,12 +104,12 @@ endif
 
 # $(call build-tests,TARGET): builds the test program with only this test target, or with all.
 build-tests = $(if $(1),BRAMBLE_TEST_TARGET=$(1)) $(BUILD) --product bramblePackageTests
-PARTS       = $(sort $(patsubst Tests/%Tests,%,$(wildcard Tests/*Tests)) Conformance Fuzz Simulation)
+PARTS       = $(sort $(patsubst %Tests,%,$(notdir $(wildcard Tests/*/*Tests))) Conformance Fuzz Simulation)
 
 unit: setup ## the unit tests and the simulation (PART=Wire: builds and runs only those; ONLY=name: some of the tests)
 	$(if $(filter-out $(PARTS),$(PART))$(word 2,$(PART)),$(error PART must be one of: $(PARTS)))
 	@.ci/setup unit
-	@$(call build-tests,$(if $(PART),$(notdir $(wildcard Tests/$(PART)Tests Tests/$(PART)))))
+	@$(call build-tests,$(if $(PART),$(notdir $(firstword $(wildcard Tests/*/$(PART)Tests Tests/$(PART))))))
 	@$(if $(PART)$(ONLY),$(UNIT) $(if $(ONLY),--filter '$(ONLY)'),Tests/run unit all-scenarios)
 
 scenarios: setup ## the simulated scenarios (SEED=7: those that take a seed, with this one; SEEDS=100: with so many)

@@ -50,7 +50,7 @@ let layers: [Target] = [
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
             signals, "Backups", "Deploying", "Updates", "Imager", "SiteRules",
-        ],
+        ], path: "Sources/Daemon",
         swiftSettings: small),
     .target(
         name: "OperatorTools",
@@ -60,7 +60,7 @@ let layers: [Target] = [
             "Alerting", "Wire", "Deploying", "Imager",
             crypto,
             system, .product(name: "Subprocess", package: "swift-subprocess"),
-        ],
+        ], path: "Sources/Admin/OperatorTools",
         swiftSettings: small),
     .target(
         name: "Dashboard",
@@ -68,15 +68,15 @@ let layers: [Target] = [
             "ControlAPI", "Settings", "WebServer", "HTTPCore", "Archives", "Releases", "ClusterState", "Wire",
             "Publishing", "CDashboardPages", crypto,
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
-        ],
+        ], path: "Sources/Admin/Dashboard",
         swiftSettings: small),
-    .target(name: "CDashboardPages", exclude: ["web", "jsconfig.json"]),
+    .target(name: "CDashboardPages", path: "Sources/Admin/CDashboardPages", exclude: ["web", "jsconfig.json"]),
     .target(
         name: "Telemetry",
         dependencies: [
             "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "ClusterState",
             "Alerting", "Wire",
-        ],
+        ], path: "Sources/Features/Telemetry/Logic",
         swiftSettings: small),
     .target(
         name: "ControlAPI",
@@ -84,7 +84,7 @@ let layers: [Target] = [
             "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Homes",
             "Alerting", "Deploying", "Wire",
             crypto, system,
-        ],
+        ], path: "Sources/Admin/ControlAPI",
         swiftSettings: small),
     .target(
         name: "Settings",
@@ -92,170 +92,227 @@ let layers: [Target] = [
             "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Alerting", "Wire",
             "Deploying", "Publishing", "SiteRules", crypto,
             system, "CTOML",
-        ],
+        ], path: "Sources/Admin/Settings",
         swiftSettings: small),
     .target(
         name: "Outside",
         dependencies: [
             "LinuxPlatform", "Homes", "Alerting", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
             nioSSL, "Deploying",
-        ],
+        ], path: "Sources/Platform/Outside",
         swiftSettings: small),
     .target(
         name: "HomeLink",
         dependencies: [
             "Exchange", "Homes", "Releases", "Wire", crypto, logging, nioCore, nioPosix, nioHTTP1, nioSSL, nioTLS,
             .product(name: "NIOWebSocket", package: "swift-nio"),
-        ],
+        ], path: "Sources/Features/Homes/Link",
         swiftSettings: small),
     .target(
         name: "WebServer",
         dependencies: [
             "ReverseProxy", "HTTPCore", "Releases", "SiteRules", "Wire", "CCrypt", nioCore, nioPosix, nioTLS, nioSSL,
             crypto, lifecycle, logging,
-        ],
+        ], path: "Sources/Web/WebServer",
         swiftSettings: standard),
     .target(
         name: "ReverseProxy",
         dependencies: ["HTTPCore", "Exchange", "SiteRules", "Balancing", "Wire", nioCore, nioPosix, nioTLS, nioSSL],
+        path: "Sources/Web/ReverseProxy",
         swiftSettings: standard),
-    .target(name: "HTTPCore", dependencies: ["Wire", nioCore], swiftSettings: standard),
-    .target(name: "Certificates", dependencies: ["ClusterState", "Wire", crypto, x509], swiftSettings: small),
+    .target(name: "HTTPCore", dependencies: ["Wire", nioCore], path: "Sources/Web/HTTPCore", swiftSettings: standard),
+    .target(
+        name: "Certificates", dependencies: ["ClusterState", "Wire", crypto, x509],
+        path: "Sources/Features/Certificates/Issuing", swiftSettings: small),
     .target(
         name: "Exchange",
         dependencies: ["Publishing", "Releases", "Wire", nioCore, nioPosix, nioSSL, nioTLS, crypto, logging],
+        path: "Sources/Platform/Exchange",
         swiftSettings: standard),
     .target(
         name: "LinuxPlatform",
-        dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system],
+        dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system], path: "Sources/Platform/LinuxPlatform",
         swiftSettings: standard),
-    .target(name: "Imager", dependencies: ["Wire", "CYAML"], swiftSettings: small),
-    .target(name: "Updates", dependencies: ["ClusterState", "Wire"], swiftSettings: simulated),
+    .target(
+        name: "Imager", dependencies: ["Wire", "CYAML"], path: "Sources/Features/Cards/Imager", swiftSettings: small),
+    .target(
+        name: "Updates", dependencies: ["ClusterState", "Wire"], path: "Sources/Features/Updates/Logic",
+        swiftSettings: simulated),
     .target(
         name: "Backups", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire", crypto],
+        path: "Sources/Features/Backups/Logic",
         swiftSettings: small),
     .target(
         name: "Deploying",
         dependencies: ["Homes", "Publishing", "Releases", "SiteRules", "ClusterState", "Wire", crypto],
+        path: "Sources/Features/Sources/Logic",
         swiftSettings: small),
     .target(
         name: "Homes", dependencies: ["Alerting", "Publishing", "Releases", "ClusterState", "Wire", crypto],
+        path: "Sources/Features/Homes/Logic",
         swiftSettings: simulated),
-    .target(name: "Alerting", dependencies: ["Membership", "ClusterState", "Wire"], swiftSettings: small),
+    .target(
+        name: "Alerting", dependencies: ["Membership", "ClusterState", "Wire"], path: "Sources/Admin/Alerting",
+        swiftSettings: small),
     .target(
         name: "NodeCore",
         dependencies: ["Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire"],
+        path: "Sources/Core/NodeCore",
         swiftSettings: simulated),
-    .target(name: "Publishing", dependencies: ["Releases", "ClusterState", "Wire"], swiftSettings: simulated),
-    .target(name: "Membership", dependencies: ["Wire"], swiftSettings: simulated),
-    .target(name: "VRRP", dependencies: ["Wire"], swiftSettings: simulated),
-    .target(name: "DHCP", dependencies: ["Wire"], swiftSettings: simulated),
-    .target(name: "Archives", dependencies: ["Releases", "Wire", "CArchive"], swiftSettings: small),
+    .target(
+        name: "Publishing", dependencies: ["Releases", "ClusterState", "Wire"], path: "Sources/Core/Publishing",
+        swiftSettings: simulated),
+    .target(name: "Membership", dependencies: ["Wire"], path: "Sources/Core/Membership", swiftSettings: simulated),
+    .target(name: "VRRP", dependencies: ["Wire"], path: "Sources/Core/VRRP", swiftSettings: simulated),
+    .target(name: "DHCP", dependencies: ["Wire"], path: "Sources/Core/DHCP", swiftSettings: simulated),
+    .target(
+        name: "Archives", dependencies: ["Releases", "Wire", "CArchive"], path: "Sources/Platform/Archives",
+        swiftSettings: small),
     .target(
         name: "Releases", dependencies: ["SiteRules", "Wire", "CLinux", "CCompression", crypto, system],
+        path: "Sources/Core/Releases",
         swiftSettings: simulated),
-    .target(name: "SiteRules", dependencies: ["Wire"], swiftSettings: standard),
-    .target(name: "Balancing", dependencies: ["ClusterState", "Wire"], swiftSettings: simulated),
-    .target(name: "ClusterState", dependencies: ["Wire"], swiftSettings: simulated),
-    .target(name: "Wire", dependencies: [crypto], swiftSettings: simulated),
-    .systemLibrary(name: "CGpiod", pkgConfig: "libgpiod", providers: [.apt(["libgpiod-dev"])]),
-    .systemLibrary(name: "CSystemd", pkgConfig: "libsystemd", providers: [.apt(["libsystemd-dev"])]),
-    .systemLibrary(name: "CArchive", pkgConfig: "libarchive", providers: [.apt(["libarchive-dev", "liblzma-dev"])]),
+    .target(name: "SiteRules", dependencies: ["Wire"], path: "Sources/Core/SiteRules", swiftSettings: standard),
+    .target(
+        name: "Balancing", dependencies: ["ClusterState", "Wire"], path: "Sources/Core/Balancing",
+        swiftSettings: simulated),
+    .target(name: "ClusterState", dependencies: ["Wire"], path: "Sources/Core/ClusterState", swiftSettings: simulated),
+    .target(name: "Wire", dependencies: [crypto], path: "Sources/Core/Wire", swiftSettings: simulated),
     .systemLibrary(
-        name: "CCompression", providers: [.apt(["libbrotli-dev", "libzstd-dev", "zlib1g-dev"])]),
-    .systemLibrary(name: "CCrypt", providers: [.apt(["libcrypt-dev"])]),
-    .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
-    .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
-    .systemLibrary(name: "CLinux"),
-    .target(name: "CTOML"),
+        name: "CGpiod", path: "Sources/Platform/CGpiod", pkgConfig: "libgpiod", providers: [.apt(["libgpiod-dev"])]),
+    .systemLibrary(
+        name: "CSystemd", path: "Sources/Platform/CSystemd", pkgConfig: "libsystemd",
+        providers: [.apt(["libsystemd-dev"])]),
+    .systemLibrary(
+        name: "CArchive", path: "Sources/Platform/CArchive", pkgConfig: "libarchive",
+        providers: [.apt(["libarchive-dev", "liblzma-dev"])]),
+    .systemLibrary(
+        name: "CCompression", path: "Sources/Platform/CCompression",
+        providers: [.apt(["libbrotli-dev", "libzstd-dev", "zlib1g-dev"])]),
+    .systemLibrary(name: "CCrypt", path: "Sources/Platform/CCrypt", providers: [.apt(["libcrypt-dev"])]),
+    .systemLibrary(name: "CExpat", path: "Sources/Platform/CExpat", providers: [.apt(["libexpat1-dev"])]),
+    .systemLibrary(name: "CYAML", path: "Sources/Platform/CYAML", providers: [.apt(["libyaml-dev"])]),
+    .systemLibrary(name: "CLinux", path: "Sources/Platform/CLinux"),
+    .target(name: "CTOML", path: "Sources/Platform/CTOML"),
 ]
 
 let tests: [Target] = [
-    .testTarget(name: "WireTests", dependencies: ["Wire"], swiftSettings: standard),
+    .testTarget(name: "WireTests", dependencies: ["Wire"], path: "Tests/Core/WireTests", swiftSettings: standard),
     .testTarget(
         name: "OutsideTests",
         dependencies: ["Outside", "LinuxPlatform", "Deploying", "Alerting", "Wire", nioCore, nioPosix],
+        path: "Tests/Platform/OutsideTests",
         swiftSettings: standard),
     .testTarget(
         name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
+        path: "Tests/Features/HomesTests",
         swiftSettings: standard),
     .testTarget(
         name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],
+        path: "Tests/Features/DeployingTests",
         swiftSettings: standard),
     .testTarget(
         name: "BackupsTests",
         dependencies: ["Backups", "LinuxPlatform", "Publishing", "Releases", "ClusterState", "Wire"],
+        path: "Tests/Features/BackupsTests",
         exclude: ["Fixtures"], swiftSettings: standard),
-    .testTarget(name: "UpdatesTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: standard),
     .testTarget(
-        name: "UpdateSimulationTests", dependencies: ["Updates", "ClusterState", "Wire"], swiftSettings: simulated),
-    .testTarget(name: "DNSSimulationTests", dependencies: ["Alerting", "Homes", "Wire"], swiftSettings: simulated),
+        name: "UpdatesTests", dependencies: ["Updates", "ClusterState", "Wire"], path: "Tests/Features/UpdatesTests",
+        swiftSettings: standard),
+    .testTarget(
+        name: "UpdateSimulationTests", dependencies: ["Updates", "ClusterState", "Wire"],
+        path: "Tests/Features/UpdateSimulationTests", swiftSettings: simulated),
+    .testTarget(
+        name: "DNSSimulationTests", dependencies: ["Alerting", "Homes", "Wire"],
+        path: "Tests/Features/DNSSimulationTests", swiftSettings: simulated),
     .testTarget(
         name: "HomeLinkTests",
         dependencies: ["TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "Releases", "Wire"],
+        path: "Tests/Features/HomeLinkTests",
         swiftSettings: standard),
     .testTarget(
         name: "TelemetryTests",
         dependencies: [
             "Telemetry", "ControlAPI", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "Releases",
             "ClusterState", "Wire",
-        ],
+        ], path: "Tests/Features/TelemetryTests",
         exclude: ["Fixtures"], swiftSettings: standard),
     .testTarget(
-        name: "AlertingTests", dependencies: ["Alerting", "Membership", "ClusterState", "Wire"], swiftSettings: standard
+        name: "AlertingTests", dependencies: ["Alerting", "Membership", "ClusterState", "Wire"],
+        path: "Tests/Admin/AlertingTests", swiftSettings: standard
     ),
-    .testTarget(name: "ImagerTests", dependencies: ["Imager"], exclude: ["Fixtures"], swiftSettings: standard),
-    .testTarget(name: "VRRPTests", dependencies: ["VRRP", "Wire"], swiftSettings: standard),
-    .testTarget(name: "DHCPTests", dependencies: ["DHCP", "Wire"], swiftSettings: standard),
+    .testTarget(
+        name: "ImagerTests", dependencies: ["Imager"], path: "Tests/Features/ImagerTests", exclude: ["Fixtures"],
+        swiftSettings: standard),
+    .testTarget(
+        name: "VRRPTests", dependencies: ["VRRP", "Wire"], path: "Tests/Core/VRRPTests", swiftSettings: standard),
+    .testTarget(
+        name: "DHCPTests", dependencies: ["DHCP", "Wire"], path: "Tests/Core/DHCPTests", swiftSettings: standard),
     .testTarget(
         name: "ExchangeTests",
         dependencies: ["Exchange", "Publishing", "Releases", "Wire", nioCore, nioPosix, logging],
+        path: "Tests/Platform/ExchangeTests",
         swiftSettings: standard),
-    .testTarget(name: "ArchivesTests", dependencies: ["Archives", "Releases", "Wire"], swiftSettings: standard),
-    .testTarget(name: "BalancingTests", dependencies: ["Balancing", "Wire"], swiftSettings: standard),
+    .testTarget(
+        name: "ArchivesTests", dependencies: ["Archives", "Releases", "Wire"], path: "Tests/Platform/ArchivesTests",
+        swiftSettings: standard),
+    .testTarget(
+        name: "BalancingTests", dependencies: ["Balancing", "Wire"], path: "Tests/Core/BalancingTests",
+        swiftSettings: standard),
     .testTarget(
         name: "PublishingTests", dependencies: ["Publishing", "Releases", "ClusterState", "Wire"],
+        path: "Tests/Core/PublishingTests",
         swiftSettings: standard
     ),
-    .testTarget(name: "ClusterStateTests", dependencies: ["ClusterState", "Wire"], swiftSettings: standard),
-    .testTarget(name: "MembershipTests", dependencies: ["Membership", "Wire"], swiftSettings: standard),
+    .testTarget(
+        name: "ClusterStateTests", dependencies: ["ClusterState", "Wire"], path: "Tests/Core/ClusterStateTests",
+        swiftSettings: standard),
+    .testTarget(
+        name: "MembershipTests", dependencies: ["Membership", "Wire"], path: "Tests/Core/MembershipTests",
+        swiftSettings: standard),
     .testTarget(
         name: "CertificatesTests", dependencies: ["Certificates", "ClusterState", "Wire", crypto, x509],
+        path: "Tests/Features/CertificatesTests",
         swiftSettings: standard),
-    .testTarget(name: "SiteRulesTests", dependencies: ["SiteRules"], swiftSettings: standard),
     .testTarget(
-        name: "ReleasesTests", dependencies: ["LinuxPlatform", "Releases", "Wire", system], swiftSettings: standard),
+        name: "SiteRulesTests", dependencies: ["SiteRules"], path: "Tests/Core/SiteRulesTests", swiftSettings: standard),
+    .testTarget(
+        name: "ReleasesTests", dependencies: ["LinuxPlatform", "Releases", "Wire", system],
+        path: "Tests/Core/ReleasesTests", swiftSettings: standard),
     .testTarget(
         name: "NodeCoreTests",
         dependencies: [
             "NodeCore", "Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire",
-        ],
+        ], path: "Tests/Core/NodeCoreTests",
         swiftSettings: standard),
-    .testTarget(name: "LinuxPlatformTests", dependencies: ["LinuxPlatform", "Wire"], swiftSettings: standard),
+    .testTarget(
+        name: "LinuxPlatformTests", dependencies: ["LinuxPlatform", "Wire"], path: "Tests/Platform/LinuxPlatformTests",
+        swiftSettings: standard),
     .testTarget(
         name: "WebServerTests",
         dependencies: [
             "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Releases", "SiteRules", "Balancing", "Wire",
             nioCore, nioPosix, nioSSL, lifecycle, logging,
-        ],
+        ], path: "Tests/Web/WebServerTests",
         exclude: ["Rules/Sites", "Rules/expected.jsonl", "Rules/refused.jsonl"], swiftSettings: standard),
     .testTarget(
         name: "SettingsTests",
         dependencies: [
             "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting",
             "Wire",
-        ],
+        ], path: "Tests/Admin/SettingsTests",
         exclude: ["Cases"], swiftSettings: standard),
     .testTarget(
         name: "ControlAPITests",
         dependencies: ["TestSupport", "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "Releases", "Wire"],
+        path: "Tests/Admin/ControlAPITests",
         exclude: ["Snapshots"], swiftSettings: standard),
     .testTarget(
         name: "DashboardTests",
         dependencies: [
             "TestSupport", "Dashboard", "ControlAPI", "Settings", "HTTPCore", "ClusterState", "Wire", logging, nioCore,
             "Releases",
-        ],
+        ], path: "Tests/Admin/DashboardTests",
         swiftSettings: standard),
     .testTarget(
         name: "OperatorToolsTests",
@@ -263,7 +320,7 @@ let tests: [Target] = [
             "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings", "Certificates", "Exchange",
             "LinuxPlatform",
             "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Homes", "Alerting", "Wire",
-        ],
+        ], path: "Tests/Admin/OperatorToolsTests",
         exclude: ["Status/Snapshots"], swiftSettings: standard),
     .testTarget(
         name: "BrambleDaemonTests",
@@ -273,7 +330,7 @@ let tests: [Target] = [
             "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting", "Wire",
             logging,
             "Outside", lifecycle,
-        ],
+        ], path: "Tests/Daemon/BrambleDaemonTests",
         swiftSettings: standard),
     // What several of them use: files, the built program, sample reports.
     .target(

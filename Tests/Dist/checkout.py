@@ -44,7 +44,7 @@ class Checkout:
 
     def commit(self, version: str) -> None:
         """Adds a commit in which the program has this version."""
-        self.write("Sources/ControlAPI/Version.swift", f'    public static let current = "{version}"\n')
+        self.write("Sources/Admin/ControlAPI/Version.swift", f'    public static let current = "{version}"\n')
         self.run("git add --all; git commit --quiet --allow-empty --message=Change")
 
     def try_to(self, commands: str, **variables: str) -> tuple[int, str]:

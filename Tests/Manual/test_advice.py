@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from pages import PROJECT
 
-WEB = PROJECT / "Sources/CDashboardPages/web"
-FIX = PROJECT / "Sources/Alerting/Conditions/Fix.swift"
+WEB = PROJECT / "Sources/Admin/CDashboardPages/web"
+FIX = PROJECT / "Sources/Admin/Alerting/Conditions/Fix.swift"
 # Their messages are printed by commands, and never pass through the daemon.
 COMMAND_TARGETS = {"bramble", "OperatorTools"}
 COMMAND = re.compile(r"`(?:sudo )?bramble ([^`\n]+)`")
@@ -32,7 +32,7 @@ def commands_in_messages() -> dict[str, str]:
     """Each command that a string in the daemon's sources names, with one file that has it."""
     found = {}
     for path in (PROJECT / "Sources").rglob("*.swift"):
-        if path.relative_to(PROJECT).parts[1] in COMMAND_TARGETS:
+        if COMMAND_TARGETS.intersection(path.relative_to(PROJECT).parts):
             continue
         code = re.sub(r"^\s*//.*$", "", path.read_text(encoding="utf-8"), flags=re.MULTILINE)
         code = re.sub(r'"\s*\+\s*"', "", code).replace("\\n", " ")

@@ -107,7 +107,7 @@ def test_apps_state_comes_from_every_node_and_one_that_is_off_or_dies_is_named(l
 
 @pytest.mark.promise(7)
 def test_the_fixture_of_the_first_format_is_restored_on_a_blank_node(node):
-    fixture = f"{PROJECT}/Tests/BackupsTests/Fixtures/version-1"
+    fixture = f"{PROJECT}/Tests/Features/BackupsTests/Fixtures/version-1"
     succeeds(node, "restore", f"{fixture}.tar.age", "--key-file", f"{fixture}.key", "--yes")
     assert (page(node), page(node, host="blog.example.org")) == (b"current", b"blog")
     assert node.lab.http("/private/", node.address).status == 401

@@ -16,9 +16,9 @@ def cases(source: str) -> dict[str, str]:
     return {raw or name: name for name, raw in re.findall(r'(\w+)(?: = "(\w+)")?', lists)}
 
 
-CODES = cases(Path(PROJECT, "Sources/Alerting/Conditions/ConditionCode.swift").read_text())
+CODES = cases(Path(PROJECT, "Sources/Admin/Alerting/Conditions/ConditionCode.swift").read_text())
 WITH_ROW = {row.code for row in FAULTS.values()} | {row.advice for row in WORKING.values() if row.advice}
-UNIT_TESTS = ("BrambleDaemonTests/Conditions", "DNSSimulationTests")
+UNIT_TESTS = ("Daemon/BrambleDaemonTests/Conditions", "Features/DNSSimulationTests")
 
 
 def expected_cases(source: str) -> set[str]:

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from playwright.sync_api import ConsoleMessage, Locator, LocatorAssertions, Page, Route
 
 PROJECT = Path(__file__).resolve().parents[3]
-WEB = PROJECT / "Sources/CDashboardPages/web"
+WEB = PROJECT / "Sources/Admin/CDashboardPages/web"
 PORT = 7380
 PASSWORD = "seven ripe berries"
 READ_ONLY_PASSWORD = "look, but do not pick"
