@@ -70,6 +70,7 @@ let layers: [Target] = [
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ], path: "Sources/Admin/Dashboard",
         swiftSettings: small),
+    .target(name: "Registry", path: "Sources/Admin/Registry", swiftSettings: small),
     .target(name: "CDashboardPages", path: "Sources/Admin/CDashboardPages", exclude: ["web", "jsconfig.json"]),
     .target(
         name: "Telemetry",
@@ -82,7 +83,7 @@ let layers: [Target] = [
         name: "ControlAPI",
         dependencies: [
             "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Homes",
-            "Alerting", "Deploying", "Wire",
+            "Alerting", "Deploying", "Wire", "Registry",
             crypto, system,
         ], path: "Sources/Admin/ControlAPI",
         swiftSettings: small),

@@ -64,7 +64,8 @@ struct DaemonOptions: ParsableArguments {
 
     /// Sends a request and prints the reply, or `defaultMessage` if the reply has no message. `isQuiet` prints nothing.
     func execute(
-        _ request: ControlRequest, json: Bool, defaultMessage: String, isQuiet: Bool = false, timeout: Duration? = nil
+        _ request: some ControlOperation<ControlReply>, json: Bool, defaultMessage: String, isQuiet: Bool = false,
+        timeout: Duration? = nil
     ) throws {
         let reply = try send(request, timeout: timeout)
         if isQuiet { return }
@@ -72,7 +73,7 @@ struct DaemonOptions: ParsableArguments {
     }
 
     /// Sends a request. The command exits with 1 if it is rejected, and with 2 if the daemon can't be reached.
-    func send(_ request: ControlRequest, timeout: Duration? = nil) throws -> ControlReply {
+    func send<Request: ControlOperation>(_ request: Request, timeout: Duration? = nil) throws -> Request.Output {
         do throws(ControlClient.Failure) {
             return try (timeout.map { ControlClient(path: controlPath, timeout: $0) } ?? client).send(request)
         } catch {

@@ -1,16 +1,12 @@
 public import Settings
 public import Wire
 
-/// The daemon's reply to a `ControlRequest`, as one line of JSON.
+/// The daemon's reply to a ``ControlOperation``. Its ``line`` also has the output of an operation with an `Output` type.
 public struct ControlReply: Codable, Hashable, Sendable {
     /// Whether the request succeeded.
     public var ok: Bool
     /// The error message of a failed request.
     public var error: String?
-    /// The status report, if requested.
-    @Boxed public var status: StatusReport?
-    /// The visit statistics, if requested.
-    @Boxed public var visits: VisitReport?
     /// A user-facing description of what was done.
     public var message: String?
     /// The ID of the affected node, for requests that can target another node.
@@ -21,16 +17,12 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var release: UInt64?
     /// The known nodes that haven't stored the change, and get it later; nil if there are none.
     public var missing: [String]?
-    /// The tokens, if requested.
-    public var tokens: [TokenStatus]?
     /// Whether a browser may set the first password, if requested.
     @Boxed public var setup: SetupReport?
     /// The result of a `restore` request.
     @Boxed public var restore: RestoreReport?
     /// The recovery key for backups, if requested.
     @Boxed public var recoveryKey: RecoveryKeyReport?
-    /// The certificate report, if requested.
-    @Boxed public var certificate: CertificateReport?
     /// The vitals of all nodes, if requested.
     @Boxed public var vitals: VitalsReport?
     /// The traffic of all nodes, if requested.
@@ -39,9 +31,7 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var series: TrafficSeries?
     /// The events, if requested.
     @Boxed public var events: EventsReport?
-    /// The facts for `bramble check --outside`, if requested.
-    @Boxed public var outside: OutsideFacts?
-    /// The number of an `identify` request that another node hasn't confirmed yet. Poll `identifyResult` with it.
+    /// The number of an `identify` request that another node hasn't confirmed yet. `GetIdentifyResult` takes it.
     public var pending: UInt32?
     /// The settings in force, if requested.
     @Boxed public var settings: SettingsListing?
@@ -63,10 +53,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var homes: HomesReport?
     /// The result of a `source` request.
     @Boxed public var source: SourceReply?
-    /// The result of a `webhook` request.
-    @Boxed public var webhook: WebhookReport?
-    /// The results of a test of alerts.
-    public var alerts: [AlertTargetStatus]?
     /// The mirrors, for a `mirror` request.
     public var mirrors: [MirrorStatus]?
     /// The log lines, if requested.
@@ -75,8 +61,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var nightly: NightlyReply?
     /// The result of an `update` request.
     @Boxed public var update: UpdateReply?
-    /// The support file, if requested.
-    @Boxed public var support: SupportFile?
     /// The running or the latest drill, if requested.
     @Boxed public var drill: DrillReport?
     /// The code of a new invitation, which is a secret.
@@ -85,21 +69,17 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var exposure: PrivatePageExposure?
     /// What the user should know although the request succeeded, in full sentences.
     public var warning: String?
+    var output: OperationOutput?
+
+    enum CodingKeys: String, CodingKey {
+        case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, vitals, traffic, series,
+            events, pending, settings, settingsTable, rejection, setting, history, change, preview, sshKeys, homes,
+            source, mirrors, logs, nightly, update, drill, invitationCode, exposure, warning
+    }
 
     /// Makes a success reply.
     public static func success(_ message: String? = nil) -> ControlReply { ControlReply(ok: true, message: message) }
 
-    /// Makes a reply with a status report.
-    public static func report(_ status: StatusReport) -> ControlReply { ControlReply(ok: true, status: status) }
-
-    /// Makes a reply with visit statistics.
-    public static func visits(_ visits: VisitReport) -> ControlReply { ControlReply(ok: true, visits: visits) }
-
     /// Makes a failure reply.
     public static func failure(_ error: String) -> ControlReply { ControlReply(ok: false, error: error) }
-
-    /// The reply as one line of JSON, without the newline.
-    public var line: String {
-        get throws { try JSONCoding.string(self) }
-    }
 }

@@ -56,3 +56,13 @@ public struct HomeRequest: Codable, Hashable, Sendable {
         case sharesCredentials = "share_credentials"
     }
 }
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension HomeRequest: ControlOperation {
+    public static let signature = Signature.nested("home")
+
+    public var permissions: [Permission] {
+        let refusal = "Nothing was changed. Linked homes share their secrets, so only root may link them. Use sudo."
+        return [[.invite, .join].contains(action) ? .daemonUser(otherwise: refusal) : .group]
+    }
+}

@@ -67,8 +67,7 @@ final class AlertService: Service, SettingsSubscriber {
         }
         let message = AlertMessage([], home: daemonState.homeLinks.homes?.alertName)
         let heartbeat = snapshot.configuration.alerts.heartbeat
-        var reply = ControlReply.success()
-        reply.alerts = await NodeRPC.map(selected) { status in
+        let alerts = await NodeRPC.map(selected) { status in
             var result = status
             if let target = targets.used.first(where: { $0.name == status.name }) {
                 result.problem = await client.send(message, to: target)?.reason
@@ -77,7 +76,7 @@ final class AlertService: Service, SettingsSubscriber {
             }
             return result
         }
-        return reply
+        return TestAlert.reply(AlertTestResult(alerts: alerts))
     }
 
     private static func makeClient() -> AlertClient { AlertClient(http: OutsideHTTPClient.forDaemon()) }

@@ -25,10 +25,10 @@ final class StateDeletionJob: Job {
 
     init(_ context: JobContext) { self.context = context }
 
-    func handles(_ request: ControlRequest) -> Bool { if case .purgeApp = request { true } else { false } }
+    var handlers: [OperationHandler] { [OperationHandler(PurgeApp.self) { await self.purge($0.app) }] }
 
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .purgeApp(let app) = request, DataFolderEntry.isAppName(app), let host = AppSite.host(of: app) else {
+    private func purge(_ app: String) async -> ControlReply {
+        guard DataFolderEntry.isAppName(app), let host = AppSite.host(of: app) else {
             return .failure("Nothing was changed. Write the name of an app, such as guestbook.")
         }
         guard let node = await context.daemonState.node(once: { $0.hasCaughtUp }), !node.hasLostState else {
@@ -40,7 +40,7 @@ final class StateDeletionJob: Job {
             )
         }
         if Self.hasProgram(app, node) {
-            let removal = await context.daemonState.control.execute(.removeSite(site: host), userID: 0)
+            let removal = await context.daemonState.control.execute(RemoveSite(site: host), as: .root)
             guard removal.ok else { return removal }
             await context.records.waitForPeers()
         }
@@ -79,7 +79,7 @@ final class StateDeletionJob: Job {
         }
         guard written != nil else { return nil }
         var open = members
-        let deadline = ContinuousClock.now + ControlRequest.purgeTimeout
+        let deadline = ContinuousClock.now + PurgeApp.timeout
         while open.contains(where: \.state.isPresent), .now < deadline, await sleepUnlessCancelled(Self.pollInterval) {
             // The published snapshot may be from before the write.
             guard let records = await context.mailbox.updateSite({ site, _ in (site.records, []) }) else { break }

@@ -32,7 +32,7 @@ struct BackupCommandSession {
     }
 
     private func create() async throws -> CreatedBackup {
-        if let refusal = RootOnlyRule.refusalOfBackup(by: channel.peerUserID) { throw BackupError.failed(refusal) }
+        if let refusal = Permission.backups.refusal(ofUser: channel.peerUserID) { throw BackupError.failed(refusal) }
         let destination = takeDestination()
         guard destination >= 0 else { throw BackupError.failed("The command has passed no socket for the backup.") }
         defer { close(destination) }

@@ -11,12 +11,7 @@ final class BackupJob: Job {
         keys = RecoveryKeyCommands(settings: context.settings, daemonState: context.daemonState)
     }
 
-    func handles(_ request: ControlRequest) -> Bool { if case .backup = request { true } else { false } }
-
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .backup(let request) = request else { return .failure("this is no request about backups") }
-        return await keys.respond(to: request)
-    }
+    var handlers: [OperationHandler] { [OperationHandler(BackupRequest.self) { await self.keys.respond(to: $0) }] }
 
     func run() async {
         let (creator, events) = (context.backups, context.daemonState.events)

@@ -50,11 +50,8 @@ final class CardStateJob: Job {
         }
     }
 
-    func handles(_ request: ControlRequest) -> Bool {
-        if case .dismiss(Condition.Code.appStateLost.rawValue, isUndo: false) = request { true } else { false }
-    }
-
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
+    func dismiss(_ code: Condition.Code) async -> ControlReply? {
+        guard code == .appStateLost else { return nil }
         let lost = context.daemonState.snapshot.node.map { CardStateReport(node: $0).lost } ?? []
         guard !lost.isEmpty else { return .failure("Nothing was changed, because no app's state is missing.") }
         let isStored = await context.records.update { replica in

@@ -42,17 +42,14 @@ struct CertificateCommandHandler {
     /// The reply that describes the current certificate and its renewal.
     var statusReply: ControlReply {
         guard https.isEnabled else { return .failure(Self.httpsOffMessage) }
-        var reply = ControlReply.success()
         if let desiredCertificate {
-            reply.certificate = Self.makeReport(
-                snapshot.node?.records.issuance ?? Issuance(SharedRecords()), for: desiredCertificate)
-        } else {
-            let source: CertificateReport.Source = snapshot.ownCertificates == nil ? .cluster : .files
-            reply.certificate =
-                snapshot.certificate ?? CertificateReport(source, names: [], issuer: nil, expires: nil)
-            reply.certificate?.lastError = snapshot.certificateProblem
+            let issuance = snapshot.node?.records.issuance ?? Issuance(SharedRecords())
+            return GetCertificate.reply(Self.makeReport(issuance, for: desiredCertificate))
         }
-        return reply
+        let source: CertificateReport.Source = snapshot.ownCertificates == nil ? .cluster : .files
+        var report = snapshot.certificate ?? CertificateReport(source, names: [], issuer: nil, expires: nil)
+        report.lastError = snapshot.certificateProblem
+        return GetCertificate.reply(report)
     }
 
     private static func makeReport(_ issuance: Issuance, for desired: CertificateSpec) -> CertificateReport {

@@ -47,7 +47,9 @@ struct HomeCertificateMonitor: Sendable {
 
     private var ownReport: HomeCertificate {
         let snapshot = writer.daemonState.snapshot
-        guard let report = CertificateCommandHandler(snapshot).statusReply.certificate, report.source != .cluster else {
+        guard let report = GetCertificate.output(of: CertificateCommandHandler(snapshot).statusReply),
+            report.source != .cluster
+        else {
             return HomeCertificate(isConfigured: false)
         }
         return HomeCertificate(

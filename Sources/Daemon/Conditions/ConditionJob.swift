@@ -12,10 +12,21 @@ final class ConditionJob: Job {
 
     init(_ context: JobContext) { self.context = context }
 
-    func handles(_ request: ControlRequest) -> Bool { if case .dismiss = request { true } else { false } }
+    var handlers: [OperationHandler] {
+        [
+            OperationHandler(DismissAdvice.self) { await self.dismiss(named: $0.name) },
+            OperationHandler(UndismissAdvice.self) { await self.setDismissed($0.name, isUndo: true) },
+        ]
+    }
 
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .dismiss(let code, let isUndo) = request else { return .failure("this isn't a request to dismiss") }
+    private func dismiss(named name: String) async -> ControlReply {
+        for job in context.daemonState.snapshot.jobs {
+            if let code = Condition.Code(rawValue: name), let reply = await job.dismiss(code) { return reply }
+        }
+        return await setDismissed(name, isUndo: false)
+    }
+
+    private func setDismissed(_ code: String, isUndo: Bool) async -> ControlReply {
         let matches = shown(context.daemonState.snapshot, at: MonotonicClock.now()).filter { $0.code.rawValue == code }
         let ids = matches.filter { $0.severity == .advice }.map(\.id)
         guard !ids.isEmpty else {

@@ -14,13 +14,13 @@ enum AccessCommands {
         switch request {
         case .setPassword(let role, let hash):
             if hash == nil, replica.records.password(role) == nil {
-                return .failure("there is no \(name(of: role)). Nothing was changed")
+                return .failure("there is no \(role.passwordName). Nothing was changed")
             }
             let password = DashboardPassword(hash: hash, using: &random)
             guard replica.setPassword(password, for: role, source: .owner) else {
                 return .failure(tooManyRecords)
             }
-            events.record(.signIn, "The \(name(of: role)) was \(hash == nil ? "removed" : "changed").")
+            events.record(.signIn, "The \(role.passwordName) was \(hash == nil ? "removed" : "changed").")
         case .setFirstPassword(let hash):
             let password = DashboardPassword(hash: hash, using: &random)
             guard replica.setPassword(password, for: .admin, source: .firstInBrowser) else {
@@ -31,19 +31,5 @@ enum AccessCommands {
         case .setupReport: return .failure("the node thread doesn't make this report")
         }
         return .success()
-    }
-
-    /// Returns the clause that `Acknowledgement` completes; nil if the request is of another kind.
-    static func change(by request: ControlRequest) -> String? {
-        switch request {
-        case .access(.setPassword(let role, let hash)): "the \(name(of: role)) is \(hash == nil ? "removed" : "set")"
-        case .access(.setFirstPassword): "the admin password is set"
-        case .access(.signOut): "you are signed out"
-        default: nil
-        }
-    }
-
-    private static func name(of role: DashboardRole) -> String {
-        role == .admin ? "admin password" : "read-only password"
     }
 }

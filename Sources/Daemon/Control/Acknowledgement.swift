@@ -23,9 +23,10 @@ struct Acknowledgement {
     }
 
     /// Returns the reply to a request that has succeeded in memory.
-    func reply(_ original: ControlReply, to request: ControlRequest, hasLinkedHomes: Bool = false) -> ControlReply {
+    func reply(_ original: ControlReply, to request: any ControlOperation, hasLinkedHomes: Bool = false) -> ControlReply
+    {
         var reply = original
-        if case .rollBack = request, receipt.stored.isEmpty, !receipt.silent.isEmpty {
+        if request.persistence == .activation, receipt.stored.isEmpty, !receipt.silent.isEmpty {
             let cause = receipt.failed.isEmpty ? "" : ", and \(Self.cannotWrite(receipt.failed))"
             reply.message? += ". That isn't finished or stored yet\(cause)"
             return reply
@@ -34,7 +35,7 @@ struct Acknowledgement {
         // The command, or the node that it was forwarded to, has named these already.
         let named = reply.missing ?? []
         let isNew = { (name: String) in !named.contains(TerminalText.escape(name)) }
-        let change = TokenCommands.change(by: request) ?? AccessCommands.change(by: request)
+        let change = if case .credential(let clause) = request.persistence { clause } else { String?.none }
         let failed = receipt.failed.filter(isNew)
         let unconfirmed = (receipt.silent + (change == nil ? [] : receipt.absent)).filter(isNew)
         var exceptions: [String] = []
@@ -53,7 +54,7 @@ struct Acknowledgement {
             let message = reply.message ?? "The change is made."
             reply.message = message.hasSuffix(".") ? "\(message) But \(exception)." : "\(message). But \(exception)"
         }
-        if case .revokeToken = request, !receipt.absent.isEmpty {
+        if request is RevokeToken, !receipt.absent.isEmpty {
             reply.message? += ". A node that is off learns of it when it meets one that has stored it"
         }
         if !exception.isEmpty { reply.missing = named + (unconfirmed + failed).map(TerminalText.escape) }

@@ -38,7 +38,7 @@ struct ConfirmationQueue {
             if hasRecord { entry.digests.insert(progress.digest) }
             let receipt = progress.receipt(for: entry.digests)
             let isWriting = hasRecord && receipt.stored.isEmpty && !receipt.silent.isEmpty
-            entry.deadline = entry.start.advanced(by: isWriting ? ControlRequest.storageTimeout : Self.timeout)
+            entry.deadline = entry.start.advanced(by: isWriting ? Persistence.timeout : Self.timeout)
             guard receipt.isFinal || entry.deadline <= now else { return entry }
             entry.completion(receipt)
             return nil

@@ -70,7 +70,7 @@ struct ControlServer {
         do throws(SystemError) {
             if event.isWritable { try client.connection.flush() }
             if !client.isAwaitingReply, client.pendingLines.isEmpty, !client.connection.hasPendingWrites {
-                let received = try client.connection.receive(maxLineLength: ControlRequest.maxSettingsLineLength)
+                let received = try client.connection.receive(maxLineLength: Signature.maxLength)
                 client.pendingLines = received.lines
                 client.isInputClosed = received.isEOF || event.hasErrorOrHangup
             }

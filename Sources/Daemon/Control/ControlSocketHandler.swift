@@ -1,5 +1,4 @@
 internal import ControlAPI
-internal import Homes
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -9,13 +8,13 @@ internal import Wire
 /// Serves the control socket and notifies systemd, on its own thread. Parsing requests, encoding reports and waiting
 /// for slow readers take milliseconds, which must not delay an advertisement.
 ///
-/// The node thread executes the requests one at a time. Status reports are built here, from the state that it
-/// publishes. Requests about the settings go to `SettingsCommandService`.
+/// `OperationRouter` passes the requests on. Status reports are built here, from the state that the node thread
+/// publishes.
 final class ControlSocketHandler: Sendable {
     /// A reply to send, with its request and connection.
     fileprivate struct Response: Sendable {
         let connection: UInt64
-        let request: ControlRequest
+        let request: any ControlOperation
         let reply: ControlReply
     }
 
@@ -63,11 +62,11 @@ private final class ControlSocketWorker {
     private var server: ControlServer?
     private let poller: Poller
     private let setup: NodeSetup
-    private var visitCollector: VisitCollector
+    private let parser: OperationParser
     /// The connections that wait for a reply from `SettingsCommandService`.
     private var settingsRequests: [UInt64: SettingsRequest] = [:]
     /// The callbacks of the in-process calls that wait for a reply, by a number that no connection has.
-    private var callbacks: [UInt64: @Sendable (ControlReply) -> Void] = [:]
+    private var callbacks: [UInt64: Respond] = [:]
     private var lastCallID: UInt64 = 1 << 63
     private var lastStatusLine = ""
     /// When to check whether systemd needs a new status line; nil without systemd.
@@ -84,7 +83,7 @@ private final class ControlSocketWorker {
         self.server = server
         self.poller = poller
         self.setup = setup
-        visitCollector = VisitCollector(daemonState: setup.daemonState, exchange: setup.fetcher.exchange)
+        parser = OperationParser(setup.daemonState.control.operations)
     }
 
     func registerDescriptors() throws(SystemError) {
@@ -106,7 +105,7 @@ private final class ControlSocketWorker {
             for call in pending.calls {
                 lastCallID += 1
                 callbacks[lastCallID] = call.respond
-                _ = dispatch(call.request, from: call.userID, on: lastCallID)
+                submit(call.request, from: call.caller, on: lastCallID)
             }
             for notification in pending.notifications { Systemd.notify(notification) }
             if pending.isClosing { break }
@@ -114,7 +113,6 @@ private final class ControlSocketWorker {
             server?.resumeAccepting(with: poller, at: MonotonicClock.now())
             updateSystemdStatus(at: MonotonicClock.now())
         }
-        visitCollector.cancelAll()
         for (connection, request) in settingsRequests {
             _ = send(SettingsCommandService.interruptedReply(to: request), to: connection)
         }
@@ -130,85 +128,31 @@ private final class ControlSocketWorker {
     private func dispatch(_ requestLine: ControlServer.RequestLine?) {
         var next = requestLine
         while let requestLine = next {
-            do throws(ControlRequest.ParseError) {
-                let request = try ControlRequest(line: requestLine.line)
-                next = dispatch(request, from: requestLine.userID, on: requestLine.connection)
+            do throws(Refusal) {
+                let request = try parser.parse(requestLine.line)
+                return submit(request, from: .user(requestLine.userID), on: requestLine.connection)
             } catch {
                 next = send(.failure("\(error)"), to: requestLine.connection)
             }
         }
     }
 
-    /// Passes a request to whatever executes it. If it is refused, returns the connection's next request.
-    private func dispatch(_ request: ControlRequest, from userID: UInt32?, on connection: UInt64)
-        -> ControlServer.RequestLine?
-    {
-        let respond = whenStored(request) { [inbox] reply in
+    private func submit(_ request: any ControlOperation, from caller: Caller, on connection: UInt64) {
+        settingsRequests[connection] = request as? SettingsRequest
+        OperationRouter(setup: setup).submit(request, from: caller) { [inbox] reply in
             inbox.post { $0.responses.append(.init(connection: connection, request: request, reply: reply)) }
         }
-        if let refusal = RootOnlyRule.refusal(
-            of: request, by: userID, settings: setup.daemonState.snapshot.node?.settings)
-        {
-            return send(.failure(refusal), to: connection)
-        }
-        if setup.jobs.enqueue(.init(request: request, userID: userID, respond: respond)) { return nil }
-        switch request {
-        case .route53Failover(let isOn): setup.dns.setRoute53Failover(isOn: isOn, respond: respond)
-        case .telemetry(let request): setup.daemonState.telemetry.enqueue(request, respond: respond)
-        case .access(.setupReport): respond(SetupInspector.reply(setup.daemonState.snapshot))
-        case .testAlert(let name): setup.alerts.test(name, respond: respond)
-        case .checkOutside(let name): setup.internet.check(name, respond: respond)
-        case .home(let homeRequest):
-            setup.daemonState.homeLinks.commands.continuation.yield(.init(request: homeRequest, respond: respond))
-        case .settings(let settingsRequest):
-            settingsRequests[connection] = settingsRequest
-            setup.settingsCommands.enqueue(settingsRequest, from: userID, respond: respond)
-        case .logs, .power, .support: setup.maintenance.enqueue(request, respond: respond)
-        default: setup.mailbox.post(.controlRequest(request, respond: respond))
-        }
-        return nil
     }
 
-    /// Wraps `respond`, so that it gets the reply to a change only when the disks have answered.
-    private func whenStored(_ request: ControlRequest, _ respond: @escaping @Sendable (ControlReply) -> Void)
-        -> @Sendable (ControlReply) -> Void
-    {
-        { [mailbox = setup.mailbox, fileWriter = setup.fileWriter, links = setup.daemonState.homeLinks] reply in
-            if reply.ok, request.changesRecords {
-                let awaitsActivation = if case .rollBack = request { true } else { false }
-                let isLinked = links.homes?.others.isEmpty == false
-                mailbox.post(
-                    .confirmStorage(awaitsActivation: awaitsActivation) {
-                        respond(Acknowledgement($0).reply(reply, to: request, hasLinkedHomes: isLinked))
-                    })
-            } else if reply.ok, request.changesNodeFiles {
-                fileWriter.confirmMembership { respond($0 ? reply : .failure(Acknowledgement.localFailure)) }
-            } else {
-                respond(reply)
-            }
-        }
-    }
-
-    /// Completes and sends the node thread's reply, and returns the connection's next request. For a status request,
-    /// that thread published its state before replying.
+    /// Completes and sends a reply, and returns the connection's next request. For a status request, the node thread
+    /// published its state before replying.
     private func sendReply(for response: ControlSocketHandler.Response) -> ControlServer.RequestLine? {
         settingsRequests[response.connection] = nil
-        if response.request == .visits, response.reply.ok {
-            guard response.reply.visits == nil else {
-                visitCollector.finish(response.connection)
-                return send(response.reply, to: response.connection)
-            }
-            visitCollector.collect(for: response.connection) { [inbox] report in
-                let reply = ControlReply.visits(report)
-                inbox.post {
-                    $0.responses.append(.init(connection: response.connection, request: .visits, reply: reply))
-                }
-            }
-            return nil
+        guard response.request is GetStatus, response.reply.ok else {
+            return send(response.reply, to: response.connection)
         }
-        guard response.request == .status else { return send(response.reply, to: response.connection) }
         let report = StatusBuilder.report(setup.daemonState.snapshot, at: MonotonicClock.now())
-        return send(.report(report), to: response.connection)
+        return send(GetStatus.reply(report), to: response.connection)
     }
 
     /// Sends a reply and returns the connection's next request, if there is one.

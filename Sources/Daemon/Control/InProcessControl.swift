@@ -5,10 +5,9 @@ internal import Synchronization
 final class InProcessControl: Sendable {
     /// A request, with the callback for its reply.
     struct Call: Sendable {
-        let request: ControlRequest
-        /// The user whose rights apply; see `RootOnlyRule`.
-        let userID: UInt32?
-        let respond: @Sendable (ControlReply) -> Void
+        let request: any ControlOperation
+        let caller: Caller
+        let respond: Respond
     }
 
     /// A closure directly in a `Mutex` gains two reabstraction thunks with each `withLock`, until the stack overflows.
@@ -20,18 +19,33 @@ final class InProcessControl: Sendable {
     static let unavailable = ControlReply.failure("this node is starting or stopping. Try again, or ask another one")
 
     private let handler = Mutex<Handler?>(nil)
+    private let jobOperations = Mutex<[any ControlOperation.Type]>([])
+
+    /// All operations of this daemon.
+    var operations: [any ControlOperation.Type] { OperationRouter.routes.map(\.type) + jobOperations.withLock { $0 } }
+
+    /// Adds the operations that jobs handle. Call it before the services start.
+    func register(_ operations: [any ControlOperation.Type]) { jobOperations.withLock { $0 += operations } }
 
     /// Sets the function that takes the calls, which must not block. It gets no call after it has been replaced.
     func setHandler(_ handler: (@Sendable (Call) -> Void)?) { self.handler.withLock { $0 = handler.map(Handler.init) } }
 
-    /// Executes a request with the rights of a user. Cancellation ends the wait, but not the request.
-    func execute(_ request: ControlRequest, userID: UInt32?) async -> ControlReply {
+    /// Executes a request with the rights of a caller. Cancellation ends the wait, but not the request.
+    func execute(_ request: any ControlOperation, as caller: Caller) async -> ControlReply {
         let (replies, continuation) = AsyncStream.makeStream(of: ControlReply.self)
-        let call = Call(request: request, userID: userID) { continuation.yield($0) }
+        let call = Call(request: request, caller: caller) { continuation.yield($0) }
         handler.withLock { handler in
             if let handler { handler.submit(call) } else { call.respond(Self.unavailable) }
         }
         for await reply in replies { return reply }
         return Self.unavailable
+    }
+
+    /// Executes the request line of a peer or a home. Returns nil if it is invalid, unknown or not allowed.
+    func respond(to bytes: [UInt8], from caller: Caller) async -> ControlReply? {
+        guard let request = try? OperationParser(operations).parse(String(decoding: bytes, as: UTF8.self)),
+            request.refusal(of: caller) == nil
+        else { return nil }
+        return await execute(request, as: caller)
     }
 }

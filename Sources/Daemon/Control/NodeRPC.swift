@@ -5,9 +5,9 @@ internal import NodeCore
 internal import Synchronization
 internal import Wire
 
-/// Sends a `ControlRequest` to other nodes over `Exchange`, and executes theirs.
+/// Sends a request to other nodes over `Exchange`, and executes theirs.
 ///
-/// Only the requests in `RemoteRequestPolicy` pass. A request has at most 64 KiB and a reply 2 MiB. A reply comes from
+/// Only operations with the permission `peers` pass. A request has at most 64 KiB and a reply 2 MiB. A reply comes from
 /// the network, so escape its text before it reaches a terminal or the log.
 struct NodeRPC: Sendable {
     /// One node's outcome of a broadcast.
@@ -40,7 +40,7 @@ struct NodeRPC: Sendable {
     let daemonState: DaemonState
 
     /// Sends a request to one member, which may be this node.
-    func send(_ request: ControlRequest, to node: NodeID, timeout: Duration = defaultTimeout) async -> Result<
+    func send(_ request: any ControlOperation, to node: NodeID, timeout: Duration = defaultTimeout) async -> Result<
         ControlReply, NodeRPCError
     > {
         guard let member = daemonState.snapshot.node?.members.first(where: { $0.id == node }) else {
@@ -52,7 +52,7 @@ struct NodeRPC: Sendable {
     /// Sends a request to all members that `isIncluded` accepts, this node too. Returns a response for each, in the
     /// order of the member list. Members that are known to be down cost no time.
     func broadcast(
-        _ request: ControlRequest, timeout: Duration = defaultTimeout,
+        _ request: any ControlOperation, timeout: Duration = defaultTimeout,
         where isIncluded: (Member) -> Bool = { _ in true }
     ) async -> [Response] {
         let members = daemonState.snapshot.node?.knownMembers.filter(isIncluded) ?? []
@@ -76,31 +76,23 @@ struct NodeRPC: Sendable {
 
     /// Executes a peer's request. Returns the encoded reply; nil if the request is unknown or not allowed.
     func respond(to bytes: [UInt8]) async -> [UInt8]? {
-        guard let request = try? ControlRequest(line: String(decoding: bytes, as: UTF8.self)),
-            RemoteRequestPolicy.allows(request)
-        else { return nil }
-        let reply = Array(await execute(request).lineOrError.utf8)
+        guard let result = await daemonState.control.respond(to: bytes, from: .peer) else { return nil }
+        let reply = Array(result.lineOrError.utf8)
         guard reply.count > Exchange.maxControlReplyBytes else { return reply }
         return Array(ControlReply.failure("the answer is too large to send to another node").lineOrError.utf8)
     }
 
-    /// A peer has the cluster's key, which is worth as much as root on this node.
-    private func execute(_ request: ControlRequest) async -> ControlReply {
-        if let job = daemonState.snapshot.jobs.first(where: { $0.handles(request) }) {
-            return await job.respond(to: request, from: .node)
-        }
-        return await daemonState.control.execute(request, userID: 0)
-    }
-
-    private func send(_ request: ControlRequest, to member: Member, timeout: Duration) async -> Result<
+    private func send(_ request: any ControlOperation, to member: Member, timeout: Duration) async -> Result<
         ControlReply, NodeRPCError
     > {
-        guard RemoteRequestPolicy.allows(request), let line = try? request.line else { return .failure(.notAllowed) }
+        guard request.refusal(of: .peer) == nil, let line = try? request.line else { return .failure(.notAllowed) }
         guard member.state.isPresent else { return .failure(.down) }
         return await withTaskGroup(of: Result<ControlReply, NodeRPCError>.self) { group in
             group.addTask {
-                if member.id == daemonState.snapshot.node?.session.node { return .success(await execute(request)) }
-                return await call(member, line: line, timeout: timeout)
+                if member.id == daemonState.snapshot.node?.session.node {
+                    return .success(await daemonState.control.execute(request, as: .peer))
+                }
+                return await call(member, with: request, line: line, timeout: timeout)
             }
             group.addTask {
                 try? await Task.sleep(for: timeout)
@@ -111,7 +103,9 @@ struct NodeRPC: Sendable {
         }
     }
 
-    private func call(_ member: Member, line: String, timeout: Duration) async -> Result<ControlReply, NodeRPCError> {
+    private func call(_ member: Member, with request: some ControlOperation, line: String, timeout: Duration) async
+        -> Result<ControlReply, NodeRPCError>
+    {
         // Versions from before release replication don't listen at all.
         guard member.info.replicatesSite else { return .failure(.olderVersion) }
         guard let address = member.address, let exchange = daemonState.exchange.value else {
@@ -120,7 +114,7 @@ struct NodeRPC: Sendable {
         let peer = Peer(node: member.id, address: ReleasePort.address(forGossip: address))
         do throws(ControlCallError) {
             let bytes = try await exchange.sendControlRequest(Array(line.utf8), to: peer, timeout: timeout)
-            return (try? JSONCoding.decode(ControlReply.self, from: bytes)).map { .success($0) }
+            return (try? type(of: request).decodeReply(bytes)).map { .success($0) }
                 ?? .failure(.unreachable)
         } catch {
             switch error {
@@ -140,7 +134,7 @@ enum NodeRPCError: Error, Hashable, Sendable {
     case unreachable
     /// The node's version doesn't know the request.
     case olderVersion
-    /// The request isn't in `RemoteRequestPolicy`, or is too large. Nothing was sent.
+    /// The request lacks the permission `peers`, or is too large. Nothing was sent.
     case notAllowed
 
     /// The reason in reports.

@@ -30,16 +30,17 @@ struct PairingCommands {
     }
 
     /// Opens or closes pairing, or asks to join another cluster.
-    func pair(_ request: ControlRequest.PairingAction, at now: Instant) -> ControlReply {
+    func pair(_ request: ChangePairing, at now: Instant) -> ControlReply {
         do throws(PairingError) {
-            switch request {
+            switch request.action {
             case .open:
                 driver.perform(try driver.node.openPairing(at: now))
                 return .success("nodes without a key can join this cluster for the next three minutes")
             case .close:
                 driver.perform(try driver.node.closePairing(at: now))
                 return .success("from now on, a node can join this cluster only with `bramble admit`")
-            case .join(let other):
+            case .join:
+                let other = request.fingerprint ?? ""
                 driver.perform(try driver.node.requestAdmission(by: other, at: now))
                 let fingerprint = driver.node.snapshot.pairing?.fingerprint ?? ""
                 var reply = ControlReply.success(

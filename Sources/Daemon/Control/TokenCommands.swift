@@ -29,9 +29,7 @@ enum TokenCommands {
     }
 
     static func list(_ records: SharedRecords) -> ControlReply {
-        var reply = ControlReply.success()
-        reply.tokens = records.tokens.map(TokenStatus.init)
-        return reply
+        ListTokens.reply(TokenList(tokens: records.tokens.map(TokenStatus.init)))
     }
 
     static func revoke(_ name: String, in replica: inout RecordReplica) -> ControlReply {
@@ -39,14 +37,5 @@ enum TokenCommands {
             return .failure("there is no token with the name \(name). `bramble token list` lists them all")
         }
         return .success()
-    }
-
-    /// Returns the clause that `Acknowledgement` completes; nil if the request changes no token.
-    static func change(by request: ControlRequest) -> String? {
-        switch request {
-        case .newToken(let name, _, _): "the token \(name) works"
-        case .revokeToken(let name): "the token \(name) is revoked"
-        default: nil
-        }
     }
 }

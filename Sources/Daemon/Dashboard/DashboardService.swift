@@ -42,17 +42,19 @@ struct DashboardService: Service {
     private static func makeBackend(_ daemonState: DaemonState, authenticator: AccessControl) -> Backend {
         var backend = Backend(authenticator: authenticator) { request, _ in
             // Pages ask for the status often, so it involves neither the node thread nor the control socket's thread.
-            if request == .status {
-                return .report(StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now()))
+            if request is GetStatus {
+                return GetStatus.reply(StatusBuilder.report(daemonState.snapshot, at: MonotonicClock.now()))
             }
-            return await daemonState.control.execute(request, userID: 0)
+            return await daemonState.control.execute(request, as: .root)
         }
         backend.topics.append(StatusFeed(daemonState: daemonState).topic)
         return backend
     }
 
     func run() async throws {
-        await withDiscardingTaskGroup { group in
+        var backend = backend
+        backend.operations = daemonState.control.operations
+        await withDiscardingTaskGroup { [backend] group in
             group.addTask { await server.run(backend) }
             group.addTask { await access.run() }
             group.addTask {

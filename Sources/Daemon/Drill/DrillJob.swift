@@ -23,12 +23,9 @@ final class DrillJob: Job {
     private var daemonState: DaemonState { context.daemonState }
     private var ownID: NodeID? { daemonState.snapshot.node?.session.node }
 
-    func handles(_ request: ControlRequest) -> Bool { if case .drill = request { true } else { false } }
+    var handlers: [OperationHandler] { [OperationHandler(DrillRequest.self) { await self.respond(to: $0) }] }
 
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .drill(let request) = request, request.isBetweenNodes == (caller == .node) else {
-            return .failure("only other nodes can ask for that")
-        }
+    private func respond(to request: DrillRequest) async -> ControlReply {
         var reply = ControlReply.success()
         switch request {
         case .start(let plug):
@@ -127,7 +124,7 @@ final class DrillJob: Job {
     }
 
     private func exchange(_ offered: DrillReport?) async -> [DrillReport] {
-        await daemonState.nodeRPC.broadcast(.drill(.sync(report: offered)), timeout: .seconds(2)) { $0.id != ownID }
+        await daemonState.nodeRPC.broadcast(DrillRequest.sync(report: offered), timeout: .seconds(2)) { $0.id != ownID }
             .compactMap { $0.reply?.drill }
     }
 

@@ -117,7 +117,7 @@ struct DrillTour {
     private static func ask(
         _ request: DrillRequest, _ daemonState: DaemonState, only ids: [NodeID]? = nil, timeout: Duration = checkTimeout
     ) async -> [DrillRules.Response] {
-        await daemonState.nodeRPC.broadcast(.drill(request), timeout: timeout) { ids?.contains($0.id) ?? true }
+        await daemonState.nodeRPC.broadcast(request, timeout: timeout) { ids?.contains($0.id) ?? true }
             .map { .init(member: $0.member, message: $0.reply?.message, failure: $0.failure) }
     }
 
@@ -138,7 +138,7 @@ struct DrillTour {
     }
 
     static func blink(_ id: String, seconds: UInt16, _ daemonState: DaemonState) async {
-        _ = await daemonState.control.execute(.identify(node: id, seconds: seconds), userID: nil)
+        _ = await daemonState.control.execute(IdentifyNode(node: id, seconds: seconds), as: .user(nil))
     }
 
     private mutating func commit() {

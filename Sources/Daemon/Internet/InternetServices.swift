@@ -37,10 +37,10 @@ struct InternetServices: Service, SettingsSubscriber {
         await forwarder.apply(daemonState.snapshot.configuration)
         await cancelWhenGracefulShutdown {
             for await check in checks.stream {
-                var reply = ControlReply.success()
-                reply.outside = await OutsideFactFinder(name: check.name, daemonState: daemonState, monitor: addresses)
+                let facts = await OutsideFactFinder(name: check.name, daemonState: daemonState, monitor: addresses)
                     .gather()
-                check.respond(Task.isCancelled ? .failure("This node is stopping. Use another one.") : reply)
+                check.respond(
+                    Task.isCancelled ? .failure("This node is stopping. Use another one.") : CheckOutside.reply(facts))
             }
         }
         await forwarder.stop()

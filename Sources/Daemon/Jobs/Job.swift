@@ -1,6 +1,5 @@
 internal import Alerting
 internal import ControlAPI
-internal import Homes
 internal import Settings
 internal import Wire
 
@@ -23,17 +22,15 @@ protocol Job: SettingsSubscriber {
     /// The keys of the job's states; see `JobContext.setState`. States under other keys are deleted.
     func stateKeys(in configuration: Configuration) -> [String]
 
-    /// Whether a control request belongs to this job.
-    func handles(_ request: ControlRequest) -> Bool
-    /// Whether a linked home may send this request, which `handles` has accepted. The home may be follow-only.
-    func allows(_ request: ControlRequest, from home: Home) -> Bool
-    /// Executes a request, in a task of its own. `RootOnlyRule` has allowed it.
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply
+    /// The operations that it executes, each request in a task of its own.
+    var handlers: [OperationHandler] { get }
 
     /// Adds the job's part of the status.
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport)
     /// Adds the job's metrics.
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage)
+    /// Ends a problem that the owner dismisses, if that takes more than hiding advice. Returns nil otherwise.
+    func dismiss(_ code: Condition.Code) async -> ControlReply?
     /// Returns what is wrong now. Every node calls it about once a second.
     func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition]
 }
@@ -45,9 +42,8 @@ extension Job {
     func work() async {}
     func run() async {}
     func stateKeys(in configuration: Configuration) -> [String] { [] }
-    func handles(_ request: ControlRequest) -> Bool { false }
-    func allows(_ request: ControlRequest, from home: Home) -> Bool { false }
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply { .failure("no such job") }
+    var handlers: [OperationHandler] { [] }
+    func dismiss(_ code: Condition.Code) async -> ControlReply? { nil }
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {}
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {}
     func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] { [] }
@@ -59,14 +55,4 @@ enum JobScope: Sendable {
     case home
     /// One node of one home, the working home. The job's states are the same in all homes.
     case allHomes
-}
-
-/// Who has sent a request to a job.
-enum JobCaller: Hashable, Sendable {
-    /// A client of this node's control socket or dashboard, with the user whose rights apply.
-    case user(UInt32?)
-    /// Another node of this home. `RemoteRequestPolicy` has allowed the request.
-    case node
-    /// A linked home. `Job.allows` has allowed the request.
-    case home
 }

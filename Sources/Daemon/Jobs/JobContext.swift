@@ -38,13 +38,4 @@ struct JobContext: Sendable {
             { $0.write(JobState(bytes, after: $0.records[recordKey]), to: recordKey) },
             until: { $0.jobState(key) == bytes })
     }
-
-    /// Has the worker of a scope execute a request, and returns its reply; nil if this node has to execute it.
-    ///
-    /// The request must be in `RemoteRequestPolicy`, and for `.allHomes` pass `Job.allows`.
-    func forward(
-        _ request: ControlRequest, from caller: JobCaller, toWorkerOf scope: JobScope, timeout: Duration = .seconds(10)
-    ) async -> ControlReply? {
-        await JobForwarder(daemonState: daemonState).forward(request, from: caller, scope: scope, timeout: timeout)
-    }
 }

@@ -26,7 +26,7 @@ final class JobHomes: Job {
     init(_ context: JobContext) {
         self.context = context
         let forwarder = JobForwarder(daemonState: context.daemonState)
-        context.daemonState.homeLinks.onRequest(.job) { await forwarder.respond(to: $1, from: $0) }
+        context.daemonState.homeLinks.onRequest(.job) { await forwarder.respond(to: $1) }
         context.daemonState.homeLinks.onSession { [self] in await exchange(on: $1, with: $0) }
     }
 

@@ -26,10 +26,9 @@ final class Jobs: Service, SettingsSubscriber {
             DrillJob(context),
             OfflineJob(context),
             ForwardingAdviceJob(context),
+            VisitCollector(daemonState: context.daemonState),
         ]
     }
-
-    private typealias Call = (job: any Job, call: InProcessControl.Call)
 
     /// All jobs.
     let all: [any Job]
@@ -37,13 +36,14 @@ final class Jobs: Service, SettingsSubscriber {
     private let homes: JobHomes
     /// The indices of the enabled jobs.
     private let enabled = LatestValue(Set<Int>())
-    private let calls = AsyncStream.makeStream(of: Call.self)
+    private let calls = AsyncStream.makeStream(of: InProcessControl.Call.self)
 
     init(_ context: JobContext) {
         let homes = JobHomes(context)
         let all = Self.makeJobs(context) + [homes, context.webhooks]
         (self.all, self.context, self.homes) = (all, context, homes)
         context.daemonState.update { $0.jobs = all }
+        context.daemonState.control.register(all.flatMap(\.handlers).map(\.type))
         apply(context.daemonState.snapshot.configuration)
     }
 
@@ -51,11 +51,9 @@ final class Jobs: Service, SettingsSubscriber {
         all.flatMap(\.subscriptions) + [SettingsSubscription(to: \.self) { self.apply($0) }]
     }
 
-    /// Queues a request for its job. Returns false if no job handles it. Doesn't block.
-    func enqueue(_ call: InProcessControl.Call) -> Bool {
-        guard let job = all.first(where: { $0.handles(call.request) }) else { return false }
-        if case .terminated = calls.continuation.yield((job, call)) { call.respond(InProcessControl.unavailable) }
-        return true
+    /// Queues a request for its job. Doesn't block.
+    func submit(_ call: InProcessControl.Call) {
+        if case .terminated = calls.continuation.yield(call) { call.respond(InProcessControl.unavailable) }
     }
 
     func run() async {
@@ -70,11 +68,23 @@ final class Jobs: Service, SettingsSubscriber {
                     }
                 }
                 // The control socket and the dashboard limit the number of calls.
-                for await (job, call) in self.calls.stream {
-                    group.addTask { call.respond(await job.respond(to: call.request, from: .user(call.userID))) }
-                }
+                for await call in self.calls.stream { group.addTask { call.respond(await self.execute(call)) } }
             }
         }
+    }
+
+    private func execute(_ call: InProcessControl.Call) async -> ControlReply {
+        for job in all {
+            guard let handler = job.handlers.first(where: { $0.type == type(of: call.request) }) else { continue }
+            // A job that isn't enabled has no worker.
+            if call.request.placement == .worker, job.isEnabled(in: context.daemonState.snapshot.configuration),
+                let reply = await JobForwarder(daemonState: context.daemonState).forward(call, scope: job.scope)
+            {
+                return reply
+            }
+            return await handler.execute(call.request)
+        }
+        return .failure("nothing on this node handles this request")
     }
 
     private func work(on job: any Job) async {

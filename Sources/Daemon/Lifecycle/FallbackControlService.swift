@@ -50,8 +50,8 @@ struct FallbackControlService: Service {
         let reply: ControlReply
         do {
             reply =
-                try ControlRequest(line: line) == .status
-                ? .report(report)
+                try GetStatus.signature.commands.contains(OperationParser.command(of: line))
+                ? GetStatus.reply(report)
                 : .failure(
                     "this node can't start, so it can't do this: " + report.health.reasons.joined(separator: "; "))
         } catch {

@@ -64,7 +64,7 @@ struct LogCollector: Sendable {
         let merge = SharedMerge(limit: request.limit ?? LogRequest.defaultLimit)
         let failures = await NodeRPC.map(members) { [local] member -> NodeFailure? in
             let asked = LogClock.nowMilliseconds
-            let result = await daemonState.nodeRPC.send(.logs(local), to: member.id, timeout: timeout)
+            let result = await daemonState.nodeRPC.send(local, to: member.id, timeout: timeout)
             let (response, answered) = (NodeRPC.Response(member: member, result: result), LogClock.nowMilliseconds)
             guard let report = response.reply?.logs else { return response.failure }
             merge.value.withLock {

@@ -37,18 +37,14 @@ final class MirrorJob: Job {
 
     // MARK: - Commands
 
-    func handles(_ request: ControlRequest) -> Bool { if case .mirror = request { true } else { false } }
+    var handlers: [OperationHandler] { [OperationHandler(MirrorRequest.self) { await self.respond(to: $0) }] }
 
-    func allows(_ request: ControlRequest, from home: Home) -> Bool { true }
-
-    func respond(to controlRequest: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .mirror(let request) = controlRequest else { return .failure("this isn't a request for a mirror") }
+    private func respond(to request: MirrorRequest) async -> ControlReply {
         let mirrors = settings.value.filter { request.name == nil || $0.name == request.name }
         guard !mirrors.isEmpty else {
             let subject = request.name == nil ? "no mirror yet" : "no mirror with this name"
             return .failure("there is \(subject). `bramble mirror add` makes one")
         }
-        if let reply = await context.forward(controlRequest, from: caller, toWorkerOf: scope) { return reply }
         if request.action == .sync { requestSync(of: mirrors) }
         let deadline = ContinuousClock.now + MirrorRequest.maxWait
         while mirrors.contains(where: isBusy), ContinuousClock.now < deadline {

@@ -128,7 +128,7 @@ struct NightlyCatalog: Sendable {
     ) {
         _ = try settings.store(at: place)
         let responses = await daemonState.nodeRPC
-            .broadcast(.nightly(NightlyRequest(.listLocal, place: place)), timeout: Self.timeout)
+            .broadcast(NightlyRequest(.listLocal, place: place), timeout: Self.timeout)
             .sorted { $0.member.info.name < $1.member.info.name }
         var found: [(member: Member, files: [NightlyListing.File])] = []
         var (problems, absences) = ([String](), [String: [String]]())

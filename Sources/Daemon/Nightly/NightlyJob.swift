@@ -42,12 +42,9 @@ final class NightlyJob: Job {
         await runner.run()
     }
 
-    func handles(_ request: ControlRequest) -> Bool { if case .nightly = request { true } else { false } }
+    var handlers: [OperationHandler] { [OperationHandler(NightlyRequest.self) { await self.respond(to: $0) }] }
 
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .nightly(let request) = request, request.action.isBetweenNodes == (caller == .node) else {
-            return .failure("Only nodes send this request to each other.")
-        }
+    private func respond(to request: NightlyRequest) async -> ControlReply {
         let settings = context.daemonState.snapshot.configuration.backup
         let place = request.place ?? settings.place ?? .stick
         var reply = ControlReply.success()

@@ -82,7 +82,7 @@ struct NightlyScheduler {
         let request = NightlyRequest(.start, place: place, run: .random(in: 0 ... .max))
         var problem = ""
         for _ in 0..<5 {
-            switch await context.daemonState.nodeRPC.send(.nightly(request), to: member.id) {
+            switch await context.daemonState.nodeRPC.send(request, to: member.id) {
             case .success(let reply):
                 if let run = reply.nightly?.running { return run }
                 problem = reply.error ?? ""
@@ -102,7 +102,7 @@ struct NightlyScheduler {
         }
         var missedPolls = 0
         while await sleepUnlessCancelled(Self.pollInterval) {
-            switch await context.daemonState.nodeRPC.send(.nightly(NightlyRequest(.result, run: run.id)), to: node) {
+            switch await context.daemonState.nodeRPC.send(NightlyRequest(.result, run: run.id), to: node) {
             case .success(let reply) where reply.nightly?.running != nil: missedPolls = 0
             case .success(let reply):
                 guard let backup = reply.nightly?.backup else {

@@ -75,7 +75,7 @@ struct ClusterPublisher: Sendable {
         let receipt = LockedOptional<StorageReceipt>()
         mailbox.post(.confirmStorage(awaitsActivation: false) { receipt.value = $0 })
         // The node thread may stop before it gets the message.
-        let deadline = MonotonicClock.now().advanced(by: ControlRequest.storageTimeout + Self.gracePeriod)
+        let deadline = MonotonicClock.now().advanced(by: Persistence.timeout + Self.gracePeriod)
         return waitForOutcome(reportProgress: reportProgress) {
             guard receipt.value != nil || deadline <= MonotonicClock.now() else { return .waiting(nil) }
             return .finished(nil, Acknowledgement(receipt.value ?? StorageReceipt()).outcome(outcome))

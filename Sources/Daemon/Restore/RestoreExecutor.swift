@@ -257,7 +257,7 @@ struct RestoreExecutor {
     /// Polls the node's state. Returns nil on timeout or cancellation.
     private func wait(for transfer: Duration, until isDone: (NodeSnapshot) -> Bool) async -> NodeSnapshot? {
         // This makes the node thread publish its state, so that the first poll sees the last change.
-        _ = await context.daemonState.control.execute(.status, userID: 0)
+        _ = await context.daemonState.control.execute(GetStatus(), as: .root)
         let deadline = ContinuousClock.now + Self.timeout + transfer
         while await sleepUnlessCancelled(.milliseconds(100)), ContinuousClock.now < deadline {
             if let node = context.daemonState.snapshot.node, isDone(node) { return node }

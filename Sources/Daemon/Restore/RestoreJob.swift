@@ -47,12 +47,7 @@ final class RestoreJob: Job {
         }
     }
 
-    func handles(_ request: ControlRequest) -> Bool { if case .restore = request { true } else { false } }
-
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .restore(let request) = request else { return .failure("this is no request of a restore") }
-        do throws(RestoreFailure) { return try await execute(request) } catch { return .failure("\(error)") }
-    }
+    var handlers: [OperationHandler] { [OperationHandler(RestoreRequest.self) { try await self.execute($0) }] }
 
     func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
         report.restore = snapshot.node.flatMap(RestoreReporting.status)
@@ -94,7 +89,7 @@ final class RestoreJob: Job {
     private func stageFile(_ upload: RestoreUpload, on channel: UnixChannel) async {
         defer { channel.close() }
         let reply: ControlReply
-        if let refusal = RootOnlyRule.refusalOfRestore(by: channel.peerUserID) {
+        if let refusal = Permission.restores.refusal(ofUser: channel.peerUserID) {
             reply = .failure(refusal)
         } else if let file = channel.takeFile() {
             do throws(RestoreFailure) {

@@ -161,7 +161,8 @@ final class SourceBuilder: Sendable {
         // rejection may be that of an earlier attempt.
         var pollsToConfirm = 8
         while MonotonicClock.now() < deadline, await sleepUnlessCancelled(.milliseconds(500)) {
-            guard let report = await context.daemonState.control.execute(.status, userID: 0).status else { continue }
+            guard let report = GetStatus.output(of: await context.daemonState.control.execute(GetStatus(), as: .root))
+            else { continue }
             let progress = RolloutProgress(of: source.app, release.short, after: previous?.short, in: report)
             switch progress.state {
             case .inProgress: continue

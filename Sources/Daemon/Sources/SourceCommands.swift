@@ -9,7 +9,7 @@ struct SourceCommands {
     let context: JobContext
     let signals: SourceSignals
 
-    func respond(to request: SourceRequest, from caller: JobCaller) async -> ControlReply {
+    func respond(to request: SourceRequest) async -> ControlReply {
         let snapshot = context.daemonState.snapshot
         let source = snapshot.configuration.sources.first { $0.name == request.name }
         let stored = source.map { StoredSource(source: $0, node: snapshot.node) }
@@ -20,7 +20,6 @@ struct SourceCommands {
         case (.url, _): return .success(BuildURL.make(for: HostName(request.name), snapshot))
         case (.hugo, _): return await hugo(request)
         case (.poll, _?):
-            if let reply = await context.forward(.source(request), from: caller, toWorkerOf: .allHomes) { return reply }
             signals.requestPoll(of: request.name)
             return .success("the source \(request.name) is polled now")
         case (.deploy, let stored?): return await deploy(stored, skipsChecks: request.force == true)
@@ -65,7 +64,7 @@ struct SourceCommands {
                 }
                 try await store.forgetHostKey(of: address)
                 for source in context.daemonState.snapshot.configuration.sources where !source.isBucket {
-                    _ = await respond(to: SourceRequest(.poll, name: source.name), from: .user(0))
+                    _ = await context.daemonState.control.execute(SourceRequest(.poll, name: source.name), as: .root)
                 }
                 return Self.reply(SourceReply(), "the next SSH key that \(address.host) shows is trusted")
             }

@@ -42,15 +42,12 @@ final class SourceJob: Job {
 
     // MARK: - Commands
 
-    func handles(_ request: ControlRequest) -> Bool { if case .source = request { true } else { false } }
-
-    func allows(_ request: ControlRequest, from home: Home) -> Bool {
-        if case .source(let request) = request { request.action == .poll } else { false }
-    }
-
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .source(let sourceRequest) = request else { return .failure("this isn't a request for a source") }
-        return await SourceCommands(context: context, signals: signals).respond(to: sourceRequest, from: caller)
+    var handlers: [OperationHandler] {
+        [
+            OperationHandler(SourceRequest.self) {
+                await SourceCommands(context: self.context, signals: self.signals).respond(to: $0)
+            }
+        ]
     }
 
     // MARK: - Reports

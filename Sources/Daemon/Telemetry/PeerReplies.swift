@@ -20,7 +20,7 @@ struct PeerReplies<Part: Sendable> {
         let peers = node?.knownMembers.filter { $0.id != node?.session.node } ?? []
         let timeout = Self.timeout
         let results = await NodeRPC.map(peers) { peer in
-            let reply = try? await daemonState.nodeRPC.send(.telemetry(request), to: peer.id, timeout: timeout).get()
+            let reply = try? await daemonState.nodeRPC.send(request, to: peer.id, timeout: timeout).get()
             return (name: peer.info.name, part: reply.flatMap(part), at: MonotonicClock.now())
         }
         replies = results.compactMap { result in result.part.map { ($0, result.at) } }

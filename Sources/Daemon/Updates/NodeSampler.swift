@@ -35,7 +35,7 @@ struct NodeSampler: Sendable {
         guard probe.node != ownID else { return await examineOwn(probe, SampledPage.all(snapshot, site: context.site)) }
         // The next update needs the connections between the nodes, too.
         let reply = await context.daemonState.nodeRPC.send(
-            .update(UpdateRequest(.local)), to: probe.node, timeout: Self.timeout)
+            UpdateRequest(.local), to: probe.node, timeout: Self.timeout)
         guard let answer = (try? reply.get())?.update, let addresses = answer.webAddresses else {
             return .unavailable("didn't answer the other nodes' requests")
         }

@@ -69,13 +69,9 @@ final class UpdateJob: Job {
 
     // MARK: - Requests
 
-    func handles(_ request: ControlRequest) -> Bool { if case .update = request { true } else { false } }
+    var handlers: [OperationHandler] { [OperationHandler(UpdateRequest.self) { await self.respond(to: $0) }] }
 
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
-        guard case .update(let request) = request, request.action.isBetweenNodes == (caller == .node) else {
-            return .failure("Only nodes send this request to each other.")
-        }
-        if let problem = request.problem { return .failure(problem) }
+    private func respond(to request: UpdateRequest) async -> ControlReply {
         do throws(Failure) {
             switch request.action {
             case .local:

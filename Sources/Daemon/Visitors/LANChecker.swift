@@ -144,7 +144,7 @@ final class LANChecker: Sendable {
         guard let node = daemonState.snapshot.node, visit.node != node.session.node else { return true }
         let address = visit.request.address
         let isFloating = node.isFloating(address.ip)
-        let reply = await daemonState.nodeRPC.send(.update(UpdateRequest(.local)), to: visit.node, timeout: .seconds(1))
+        let reply = await daemonState.nodeRPC.send(UpdateRequest(.local), to: visit.node, timeout: .seconds(1))
         guard let settings = (try? reply.get())?.update, let addresses = settings.webAddresses else {
             // A firewall may block this request, too.
             return isFloating || daemonState.snapshot.configuration.http.addresses.isEmpty

@@ -35,7 +35,7 @@ struct AlertCommand: ParsableCommand {
     /// Sends a test and prints the results. Throws exit code 1 if a target hasn't taken it.
     static func test(_ name: String?, _ options: SettingsOptions) throws {
         let results =
-            try options.daemon.send(.testAlert(name: name), timeout: AlertTargetStatus.testTimeout).alerts ?? []
+            try options.daemon.send(TestAlert(name: name), timeout: AlertTargetStatus.testTimeout).alerts
         let failure = AlertTable.failure(in: results)
         if let failure, options.json {
             try Output.writeJSON(["alerts": results], failure: failure)

@@ -203,7 +203,8 @@ struct App: ParsableCommand {
             let client = RolloutMonitor.client(for: options)
             let previousRelease = try RolloutMonitor.fetchApp(name, from: client).release
             try options.execute(
-                .rollBack(release: release, site: App.pseudoHost(for: name)), json: json, defaultMessage: "going back",
+                ActivateRelease(release: release, site: App.pseudoHost(for: name)), json: json,
+                defaultMessage: "going back",
                 isQuiet: json && !noWait)
             if noWait { return }
             // Wait until the nodes have agreed on the release to run.
@@ -256,9 +257,10 @@ struct App: ParsableCommand {
                 Output.writeDiagnostic("Nothing was changed.")
                 throw ExitCode(1)
             }
+            let request: any ControlOperation<ControlReply> = deleteState ? PurgeApp(app: name) : RemoveSite(site: host)
             try options.execute(
-                deleteState ? .purgeApp(name) : .removeSite(site: host), json: json, defaultMessage: "removed",
-                timeout: deleteState ? ControlRequest.purgeTimeout * 3 : nil)
+                request, json: json, defaultMessage: "removed",
+                timeout: deleteState ? PurgeApp.timeout * 3 : nil)
         }
     }
 }

@@ -71,7 +71,7 @@ struct BackupKey: ParsableCommand {
     }
 
     private func send(_ request: BackupRequest) throws -> RecoveryKeyReport {
-        guard let report = try options.send(.backup(request), timeout: BackupRequest.timeout).recoveryKey else {
+        guard let report = try options.send(request, timeout: BackupRequest.timeout).recoveryKey else {
             throw ControlClient.Failure.malformedResponse(path: options.controlPath).report()
         }
         return report

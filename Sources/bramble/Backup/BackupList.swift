@@ -25,7 +25,7 @@ struct BackupList: ParsableCommand {
     @OptionGroup var options: SettingsOptions
 
     func run() throws {
-        let request = ControlRequest.nightly(NightlyRequest(.list, place: from))
+        let request = NightlyRequest(.list, place: from)
         guard let listing = try options.daemon.send(request, timeout: .seconds(300)).nightly?.listing else {
             throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
         }

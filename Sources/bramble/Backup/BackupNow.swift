@@ -26,7 +26,7 @@ struct BackupNow: ParsableCommand {
 
     func run() throws {
         guard
-            let attempt = try options.daemon.send(.nightly(NightlyRequest(.now)), timeout: .seconds(30)).nightly?
+            let attempt = try options.daemon.send(NightlyRequest(.now), timeout: .seconds(30)).nightly?
                 .attempt
         else { throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report() }
         let status = try wait(for: attempt)
@@ -39,7 +39,7 @@ struct BackupNow: ParsableCommand {
     private func wait(for attempt: UInt64) throws -> NightlyStatus {
         var deadline = ContinuousClock.now + Self.startTimeout
         while ContinuousClock.now < deadline {
-            guard let status = try options.daemon.send(.status, timeout: .seconds(30)).status?.backup else {
+            guard let status = try options.daemon.send(GetStatus(), timeout: .seconds(30)).backup else {
                 throw Output.report(ValidationError("the nightly backup was turned off meanwhile."))
             }
             if status.attempts >= attempt { return status }

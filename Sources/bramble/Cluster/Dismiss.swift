@@ -31,6 +31,7 @@ struct Dismiss: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        try options.execute(.dismiss(code: code, isUndo: undo), json: json, defaultMessage: "Done.")
+        let request: any ControlOperation<ControlReply> = undo ? UndismissAdvice(code: code) : DismissAdvice(code: code)
+        try options.execute(request, json: json, defaultMessage: "Done.")
     }
 }

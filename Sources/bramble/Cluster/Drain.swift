@@ -58,7 +58,7 @@ struct Drain: ParsableCommand {
             // The nodes exchange their in-flight counts only once a second, so wait for fresh ones.
             let earliestEnd = ContinuousClock.now + .seconds(3)
             return try ChangeMonitor(waitOptions, options).apply(
-                app: app, .drainApp(app, node: node), successMessage: { status, id in status.drainAdvice(for: id) },
+                app: app, DrainApp(app: app, node: node), successMessage: { status, id in status.drainAdvice(for: id) },
                 until: { $0.state != .up && $0.requestsInFlight == 0 && ContinuousClock.now > earliestEnd })
         }
         // If the status can't be fetched, skip the prompt: the drain request will report the error.
@@ -69,7 +69,7 @@ struct Drain: ParsableCommand {
             Output.writeDiagnostic("Nothing was changed.")
             throw ExitCode(1)
         }
-        try ChangeMonitor(waitOptions, options).apply(.drain(node: node)) { $0.isDrained }
+        try ChangeMonitor(waitOptions, options).apply(DrainNode(node: node)) { $0.isDrained }
     }
 }
 
@@ -105,10 +105,10 @@ struct Resume: ParsableCommand {
     func run() throws {
         if let app {
             return try ChangeMonitor(waitOptions, options).apply(
-                app: app, .resumeApp(app, node: node), successMessage: { _, _ in "it answers again" },
+                app: app, ResumeApp(app: app, node: node), successMessage: { _, _ in "it answers again" },
                 until: { $0.state != .draining })
         }
-        try ChangeMonitor(waitOptions, options).apply(.resume(node: node)) { $0.isReachable && !$0.isDraining }
+        try ChangeMonitor(waitOptions, options).apply(ResumeNode(node: node)) { $0.isReachable && !$0.isDraining }
     }
 }
 
@@ -143,7 +143,7 @@ struct ChangeMonitor {
     }
 
     /// Sends a request. The command exits with 1 if it is rejected, and with 2 if the daemon can't be reached.
-    func send(_ request: ControlRequest) throws -> ControlReply {
+    func send<Request: ControlOperation>(_ request: Request) throws -> Request.Output {
         do throws(ControlClient.Failure) {
             return try client.send(request)
         } catch {
@@ -152,7 +152,7 @@ struct ChangeMonitor {
     }
 
     /// Sends a drain or resume request for a node, and waits until `isDone`.
-    func apply(_ request: ControlRequest, until isDone: (DrainProgress) -> Bool) throws {
+    func apply(_ request: some ControlOperation<ControlReply>, until isDone: (DrainProgress) -> Bool) throws {
         let reply = try send(request)
         if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
         guard let id = reply.node, !waitOptions.noWait else {
@@ -182,7 +182,7 @@ struct ChangeMonitor {
     /// Sends a drain or resume request for one app on a node, and waits until `isDone`. `successMessage` gets the
     /// app's final status and the node's ID.
     func apply(
-        app name: String, _ request: ControlRequest, successMessage: (AppStatus, String) -> String,
+        app name: String, _ request: some ControlOperation<ControlReply>, successMessage: (AppStatus, String) -> String,
         until isDone: (AppStatus.Upstream) -> Bool
     ) throws {
         let reply = try send(request)

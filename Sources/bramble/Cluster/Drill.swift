@@ -65,7 +65,7 @@ struct Drill: ParsableCommand {
     }
 
     private func send(_ request: DrillRequest) throws -> DrillReport {
-        guard let report = try options.send(.drill(request), timeout: .seconds(20)).drill else {
+        guard let report = try options.send(request, timeout: .seconds(20)).drill else {
             throw Output.report(ValidationError("no running Pi remembers a drill. `bramble drill` starts one"))
         }
         return report

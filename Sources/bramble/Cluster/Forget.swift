@@ -30,6 +30,6 @@ struct Forget: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        try options.execute(.forget(node: node), json: json, defaultMessage: "\(node) is forgotten")
+        try options.execute(ForgetNode(node: node), json: json, defaultMessage: "\(node) is forgotten")
     }
 }

@@ -26,7 +26,7 @@ struct Identify: ParsableCommand {
         name: .customLong("for"),
         help: .init("How long to blink, such as 60s or 5min, at most an hour. Default: 30s.", valueName: "time"),
         transform: { text in
-            guard let seconds = ControlRequest.parseIdentifySeconds(text) else {
+            guard let seconds = IdentifyNode.parseSeconds(text) else {
                 throw ValidationError("use 1s to 60min, such as 60s or 5min.")
             }
             return seconds
@@ -52,11 +52,11 @@ struct Identify: ParsableCommand {
     func run() throws {
         let client = options.client
         do throws(ControlClient.Failure) {
-            var reply = try client.send(.identify(node: node, seconds: off ? 0 : seconds))
+            var reply = try client.send(IdentifyNode(node: node, seconds: off ? 0 : seconds))
             let deadline = ContinuousClock.now + Self.timeout
             while let number = reply.pending, ContinuousClock.now < deadline {
                 usleep(Self.pollIntervalMicroseconds)
-                reply = try client.send(.identifyResult(number: number))
+                reply = try client.send(GetIdentifyResult(number: number))
             }
             guard reply.pending == nil else {
                 throw .rejected(

@@ -30,7 +30,9 @@ struct KeyRotate: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        guard let progress = try KeyChangeMonitor(waitOptions, options).apply(.rotateKey, isDrop: false) else { return }
+        guard let progress = try KeyChangeMonitor(waitOptions, options).apply(RotateKey(), isDrop: false) else {
+            return
+        }
         guard !waitOptions.json else { return }
         if !progress.offlineNodes.isEmpty {
             Output.writeMessage(
@@ -67,7 +69,7 @@ struct KeyDrop: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        _ = try KeyChangeMonitor(waitOptions, options).apply(.dropKey(force: force), isDrop: true)
+        _ = try KeyChangeMonitor(waitOptions, options).apply(DropKeys(force: force), isDrop: true)
     }
 }
 
@@ -82,7 +84,7 @@ private struct KeyChangeMonitor {
     }
 
     /// Sends the request and returns the final progress; nil if the command doesn't wait.
-    func apply(_ request: ControlRequest, isDrop: Bool) throws -> KeyRotationProgress? {
+    func apply(_ request: some ControlOperation<ControlReply>, isDrop: Bool) throws -> KeyRotationProgress? {
         let reply = try monitor.send(request)
         if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
         guard let key = reply.key, !waitOptions.noWait else {

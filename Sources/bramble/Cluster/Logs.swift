@@ -61,7 +61,7 @@ struct Logs: ParsableCommand {
     }
 
     func run() throws {
-        guard let report = try options.send(.logs(request), timeout: LogRequest.timeout).logs else {
+        guard let report = try options.send(request, timeout: LogRequest.timeout).logs else {
             throw ControlClient.Failure.malformedResponse(path: options.controlPath).report()
         }
         let failure = report.answeredCount == 0 ? "no node has sent its log" : nil

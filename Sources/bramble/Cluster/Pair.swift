@@ -32,7 +32,7 @@ struct PairOpen: ParsableCommand {
 
     @OptionGroup var pairingOptions: PairingOptions
 
-    func run() throws { try pairingOptions.send(.pair(.open)) }
+    func run() throws { try pairingOptions.send(ChangePairing(.open)) }
 }
 
 struct PairClose: ParsableCommand {
@@ -47,7 +47,7 @@ struct PairClose: ParsableCommand {
 
     @OptionGroup var pairingOptions: PairingOptions
 
-    func run() throws { try pairingOptions.send(.pair(.close)) }
+    func run() throws { try pairingOptions.send(ChangePairing(.close)) }
 }
 
 struct PairJoin: ParsableCommand {
@@ -71,7 +71,7 @@ struct PairJoin: ParsableCommand {
 
     @OptionGroup var pairingOptions: PairingOptions
 
-    func run() throws { try pairingOptions.send(.pair(.join(fingerprint: fingerprint.lowercased()))) }
+    func run() throws { try pairingOptions.send(ChangePairing(.join, fingerprint: fingerprint.lowercased())) }
 }
 
 struct Admit: ParsableCommand {
@@ -105,7 +105,7 @@ struct Admit: ParsableCommand {
         var (seen, hasFailed) = (Set<String>(), false)
         for fingerprint in fingerprints where seen.insert(fingerprint).inserted {
             do {
-                try pairingOptions.send(.admit(fingerprint: fingerprint))
+                try pairingOptions.send(AdmitNode(fingerprint: fingerprint))
             } catch let code as ExitCode where code == .failure {
                 hasFailed = true
             }
@@ -121,14 +121,14 @@ struct PairingOptions: ParsableArguments {
 
     @OptionGroup var options: DaemonOptions
 
-    func send(_ request: ControlRequest) throws {
+    func send(_ request: some ControlOperation<ControlReply>) throws {
         var reply: ControlReply
         do throws(ControlClient.Failure) {
             reply = try options.client.send(request)
         } catch {
             throw error.report()
         }
-        if case .admit = request, var exposure = reply.exposure {
+        if request is AdmitNode, var exposure = reply.exposure {
             awaitJoin(&exposure)
             (reply.exposure, reply.warning) = (exposure, exposure.warning)
         }
@@ -141,7 +141,7 @@ struct PairingOptions: ParsableArguments {
         let client = options.client
         for _ in 0..<25 {
             usleep(200_000)
-            guard let history = try? client.send(.settings(.history)).history else { return }
+            guard let history = try? client.send(SettingsRequest.history).history else { return }
             if exposure.update(from: history) { return }
         }
     }

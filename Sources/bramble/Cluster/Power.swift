@@ -80,7 +80,7 @@ struct PowerOptions: ParsableArguments {
             Output.writeDiagnostic("Nothing was changed.")
             throw ExitCode(1)
         }
-        let reply = try daemon.send(.power(PowerRequest(action, node: node)), timeout: PowerRequest.timeout)
+        let reply = try daemon.send(PowerRequest(action, node: node), timeout: PowerRequest.timeout)
         json ? Output.writeLine(try JSONCoding.string(reply)) : Output.writeMessage(reply.message ?? "")
     }
 }

@@ -44,7 +44,7 @@ struct Resign: ParsableCommand {
     func run() throws {
         let monitor = ChangeMonitor(waitOptions, options)
         let addresses = try addressesToResign()
-        let reply = try monitor.send(.resign(address: address))
+        let reply = try monitor.send(ResignAddress(address: address))
         if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
         guard !waitOptions.noWait else {
             if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
@@ -59,7 +59,7 @@ struct Resign: ParsableCommand {
                 retryAfter *= 2
                 // A rejection isn't final: the address may just have moved. The next poll shows that.
                 for entry in holders where entry.holder == ownID {
-                    _ = try? options.client.send(.resign(address: entry.address))
+                    _ = try? options.client.send(ResignAddress(address: entry.address))
                 }
             }
             return (holders.allSatisfy { $0.holder != nil && $0.holder != ownID }, holders)

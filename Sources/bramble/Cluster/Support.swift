@@ -40,9 +40,7 @@ struct Support: ParsableCommand {
     }
 
     func run() throws {
-        guard let support = try options.send(.support, timeout: SupportFile.timeout).support else {
-            throw ControlClient.Failure.malformedResponse(path: options.controlPath).report()
-        }
+        let support = try options.send(GetSupportFile(), timeout: SupportFile.timeout)
         let (bytes, name) = (support.bytes, TerminalText.escape(file))
         do { try write(bytes) } catch {
             throw Output.report(ValidationError("can't write \(name): \(error). Choose another file."))

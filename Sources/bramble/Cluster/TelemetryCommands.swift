@@ -15,7 +15,7 @@ struct TelemetryOptions: ParsableArguments {
         _ request: TelemetryRequest, _ part: KeyPath<ControlReply, Report?>,
         render: (TelemetryTables, Report) -> String
     ) throws {
-        guard let report = try daemon.send(.telemetry(request), timeout: .seconds(15))[keyPath: part] else {
+        guard let report = try daemon.send(request, timeout: .seconds(15))[keyPath: part] else {
             Output.writeDiagnostic("bramble: the daemon's answer is empty. Try again.")
             throw ExitCode(1)
         }

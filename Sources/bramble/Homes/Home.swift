@@ -36,7 +36,7 @@ struct Home: ParsableCommand {
         }
 
         func send(_ request: HomeRequest) throws -> ControlReply {
-            try daemon.send(.home(request), timeout: request.timeout)
+            try daemon.send(request, timeout: request.timeout)
         }
 
         /// Sends a request and prints its result.

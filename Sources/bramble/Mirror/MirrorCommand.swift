@@ -31,7 +31,7 @@ struct MirrorCommand: ParsableCommand {
     /// Waits for a sync and prints the result. Throws exit code 1 if a bucket lacks the current release.
     static func wait(after action: MirrorRequest.Action, for name: String?, _ options: SettingsOptions) throws {
         func send(_ action: MirrorRequest.Action) throws -> [MirrorStatus] {
-            try options.daemon.send(.mirror(MirrorRequest(action, name: name)), timeout: MirrorRequest.timeout).mirrors
+            try options.daemon.send(MirrorRequest(action, name: name), timeout: MirrorRequest.timeout).mirrors
                 ?? []
         }
         var mirrors = try send(action)

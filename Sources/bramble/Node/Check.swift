@@ -49,9 +49,7 @@ struct Check: ParsableCommand {
 
     private func checkOutside() throws {
         if isatty(STDERR_FILENO) == 1 { Output.writeDiagnostic("Checking. This can take half a minute.") }
-        guard let facts = try options.send(.checkOutside(name: name), timeout: .seconds(150)).outside else {
-            throw Output.report(ValidationError("The daemon hasn't said what it found."))
-        }
+        let facts = try options.send(CheckOutside(site: name), timeout: .seconds(150))
         let report = OutsideReport(facts)
         if json {
             Output.writeLine(try JSONCoding.string(report, isPretty: true))

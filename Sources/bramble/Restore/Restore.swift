@@ -43,7 +43,7 @@ struct Restore: ParsableCommand {
         @OptionGroup var daemon: DaemonOptions
 
         func execute(_ request: RestoreRequest) throws {
-            let reply = try daemon.send(.restore(request), timeout: timeout)
+            let reply = try daemon.send(request, timeout: timeout)
             if json { return Output.writeLine(try JSONCoding.string(reply)) }
             Output.writeMessage(TerminalText.escape(reply.message ?? ""))
         }
@@ -61,7 +61,7 @@ struct Restore: ParsableCommand {
         @OptionGroup var options: Options
 
         func run() throws {
-            let report = try options.daemon.send(.restore(RestoreRequest(.status)), timeout: timeout).restore
+            let report = try options.daemon.send(RestoreRequest(.status), timeout: timeout).restore
             guard let report, let status = report.status else {
                 throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
             }
@@ -99,7 +99,7 @@ struct Restore: ParsableCommand {
         /// Shows what would stop working, and returns whether to keep it; nil if nobody was asked.
         private func ask() throws -> Bool? {
             guard !options.json,
-                let report = try options.daemon.send(.restore(RestoreRequest(.status)), timeout: timeout).restore,
+                let report = try options.daemon.send(RestoreRequest(.status), timeout: timeout).restore,
                 let losses = report.losses, !losses.isEmpty
             else { return nil }
             if ConfirmationPrompt.isInteractive {

@@ -100,7 +100,7 @@ struct RestoreFile: ParsableCommand {
         // After a restore there is nothing left to discard, and a running one can't be.
         defer {
             _ = try? ControlClient(path: daemon.controlPath, timeout: Restore.timeout).send(
-                .restore(RestoreRequest(.discard, id: id)))
+                RestoreRequest(.discard, id: id))
         }
         guard let preview = try send(.preview, id: id)?.preview else { throw malformedResponse() }
         if !json { Output.write(RestoreText.preview(preview)) }
@@ -146,7 +146,7 @@ struct RestoreFile: ParsableCommand {
         do throws(ControlClient.Failure) {
             defer { progress.clear() }
             // The storage helper gives up after 12 hours, too.
-            reply = try ControlClient(path: daemon.controlPath, timeout: .seconds(12 * 3600)).send(.nightly(request))
+            reply = try ControlClient(path: daemon.controlPath, timeout: .seconds(12 * 3600)).send(request)
         } catch {
             defer { suggestKeyFile(after: "\(error)") }
             throw error.report()
@@ -211,7 +211,7 @@ struct RestoreFile: ParsableCommand {
     private func send(_ action: RestoreRequest.Action, id: String? = nil) throws -> RestoreReport? {
         let nodes = Dictionary(assign.map { ($0.old, $0.new) }) { $1 }
         let options = RestoreOptions(credentials: credentials, appState: appState, nodes: nodes, keepAdded: keepAdded)
-        return try daemon.send(.restore(RestoreRequest(action, id: id, options: options)), timeout: Restore.timeout)
+        return try daemon.send(RestoreRequest(action, id: id, options: options), timeout: Restore.timeout)
             .restore
     }
 

@@ -12,7 +12,7 @@ struct SettingsOptions: ParsableArguments {
 
     /// Sends a request, and returns the part of the reply that answers it.
     func fetch<Value>(_ part: KeyPath<ControlReply, Value?>, _ request: SettingsRequest) throws -> Value {
-        guard let value = try daemon.send(.settings(request), timeout: request.timeout)[keyPath: part] else {
+        guard let value = try daemon.send(request, timeout: request.timeout)[keyPath: part] else {
             throw ControlClient.Failure.malformedResponse(path: daemon.controlPath).report()
         }
         return value

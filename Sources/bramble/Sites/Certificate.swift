@@ -17,14 +17,6 @@ struct Certificate: ParsableCommand {
             """,
         subcommands: [Show.self, Renew.self, SetFiles.self], defaultSubcommand: Show.self)
 
-    /// Sends a request and returns the certificate report in the daemon's reply.
-    static func fetchReport(_ request: ControlRequest, _ options: DaemonOptions) throws -> CertificateReport {
-        guard let report = try options.send(request).certificate else {
-            throw Output.report(ValidationError("The daemon hasn't said which certificate it has."))
-        }
-        return report
-    }
-
     static func print(_ report: CertificateReport, json: Bool) throws {
         json ? Output.writeLine(try JSONCoding.string(report)) : Output.write(CertificateRenderer(report).text)
     }
@@ -39,7 +31,7 @@ struct Certificate: ParsableCommand {
 
         @OptionGroup var options: DaemonOptions
 
-        func run() throws { try Certificate.print(Certificate.fetchReport(.certificate, options), json: json) }
+        func run() throws { try Certificate.print(options.send(GetCertificate()), json: json) }
     }
 
     struct SetFiles: ParsableCommand {
@@ -105,13 +97,13 @@ struct Certificate: ParsableCommand {
         }
 
         func run() throws {
-            var report = try Certificate.fetchReport(.renewCertificate, options)
+            var report = try options.send(RenewCertificate())
             if !json { Output.writeMessage("The nodes are asking for a new certificate.") }
             if noWait { return json ? try Certificate.print(report, json: true) : () }
             let deadline = ContinuousClock.now + .seconds(timeout)
             while report.isRenewing, ContinuousClock.now < deadline {
                 usleep(500_000)
-                report = try Certificate.fetchReport(.certificate, options)
+                report = try options.send(GetCertificate())
             }
             guard report.isRenewing || report.lastError != nil else { return try Certificate.print(report, json: json) }
             let failure =

@@ -76,7 +76,11 @@ struct DNS: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let reply = try options.send(.route53Failover(isOn: action == .setup), timeout: .seconds(300))
+            let timeout = Duration.seconds(300)
+            let reply =
+                try action == .setup
+                ? options.send(SetUpRoute53Failover(), timeout: timeout)
+                : options.send(RemoveRoute53Failover(), timeout: timeout)
             Output.writeLine(json ? try JSONCoding.string(reply) : reply.message ?? "")
         }
     }

@@ -81,7 +81,7 @@ struct Password: ParsableCommand {
         }
         if raw, let hash { return Output.writeLine(hash) }
         try options.daemon.execute(
-            .access(.setPassword(role: role, hash: hash)), json: options.json, defaultMessage: "done")
+            AccessRequest.setPassword(role: role, hash: hash), json: options.json, defaultMessage: "done")
     }
 
     /// Prompts on the terminal, or reads the first line of piped input.

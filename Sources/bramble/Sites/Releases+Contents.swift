@@ -25,7 +25,7 @@ extension Releases {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            try options.execute(.draftURL(release: draft, site: siteOption.site), json: json, defaultMessage: "")
+            try options.execute(GetDraftURL(release: draft, site: siteOption.site), json: json, defaultMessage: "")
         }
     }
 

@@ -80,7 +80,7 @@ struct Releases: ParsableCommand {
 
         func run() throws {
             try options.execute(
-                .removeRelease(release: release, site: siteOption.site), json: json, defaultMessage: "removed")
+                RemoveRelease(release: release, site: siteOption.site), json: json, defaultMessage: "removed")
         }
     }
 }
@@ -174,9 +174,9 @@ extension ChangeMonitor {
         // wait for.
         var previousStatus: HostSiteStatus?
         if let host, !waitOptions.noWait {
-            previousStatus = try send(.status).status?.site.hosts?.first { $0.name == host.description }
+            previousStatus = try send(GetStatus()).site.hosts?.first { $0.name == host.description }
         }
-        let reply = try send(.rollBack(release: release, site: host))
+        let reply = try send(ActivateRelease(release: release, site: host))
         if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
         if let previousStatus { return try waitForRelease(after: previousStatus, reply: reply) }
         guard let number = reply.release, !waitOptions.noWait else {

@@ -56,6 +56,6 @@ struct Sites: ParsableCommand {
 
         @OptionGroup var options: DaemonOptions
 
-        func run() throws { try options.execute(.removeSite(site: host), json: json, defaultMessage: "removed") }
+        func run() throws { try options.execute(RemoveSite(site: host), json: json, defaultMessage: "removed") }
     }
 }

@@ -81,7 +81,7 @@ struct Token: ParsableCommand {
 
         func run() throws {
             let (secret, scope) = (TokenSecret(), scope ?? .sites)
-            let reply = try options.send(.newToken(name: name, digest: secret.digest, scope: scope))
+            let reply = try options.send(AddToken(name: name, digest: secret.digest, scope: scope))
             let created = CreatedToken(name: name, token: secret.text, scope: scope.description)
             if json { return Output.writeLine(try JSONCoding.string(created)) }
             Output.writeLine(secret.text)
@@ -103,7 +103,7 @@ struct Token: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let tokens = try options.send(.tokens).tokens ?? []
+            let tokens = try options.send(ListTokens()).tokens
             if json { return Output.writeLine(try JSONCoding.string(tokens)) }
             Output.write(TokenTable(tokens, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
@@ -127,7 +127,7 @@ struct Token: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            try options.execute(.revokeToken(name: name), json: json, defaultMessage: "revoked")
+            try options.execute(RevokeToken(name: name), json: json, defaultMessage: "revoked")
         }
     }
 }

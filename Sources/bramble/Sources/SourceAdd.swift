@@ -204,9 +204,9 @@ struct SourceAdd: ParsableCommand {
     }
 
     private func makeWebhook() throws -> WebhookReport? {
-        guard let unset = try options.daemon.send(.webhook(source: sourceName)).webhook else { return nil }
+        let unset = try options.daemon.send(GetWebhook(name: sourceName))
         _ = try options.fetch(\.change, unset.renewal)
-        guard let webhook = try options.daemon.send(.webhook(source: sourceName)).webhook else { return nil }
+        let webhook = try options.daemon.send(GetWebhook(name: sourceName))
         say("Bramble polls the repository. A webhook is optional, and makes it immediate.")
         say(SourceWebhook.text(of: webhook))
         return webhook

@@ -26,7 +26,7 @@ struct SourceCommand: ParsableCommand {
 
     /// Sends a request, and returns its result.
     static func send(_ request: SourceRequest, _ options: SettingsOptions) throws -> SourceReply {
-        try options.daemon.send(.source(request), timeout: .seconds(60)).source ?? SourceReply()
+        try options.daemon.send(request, timeout: .seconds(60)).source ?? SourceReply()
     }
 
     /// Returns the name of the source that `text` names, or of the only one. A site's host names its source, too.

@@ -40,9 +40,7 @@ struct SourceWebhook: ParsableCommand {
     }
 
     private func fetch(_ source: String) throws -> WebhookReport {
-        guard let report = try options.daemon.send(.webhook(source: source)).webhook else {
-            throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
-        }
+        let report = try options.daemon.send(GetWebhook(name: source))
         return report
     }
 

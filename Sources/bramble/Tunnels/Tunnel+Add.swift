@@ -86,7 +86,7 @@ extension Tunnel {
                 _ = try options.fetch(\.change, .set(path: "tunnel.\(name)", value: entry.value))
             } catch {
                 if publishes, existing == nil {
-                    _ = try? options.daemon.client.send(.removeSite(site: try Tunnel.pseudoHost(for: name)))
+                    _ = try? options.daemon.client.send(RemoveSite(site: try Tunnel.pseudoHost(for: name)))
                 }
                 throw error
             }

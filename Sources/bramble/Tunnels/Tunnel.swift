@@ -117,7 +117,7 @@ struct Tunnel: ParsableCommand {
 
         func run() throws {
             // The program also goes if only it is left, as after `bramble config unset`.
-            let removeProgram = ControlRequest.removeSite(site: try Tunnel.pseudoHost(for: name))
+            let removeProgram = RemoveSite(site: try Tunnel.pseudoHost(for: name))
             if try options.daemon.client.requireStatus().tunnels?.contains(where: { $0.name == name }) != true,
                 let reply = try? options.daemon.client.send(removeProgram)
             {

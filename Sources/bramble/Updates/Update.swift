@@ -30,7 +30,7 @@ struct Update: ParsableCommand {
 
     /// Sends a request, and returns the status after it.
     static func send(_ request: UpdateRequest, _ options: SettingsOptions) throws -> UpdateStatus {
-        guard let status = try options.daemon.send(.update(request), timeout: timeout).update?.status else {
+        guard let status = try options.daemon.send(request, timeout: timeout).update?.status else {
             throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
         }
         return status

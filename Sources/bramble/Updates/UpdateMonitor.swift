@@ -45,7 +45,7 @@ struct UpdateMonitor {
         let client = ControlClient(path: options.daemon.controlPath, timeout: Update.timeout)
         let deadline = ContinuousClock.now + timeout
         repeat {
-            if let status = (try? client.send(.update(UpdateRequest(.status))))?.update?.status { return status }
+            if let status = (try? client.send(UpdateRequest(.status)))?.update?.status { return status }
             onSilence()
             usleep(Self.pollMicroseconds)
         } while ContinuousClock.now < deadline

@@ -10,28 +10,28 @@ struct AccessRequestTests {
     @Test(
         "a request is read back from its line",
         arguments: [
-            .access(.setPassword(role: .read, hash: hash)), .access(.setPassword(role: .admin, hash: nil)),
-            .access(.setFirstPassword(hash: hash)), .access(.signOut(session: .max, role: .admin, expiry: 3)),
-            .access(.setupReport), .newToken(name: "ci", digest: digest, scope: .app("book")),
-        ] as [ControlRequest])
-    func roundTrips(request: ControlRequest) throws { #expect(try ControlRequest(line: request.line) == request) }
+            AccessRequest.setPassword(role: .read, hash: hash), .setPassword(role: .admin, hash: nil),
+            .setFirstPassword(hash: hash), .signOut(session: .max, role: .admin, expiry: 3), .setupReport,
+        ])
+    func roundTrips(request: AccessRequest) throws { #expect(try request.validated() == request) }
 
     @Test("an older daemon doesn't know the command for a token with a scope")
     func scopedCommand() throws {
-        #expect(try ControlRequest.newToken(name: "ci", digest: Self.digest).line.contains("\"new_token\""))
+        #expect(try AddToken(name: "ci", digest: Self.digest).line.contains("\"new_token\""))
         #expect(
-            try !ControlRequest.newToken(name: "ci", digest: Self.digest, scope: .read).line.contains("\"new_token"))
+            try !AddToken(name: "ci", digest: Self.digest, scope: .read).line.contains("\"new_token"))
+        let scoped = AddToken(name: "ci", digest: Self.digest, scope: .app("book"))
+        #expect(try scoped.validated().scope == .app("book"))
     }
 
     @Test("a hash that is none, or too slow, is refused", arguments: ["", "password", "$2b$31$" + hash.dropFirst(7)])
     func invalidHash(hash: String) throws {
-        let line = try ControlRequest.access(.setPassword(role: .read, hash: hash)).line
-        #expect(throws: ControlRequest.ParseError.self) { try ControlRequest(line: line) }
+        #expect(throws: Refusal.self) { try AccessRequest.setPassword(role: .read, hash: hash).validated() }
     }
 
     @Test("a site's token can't name the place where an app's program is kept")
     func pseudoHost() {
-        #expect(throws: ControlRequest.ParseError.self) { try TokenValidator.validateScope("site:book.bramble-app") }
+        #expect(throws: Refusal.self) { try TokenValidator.validateScope("site:book.bramble-app") }
     }
 
     @Test(

@@ -6,25 +6,55 @@ import Wire
 @testable import TestSupport
 
 struct ControlMessageTests {
-    static let requests: [ControlRequest] = [
-        .status, .visits, .identify(node: "pi-oak"), .identify(node: "pi", seconds: 0), .identifyResult(number: 7),
-        .drain(node: nil), .drain(node: "pi-oak"), .resume(node: nil),
-        .resume(node: "3f2a"), .resign(address: nil), .resign(address: "10.0.0.250"), .reload,
-        .draftURL(release: "3fa9c1d2"), .draftURL(release: "3fa9c1d2", site: HostName("blog.example.org")),
-        .forget(node: "pi-oak"), .newToken(name: "laptop", digest: String(repeating: "0a", count: 32)), .tokens,
-        .revokeToken(name: "a b"), .drainApp("guestbook", node: nil), .resumeApp("guestbook", node: "pi-oak"),
+    /// Requests with their lines, which other versions send and expect.
+    static let requests: [(any ControlOperation, String)] = [
+        (GetStatus(), #"{"command":"status"}"#),
+        (IdentifyNode(node: "pi", seconds: 0), #"{"command":"identify","node":"pi","seconds":0}"#),
+        (GetIdentifyResult(number: 7), #"{"command":"identified","number":7}"#),
+        (DrainNode(), #"{"command":"drain"}"#), (ResumeNode(node: "3f2a"), #"{"command":"resume","node":"3f2a"}"#),
+        (ResignAddress(address: "10.0.0.250"), #"{"address":"10.0.0.250","command":"resign"}"#),
+        (ForgetNode(node: "pi-oak"), #"{"command":"forget","node":"pi-oak"}"#),
+        (DropKeys(force: true), #"{"command":"drop_key","force":true}"#),
+        (ActivateRelease(), #"{"command":"roll_back"}"#),
+        (ActivateRelease(site: HostName("a.org")), #"{"command":"roll_back_site","site":"a.org"}"#),
+        (RevokeToken(name: "a b"), #"{"command":"revoke_token","name":"a b"}"#),
+        (DrainApp(app: "book"), #"{"app":"book","command":"drain_app"}"#),
+        (DismissAdvice(code: "heat"), #"{"command":"dismiss","name":"heat"}"#),
+        (ChangePairing(.open), #"{"command":"pair","wish":"open"}"#),
+        (LogRequest(limit: 3), #"{"command":"logs","logs":{"limit":3}}"#),
+        (SettingsRequest.history, #"{"command":"config","config":{"action":"history"}}"#),
+        (Count(name: "a"), #"{"command":"tally","tally":{"action":"count","name":"a"}}"#),
     ]
 
-    @Test("a request is read back from its line", arguments: requests)
-    func roundTrips(request: ControlRequest) throws {
-        let line = try request.line
-        #expect(!line.contains("\n"))
-        #expect(try ControlRequest(line: line) == request)
+    /// An operation that shares its command, has a nested output, and declares no permission.
+    struct Count: ControlOperation {
+        typealias Output = Int
+        static let signature = Signature.nested("tally", action: "count", output: ["tally", "sum"])
+        var name: String
+    }
+
+    private let parser = OperationParser(requests.map { type(of: $0.0) } + [AddToken.self])
+
+    @Test("a request has its line, and is read back from it", arguments: requests)
+    func roundTrips(request: any ControlOperation, line: String) throws {
+        #expect(try request.line == line)
+        let parsed = try parser.parse(line)
+        #expect(try parsed.line == line && type(of: parsed) == type(of: request))
     }
 
     @Test("fields that this version does not know are skipped")
-    func skipsUnknownFields() throws {
-        #expect(try ControlRequest(line: #"{"command":"status","later":[1]}"#) == .status)
+    func skipsUnknownFields() throws { #expect(try parser.parse(#"{"command":"status","later":[1]}"#) is GetStatus) }
+
+    @Test("nobody may send an operation that declares no permission", arguments: [Caller.root, .user(7), .peer, .home])
+    func deniesByDefault(caller: Caller) { #expect(Count(name: "a").refusal(of: caller) != nil) }
+
+    @Test("an output has its place in the reply")
+    func output() throws {
+        let line = try Count.reply(3).line
+        #expect(line == #"{"ok":true,"tally":{"sum":3}}"#)
+        #expect(try Count.output(of: Count.decodeReply(line.utf8)) == 3)
+        #expect(throws: (any Error).self) { try Count.decodeReply(#"{"ok":true}"#.utf8) }
+        #expect(try ListTokens.reply(TokenList(tokens: [])).line == #"{"ok":true,"tokens":[]}"#)
     }
 
     @Test(
@@ -39,31 +69,32 @@ struct ControlMessageTests {
             "{\"command\":\"resign\",\"address\":\"" + String(repeating: "1", count: 65) + "\"}",
             "{\"command\":\"\\u001b[2J\"}", "{\"command\":\"status\"",
             "{\"command\":\"status\"}{\"command\":\"drain\"}",
+            #"{"command":"roll_back_site"}"#, #"{"command":"tally"}"#, #"{"command":"tally","tally":{"action":"x"}}"#,
             "\u{0}", String(repeating: "[", count: 4096), String(repeating: "{\"a\":", count: 600),
             "{\"command\":\"" + String(repeating: "a", count: 4090) + "\"}",
             "{\"command\":\"identify\",\"node\":\"" + String(repeating: "a", count: 65) + "\"}",
         ])
     func refuses(line: String) {
         #expect {
-            _ = try ControlRequest(line: line)
+            _ = try parser.parse(line)
         } throws: { error in
             let text = "\(error)"
-            return error is ControlRequest.ParseError && text.utf8.count < 400 && !text.contains("\u{1B}")
+            return error is Refusal && text.utf8.count < 400 && !text.contains("\u{1B}")
         }
     }
 
     @Test("no request that can be made is longer than what the daemon reads")
     func fits() throws {
-        let request = ControlRequest.identify(node: String(repeating: "\u{1}", count: RequestPayload.maxArgumentLength))
-        #expect(try request.line.utf8.count <= min(ControlRequest.maxLineLength, UnixConnection.maxLineLength))
+        let request = IdentifyNode(node: String(repeating: "\u{1}", count: RequestArgument.maxLength))
+        #expect(try request.line.utf8.count <= min(Signature.defaultMaxLength, UnixConnection.maxLineLength))
     }
 
     @Test("replies are read back from their line")
     func repliesRoundTrip() throws {
-        for reply in [ControlReply.success("blinking"), .failure("no"), .report(SampleReports.leaderless)] {
+        for reply in [ControlReply.failure("no"), GetStatus.reply(SampleReports.leaderless)] {
             let line = try reply.line
             #expect(!line.contains("\n"))
-            #expect(try JSONCoding.decode(ControlReply.self, from: line.utf8) == reply)
+            #expect(try GetStatus.decodeReply(line.utf8) == reply)
         }
     }
 

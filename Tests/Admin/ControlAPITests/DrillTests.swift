@@ -55,7 +55,7 @@ struct DrillTests {
     @Test("the report of fifty nodes fits into a request")
     func large() throws {
         let steps = (0..<50).map { DrillReport.Step(id: "\($0)", name: String(repeating: "n", count: 60)) }
-        let request = ControlRequest.drill(.sync(report: report { $0.steps = steps }))
-        #expect(try ControlRequest(line: request.line) == request)
+        let request = DrillRequest.sync(report: report { $0.steps = steps })
+        #expect(try request.validated() == request)
     }
 }

@@ -66,8 +66,8 @@ struct LogTests {
             #"{"max_age_seconds":9223372036854775807}"#,
         ])
     func invalid(fields: String) {
-        #expect(throws: ControlRequest.ParseError.self) {
-            try ControlRequest(line: #"{"command":"logs","logs":\#(fields)}"#)
+        #expect(throws: Refusal.self) {
+            try OperationParser([LogRequest.self]).parse(#"{"command":"logs","logs":\#(fields)}"#)
         }
     }
 

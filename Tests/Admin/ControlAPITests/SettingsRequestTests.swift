@@ -6,6 +6,8 @@ import Testing
 
 @Suite("The requests of bramble config")
 struct SettingsRequestTests {
+    private let parser = OperationParser([SettingsRequest.self, GetStatus.self])
+
     static let document = SettingsRequest.Document("[http]\nport = 81\n", name: "f")
 
     @Test(
@@ -18,9 +20,9 @@ struct SettingsRequestTests {
             .undo(change: "3"), .confirm,
         ] as [SettingsRequest])
     func roundTrips(request: SettingsRequest) throws {
-        let line = try ControlRequest.settings(request).line
+        let line = try request.line
         #expect(!line.contains("\n"))
-        #expect(try ControlRequest(line: line) == .settings(request))
+        #expect(try parser.parse(line) as? SettingsRequest == request)
     }
 
     @Test(
@@ -31,8 +33,8 @@ struct SettingsRequestTests {
             #"{"action":"undo","change":"\#(String(repeating: "hunter2", count: 10))"}"#,
         ])
     func refuses(config: String) {
-        let error = #expect(throws: ControlRequest.ParseError.self) {
-            try ControlRequest(line: #"{"command":"config","config":\#(config)}"#)
+        let error = #expect(throws: Refusal.self) {
+            try parser.parse(#"{"command":"config","config":\#(config)}"#)
         }
         #expect(error?.description.contains("hunter2") == false)
     }
@@ -40,12 +42,12 @@ struct SettingsRequestTests {
     @Test("documents of 1 MiB fit, larger ones don't, and other commands keep their limit")
     func limits() throws {
         let text = String(repeating: "# \"\n", count: ConfigurationFile.maxSize / 4)
-        let largest = ControlRequest.settings(.apply(.init(text, name: "f"), original: text))
-        #expect(try ControlRequest(line: largest.line) == largest)
-        let larger = try ControlRequest.settings(.dryRun(.init(text + "#", name: "f"))).line
-        #expect(throws: ControlRequest.ParseError.self) { try ControlRequest(line: larger) }
-        let padded = #"{"command":"status"}"# + String(repeating: " ", count: ControlRequest.maxLineLength)
-        #expect(throws: ControlRequest.ParseError.self) { try ControlRequest(line: padded) }
+        let largest = SettingsRequest.apply(.init(text, name: "f"), original: text)
+        #expect(try largest.validated() == largest)
+        let larger = try SettingsRequest.dryRun(.init(text + "#", name: "f")).line
+        #expect(throws: Refusal.self) { try parser.parse(larger) }
+        let padded = #"{"command":"status"}"# + String(repeating: " ", count: Signature.defaultMaxLength)
+        #expect(throws: Refusal.self) { try parser.parse(padded) }
     }
 
     @Test("a value is typed in JSON, and has no quotes as text")

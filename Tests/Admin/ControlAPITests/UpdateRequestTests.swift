@@ -12,7 +12,7 @@ struct UpdateRequestTests {
             UpdateRequest(.start, url: "HTTPS://example.org/a.raucb?name=a.deb"),
         ])
     func roundTrip(request: UpdateRequest) throws {
-        #expect(try ControlRequest(line: try ControlRequest.update(request).line) == .update(request))
+        #expect(try request.validated() == request)
     }
 
     @Test(
@@ -29,8 +29,7 @@ struct UpdateRequestTests {
             (UpdateRequest(.start, url: "https://example.org/update.json"), "update.from"),
         ])
     func mistake(request: UpdateRequest, words: String) throws {
-        let line = try ControlRequest.update(request).line
-        let error = #expect(throws: ControlRequest.ParseError.self) { try ControlRequest(line: line) }
+        let error = #expect(throws: Refusal.self) { try request.validated() }
         #expect(error?.description.contains(words) == true)
     }
 

@@ -67,14 +67,6 @@ struct OpenAPITests {
         #expect(builder.incompleteTypes == ["OpenAPITestsUnlisted", "OpenAPITestsOpaque"])
     }
 
-    @Test("the types of every route give a complete schema; an enum must be CaseIterable or SchemaDescribed for that")
-    func completeness() throws {
-        let document = OpenAPIDocument(routes: Route.all, topics: [])
-        let text = try JSONCoding.string(document.value)
-        #expect(document.schemas.incompleteTypes == [])
-        for route in Route.all { #expect(text.contains("\"\(route.path)\":"), "\(route.path)") }
-    }
-
     @Test("each route's types encode what their schemas say")
     func samples() throws {
         let builder = SchemaBuilder()
@@ -93,7 +85,8 @@ struct OpenAPITests {
         ])
     func reports(report: StatusReport) async throws {
         let builder = SchemaBuilder()
-        let reply = try await TestAPI(backend: .test { _ in .report(report) }).send("GET", "/api/status", token: "read")
+        let reply = try await TestAPI(backend: .test { _ in GetStatus.reply(report) }).send(
+            "GET", "/api/status", token: "read")
         #expect(mismatches(try reply.decode(JSONValue.self), builder.schema(of: StatusReport.self), builder) == [])
         #expect(mismatches(try json(report.node), builder.schema(of: StatusReport.self), builder) != [])
     }

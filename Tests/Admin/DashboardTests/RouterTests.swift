@@ -22,13 +22,14 @@ struct RouterTests {
             query: [.init("site", .string, ""), .init("app", .string, "")], returns: Bool.self
         ) { _ in true },
         Route(.post, "/api/drain/{node}", scope: .admin, summary: "", returns: ActionResult.self) { call in
-            ActionResult(try await call.send(.drain(node: call.required("node"))))
+            ActionResult(try await call.send(DrainNode(node: call.required("node"))))
         },
         Route(.get, "/api/broken", scope: .read, summary: "", returns: Bool.self) { _ in throw CancellationError() },
     ]
 
     private let api = TestAPI(
-        routes: routes, backend: .test { $0 == .drain(node: "oak") ? .success("drained") : .failure("no such node") })
+        routes: routes,
+        backend: .test { $0 as? DrainNode == DrainNode(node: "oak") ? .success("drained") : .failure("no such node") })
 
     @Test("parameters are decoded, and undeclared ones are dropped")
     func parameters() async throws {

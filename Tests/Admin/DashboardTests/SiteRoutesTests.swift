@@ -11,7 +11,7 @@ struct SiteRoutesTests {
     /// Records what reaches the daemon.
     private final class Daemon: ReleaseStore {
         let uploads = Mutex<[PublishOptions]>([])
-        let requests = Mutex<[ControlRequest]>([])
+        let requests = Mutex<[any ControlOperation]>([])
 
         var api: TestAPI {
             var backend = Backend.test { request in

@@ -11,7 +11,7 @@ final class ConfirmationQueueTests {
     private var queue = ConfirmationQueue()
     private var reply: ControlReply?
 
-    private func add(_ request: ControlRequest = .revokeToken(name: "ci"), awaitsActivation: Bool = false) {
+    private func add(_ request: any ControlOperation = RevokeToken(name: "ci"), awaitsActivation: Bool = false) {
         queue.add(at: .zero, awaitsActivation: awaitsActivation) { [unowned self] in
             reply = Acknowledgement($0).reply(.success("done"), to: request)
         }
@@ -63,14 +63,14 @@ final class ConfirmationQueueTests {
     func notStored() {
         add()
         report([failing, old], after: ConfirmationQueue.timeout)
-        #expect(reply == nil && queue.nextDeadline == Instant.zero.advanced(by: ControlRequest.storageTimeout))
-        report([failing, old], after: ControlRequest.storageTimeout)
+        #expect(reply == nil && queue.nextDeadline == Instant.zero.advanced(by: Persistence.timeout))
+        report([failing, old], after: Persistence.timeout)
         #expect(reply?.ok == false)
     }
 
     @Test("a rollback waits for the record of its release")
     func rollback() {
-        add(.rollBack(release: nil), awaitsActivation: true)
+        add(ActivateRelease(), awaitsActivation: true)
         report([old], digest: 1, isActivating: true)
         report([old])
         #expect(reply == nil)

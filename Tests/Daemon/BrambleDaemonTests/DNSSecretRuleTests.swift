@@ -1,4 +1,5 @@
 import ClusterState
+import ControlAPI
 import Glibc
 import Testing
 
@@ -8,7 +9,8 @@ struct DNSSecretRuleTests {
     @Test("only root decides which server gets the DNS secret", arguments: ["provider", "server", "names", "secret"])
     func server(key: String) {
         let edits = [SettingEdit(SettingKey(["dns", key]), to: nil)]
-        #expect(RootOnlyRule.refusal(of: edits, by: 0) == nil)
-        #expect((RootOnlyRule.refusal(of: edits, by: geteuid() + 1) != nil) == ["provider", "server"].contains(key))
+        #expect(SettingPermissions.refusal(of: edits, by: 0) == nil)
+        #expect(
+            (SettingPermissions.refusal(of: edits, by: geteuid() + 1) != nil) == ["provider", "server"].contains(key))
     }
 }

@@ -14,7 +14,7 @@ struct InProcessControlTests {
                 wasCalled()
                 call.respond(InProcessControl.unavailable)
             }
-            for _ in 0..<100 { _ = await control.execute(.status, userID: nil) }
+            for _ in 0..<100 { _ = await control.execute(GetStatus(), as: .root) }
         }
     }
 }

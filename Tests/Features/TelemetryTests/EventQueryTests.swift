@@ -36,8 +36,8 @@ struct EventQueryTests {
     @Test("the request to a peer fits into a line, however many events this node has")
     func requestLength() throws {
         let query = EventQuery(TelemetryRequest(.events, limit: 1000, maxAgeSeconds: .max))
-        let request = ControlRequest.telemetry(query.peerRequest(having: (0..<1000).map { listed($0, age: 0) }))
-        #expect(try ControlRequest(line: request.line) == request)
+        let request = query.peerRequest(having: (0..<1000).map { listed($0, age: 0) })
+        #expect(try request.validated() == request)
     }
 
     @Test("a peer's text is escaped")

@@ -1,3 +1,4 @@
+@testable import BrambleDaemon
 @testable import ControlAPI
 @testable import Settings
 @testable import LinuxPlatform
@@ -33,13 +34,18 @@ extension FuzzTarget {
         for line in whole ?? [] { try check(line: line) }
     }
 
+    private static let parser = OperationParser(
+        OperationRouter.routes.map(\.type) + [
+            DrillRequest.self, UpdateRequest.self, RestoreRequest.self, NightlyRequest.self,
+        ])
+
     /// Checks that a line round-trips as a request and as JSON, or is rejected with a printable error.
     private static func check(line: String) throws(Violation) {
         do {
-            let request = try ControlRequest(line: line)
-            let decoded = try? ControlRequest(line: request.line)
-            try require(decoded == request, "a request changes on the way: \(line)")
-        } catch let parseError as ControlRequest.ParseError {
+            let request = try parser.parse(line)
+            let decoded = try? parser.parse(request.line).line
+            try require(decoded == request.line, "a request changes on the way: \(line)")
+        } catch let parseError as Refusal {
             try checkErrorMessage(parseError.description)
         } catch {
             throw Violation(description: "\(error)")

@@ -1,4 +1,4 @@
-"""Reads Tests/permissions.txt, and finds the commands that it must have."""
+"""Reads Tests/permissions.txt, and finds the actions that it must have."""
 
 import json
 import re
@@ -53,12 +53,11 @@ def command_of(line: str) -> str:
     return f"{command} {action}" if action else command
 
 
-def declared_commands() -> set[str]:
-    """All commands, as `command_of` names them. The daemon can't list them, so this reads their declarations."""
+def declared_actions() -> set[str]:
+    """The actions of the operations that have several, as `command_of` names them. A unit test covers the others."""
 
-    def block(type_name: str, opening: str) -> str:
-        (path,) = Path(PROJECT, "Sources").rglob(f"{type_name}.swift")
-        match = re.search(rf"^( *)[\w ]*{opening}.*\n((?:.*\n)*?)\1}}", path.read_text(encoding="utf-8"), re.M)
+    def block(source: str, opening: str) -> str:
+        match = re.search(rf"^( *)[\w ]*{opening}.*\n((?:.*\n)*?)\1}}", source, re.M)
         return re.sub(f"(?m)^{match[1]}", "", match[2]) if match else ""
 
     def labels(switch: str) -> list[str]:
@@ -68,12 +67,12 @@ def declared_commands() -> set[str]:
         lists = re.findall("(?m)^    case (.*)", re.sub(r"\(.*\)", "", enum))
         return [case.split()[-1].strip('"') for each in lists for case in each.split(",")]
 
-    fields = re.findall(r"var (\w+): (\w+Request)\?", block("RequestPayload", "struct RequestPayload"))
-    actions = {command: cases(block(type_name, "enum Action")) for command, type_name in fields} | {
-        "access": cases(block("AccessRequest", "enum CodingKeys")),
-        "config": labels(block("SettingsRequest", "switch action")),
-        "drill": cases(block("DrillRequest", "enum DrillRequest")),
-        "pair": labels(block("RequestPayload", "switch pairingAction")),
+    sources = [path.read_text(encoding="utf-8") for path in Path(PROJECT, "Sources").rglob("*.swift")]
+    pattern = r'signature = Signature\.(?:nested|flat(?=\("pair"))\(\s*"(\w+)"(?!, action)'
+    files = {command: source for source in sources for command in re.findall(pattern, source)}
+    actions = {command: cases(block(source, "enum Action")) for command, source in files.items()} | {
+        "access": cases(block(files["access"], "enum CodingKeys")),
+        "config": labels(block(files["config"], "switch action")),
+        "drill": cases(block(files["drill"], "enum DrillRequest")),
     }
-    commands = labels(block("RequestPayload", "switch command"))
-    return {f"{command} {action}".strip() for command in commands for action in actions.get(command) or [""]}
+    return {f"{command} {action}" for command in actions for action in actions[command]}

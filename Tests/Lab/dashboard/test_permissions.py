@@ -14,7 +14,7 @@ import tempfile
 from functools import partial
 from pathlib import Path
 
-from dashboard.permissions import ALLOWED, REFUSED, Row, command_of, declared_commands, differences, table
+from dashboard.permissions import ALLOWED, REFUSED, Row, command_of, declared_actions, differences, table
 from harness.api_client import TIMEOUT, call, connect, result
 from harness.dashboard import PASSWORD, PORT, READ_ONLY_PASSWORD, set_password
 from harness.dashboard_access import scoped_token, sign_in
@@ -29,7 +29,7 @@ BRAMBLE, MEMBER = 65534, 65533
 RIGHTS = "+net_admin,+net_raw,+net_bind_service,+sys_nice,+ipc_lock"
 AS_DAEMON = ("setpriv", f"--reuid={BRAMBLE}", f"--regid={BRAMBLE}", "--clear-groups", f"--inh-caps={RIGHTS}",
              f"--ambient-caps={RIGHTS}")
-REFUSAL = "Use sudo|only follows|only other nodes can ask|Only nodes send"
+REFUSAL = "Use sudo|only follows|Only nodes send"
 PASSWORDS = {"read-pw": READ_ONLY_PASSWORD, "admin-pw": PASSWORD}
 PARAMETERS = {"{app}": "book", "{digest}": "0" * 64}
 JSON = {"Content-Type": "application/json"}
@@ -131,8 +131,9 @@ def try_http(node: Node, port: int, tokens: dict[str, str], caller: str, row: Ro
     return "?" if is_unrouted or status in (405, 429, 500) or "not_ready" in reply else ALLOWED, reply
 
 
-def test_the_record_has_every_command_and_action():
-    assert {command_of(row.request) for row in table(CONTROL) + table(WITH_SSH_KEY)} == declared_commands()
+def test_the_record_has_every_action():
+    recorded = {command_of(row.request) for row in table(CONTROL) + table(WITH_SSH_KEY)}
+    assert {"config set", "pair open", "home list"} <= declared_actions() <= recorded
 
 
 def test_the_record_has_every_path_of_the_site_port_that_the_manual_lists():

@@ -27,18 +27,48 @@ public enum AccessRequest: Codable, Hashable, Sendable {
         text.utf8.count == hashLength && hashPrefixes.contains(where: text.hasPrefix)
             && text.dropFirst(7).allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "." || $0 == "/") }
     }
+}
 
-    /// Returns the request if its fields are valid.
-    static func validate(_ request: AccessRequest?) throws(ControlRequest.ParseError) -> AccessRequest {
-        guard let request else { throw ControlRequest.ParseError(description: "the \"access\" is missing") }
-        switch request {
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension AccessRequest: ControlOperation {
+    public static let signature = Signature.nested("access")
+
+    public var permissions: [Permission] {
+        switch self {
+        case .setupReport: [.group, .peers]
+        case .setPassword(.read, _): [.group]
+        case .setPassword, .setFirstPassword, .signOut: [.dashboardAdmin]
+        }
+    }
+
+    public var persistence: Persistence {
+        switch self {
+        case .setPassword(let role, let hash):
+            .credential("the \(role.passwordName) is \(hash == nil ? "removed" : "set")")
+        case .setFirstPassword: .credential("the admin password is set")
+        case .signOut: .credential("you are signed out")
+        case .setupReport: .none
+        }
+    }
+
+    public func validate() throws(Refusal) {
+        switch self {
         case .setPassword(_, let hash?), .setFirstPassword(let hash):
-            guard isValidHash(hash) else {
-                throw ControlRequest.ParseError(
-                    description: "the \"hash\" must be a bcrypt hash with a cost of 10 to 12")
+            guard Self.isValidHash(hash) else {
+                throw Refusal("the \"hash\" must be a bcrypt hash with a cost of 10 to 12")
             }
         case .setPassword, .signOut, .setupReport: break
         }
-        return request
     }
+}
+
+extension Permission {
+    /// Who may make somebody the dashboard's admin.
+    static let dashboardAdmin = root(
+        otherwise: "Nothing was changed. The dashboard's admin can do all that root can, so this needs root. Use sudo.")
+}
+
+extension DashboardRole {
+    /// What messages call the password of this role.
+    public var passwordName: String { self == .admin ? "admin password" : "read-only password" }
 }

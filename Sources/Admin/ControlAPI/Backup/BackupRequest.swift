@@ -100,3 +100,17 @@ public struct CreatedBackupReport: Codable, Hashable, Sendable {
         case optedOut = "opted_out"
     }
 }
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension BackupRequest: ControlOperation {
+    public static let signature = Signature.nested("backup")
+
+    public var permissions: [Permission] { [action == .keyStatus ? .group : .backups] }
+}
+
+extension Permission {
+    /// Who may have a backup or the recovery key.
+    public static let backups = daemonUser(otherwise: "A backup has all secrets, so this needs root. Use sudo.")
+    /// Who may restore. A backup can add SSH keys and admin tokens.
+    public static let restores = root(otherwise: "Nothing was changed, because only root may restore. Use sudo.")
+}

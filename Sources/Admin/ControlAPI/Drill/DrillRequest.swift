@@ -14,12 +14,17 @@ public enum DrillRequest: Codable, Hashable, Sendable {
     case visit(address: String, holder: String)
     /// Checks the public names, if the receiver is the worker.
     case visitOutside
+}
 
-    /// Whether only nodes send it.
-    public var isBetweenNodes: Bool {
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension DrillRequest: ControlOperation {
+    public static let signature = Signature.nested("drill", maxLength: Signature.maxLength)
+    public static var defaultInput: Self? { .show }
+
+    public var permissions: [Permission] {
         switch self {
-        case .start, .show, .stop: false
-        case .sync, .describe, .visit, .visitOutside: true
+        case .start, .show, .stop: [.group]
+        case .sync, .describe, .visit, .visitOutside: [.peers]
         }
     }
 }

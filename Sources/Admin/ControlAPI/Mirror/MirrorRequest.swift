@@ -21,3 +21,11 @@ public struct MirrorRequest: Codable, Hashable, Sendable {
     /// Creates a request.
     public init(_ action: Action, name: String? = nil) { (self.action, self.name) = (action, name) }
 }
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension MirrorRequest: ControlOperation {
+    public static let signature = Signature.nested("mirror")
+
+    public var permissions: [Permission] { [.group, .peers, .homes] }
+    public var placement: Placement { .worker }
+}

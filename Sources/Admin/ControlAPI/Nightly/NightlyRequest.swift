@@ -108,3 +108,10 @@ public struct NightlyReply: Codable, Hashable, Sendable {
         (self.running, self.backup, self.problem) = (running, backup, problem)
     }
 }
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension NightlyRequest: ControlOperation {
+    public static let signature = Signature.nested("nightly")
+
+    public var permissions: [Permission] { [action.isBetweenNodes ? .peers : .backups] }
+}

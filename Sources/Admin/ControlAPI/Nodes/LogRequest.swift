@@ -47,7 +47,7 @@ public struct LogRequest: Codable, Hashable, Sendable {
         if let text, text.utf8.count > Self.maxTextLength {
             return "the text to search for is longer than \(Self.maxTextLength) bytes"
         }
-        let maxLength = RequestPayload.maxArgumentLength
+        let maxLength = RequestArgument.maxLength
         let isValid = [node, app, tunnel].compactMap { $0 }.allSatisfy { (1...maxLength).contains($0.utf8.count) }
         return isValid ? nil : "the name of a node, an app or a tunnel has 1 to \(maxLength) bytes"
     }
@@ -57,4 +57,14 @@ public struct LogRequest: Codable, Hashable, Sendable {
         case maxAgeSeconds = "max_age_seconds"
         case isLocal = "local"
     }
+}
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension LogRequest: ControlOperation {
+    public static let signature = Signature.nested("logs")
+    public static var defaultInput: Self? { Self() }
+
+    public var permissions: [Permission] { isLocal == true ? [.group, .peers] : [.group] }
+
+    public func validate() throws(Refusal) { if let problem { throw Refusal(problem) } }
 }

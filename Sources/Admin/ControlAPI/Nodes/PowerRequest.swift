@@ -28,3 +28,15 @@ public struct PowerRequest: Codable, Hashable, Sendable {
         case isLocal = "local"
     }
 }
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension PowerRequest: ControlOperation {
+    public static let signature = Signature.nested("power")
+
+    public var permissions: [Permission] {
+        let refusal = "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
+        return [.daemonUser(otherwise: refusal)] + (isLocal == true ? [.peers] : [])
+    }
+
+    public func validate() throws(Refusal) { try RequestArgument.check(node: node) }
+}

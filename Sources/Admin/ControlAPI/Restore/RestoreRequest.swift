@@ -76,3 +76,11 @@ public struct RestoreUpload: Codable, Hashable, Sendable {
     /// Creates the line.
     public init(key: String) { self.key = key }
 }
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension RestoreRequest: ControlOperation {
+    public static let signature = Signature.nested("restore")
+
+    public var permissions: [Permission] { [.restores] }
+    public var persistence: Persistence { action == .assign ? .records : .none }
+}

@@ -75,10 +75,22 @@ public enum SettingsRequest: Hashable, Sendable {
     public var timeout: Duration { isChange ? Self.maxQueueTime + .seconds(80) : .seconds(15) }
 }
 
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension SettingsRequest: ControlOperation {
+    public static let signature = Signature.nested("config", maxLength: Signature.maxLength)
+
+    /// A change is also checked against the rights that each of its settings needs.
+    public var permissions: [Permission] { if case .show = self { [.group, .peers] } else { [.group] } }
+
+    public init(from decoder: any Decoder) throws {
+        self = try TypedInput.trimming(SettingsRequestPayload(from: decoder)).request()
+    }
+
+    public func encode(to encoder: any Encoder) throws { try SettingsRequestPayload(self).encode(to: encoder) }
+}
+
 /// The JSON representation of a `SettingsRequest`, and the validation of its fields.
 struct SettingsRequestPayload: Codable {
-    typealias ParseError = ControlRequest.ParseError
-
     var action: String
     var path: String?
     var value: String?
@@ -100,13 +112,13 @@ struct SettingsRequestPayload: Codable {
     private static let maxChangeLength = 64
 
     /// Validates the fields that the action uses, and returns the request.
-    func request() throws(ParseError) -> SettingsRequest {
+    func request() throws(Refusal) -> SettingsRequest {
         switch action {
         case "show": return .show(includingDefaults: defaults ?? false, includingNodeSettings: local ?? true)
         case "get": return .get(path: try validPath())
         case "history": return .history
         case "diff":
-            guard change != nil || until == nil else { throw ParseError(description: "the \"change\" is missing") }
+            guard change != nil || until == nil else { throw Refusal("the \"change\" is missing") }
             return .diff(change: try validChange(change), until: try validChange(until))
         case "dry_run": return .dryRun(try validDocument())
         case "preview": return .preview(try validDocument())
@@ -119,15 +131,15 @@ struct SettingsRequestPayload: Codable {
             return .protect(
                 path: try validPath(), user: try require(user, "user", max: Self.maxNameLength), hash: try validValue())
         case "open_pages":
+            try RequestArgument.check(release: release)
             return .openPages(
-                path: path == nil ? nil : try validPath(), release: try release.map(RequestPayload.validateRelease),
-                site: try site.map(RequestPayload.validateHost))
+                path: path == nil ? nil : try validPath(), release: release, site: try site.map(RequestArgument.host))
         case "undo": return .undo(change: try validChange(change))
         case "confirm": return .confirm
         case "table": return .table
         case "update":
-            guard let update else { throw ParseError(description: "the \"update\" is missing") }
-            if let problem = update.problem { throw ParseError(description: problem) }
+            guard let update else { throw Refusal("the \"update\" is missing") }
+            if let problem = update.problem { throw Refusal(problem) }
             _ = try validChange(update.undo)
             return .update(update)
         case "keep": return .keep(change: try validChange(change))
@@ -137,31 +149,31 @@ struct SettingsRequestPayload: Codable {
         case "remove_ssh_key":
             return .removeSSHKey(try require(name, "name", max: Self.maxNameLength), force: force ?? false)
         default:
-            throw ParseError(
-                description: "the \"config\" needs an \"action\": show, get, history, diff, dry_run, preview, set, "
+            throw Refusal(
+                "the \"config\" needs an \"action\": show, get, history, diff, dry_run, preview, set, "
                     + "unset, apply, protect, undo, confirm, table, update, keep, set_certificate, ssh_keys, "
                     + "add_ssh_keys, remove_ssh_key or open_pages")
         }
     }
 
-    private func validPath() throws(ParseError) -> String { try require(path, "path", max: Self.maxNameLength) }
+    private func validPath() throws(Refusal) -> String { try require(path, "path", max: Self.maxNameLength) }
 
-    private func validValue() throws(ParseError) -> String { try require(value, "value", max: Self.maxValueLength) }
+    private func validValue() throws(Refusal) -> String { try require(value, "value", max: Self.maxValueLength) }
 
-    private func validChange(_ id: String?) throws(ParseError) -> String? {
+    private func validChange(_ id: String?) throws(Refusal) -> String? {
         id == nil ? nil : try require(id, "change", max: Self.maxChangeLength)
     }
 
-    private func validDocument() throws(ParseError) -> SettingsRequest.Document {
+    private func validDocument() throws(Refusal) -> SettingsRequest.Document {
         SettingsRequest.Document(
             try require(text, "text", max: ConfigurationFile.maxSize),
             name: try require(name ?? "bramble.toml", "name", max: Self.maxNameLength))
     }
 
-    private func require(_ field: String?, _ name: String, max: Int) throws(ParseError) -> String {
-        guard let field else { throw ParseError(description: "the \"\(name)\" is missing") }
+    private func require(_ field: String?, _ name: String, max: Int) throws(Refusal) -> String {
+        guard let field else { throw Refusal("the \"\(name)\" is missing") }
         guard field.utf8.count <= max else {
-            throw ParseError(description: "the \"\(name)\" is longer than \(max) bytes. Nothing was changed")
+            throw Refusal("the \"\(name)\" is longer than \(max) bytes. Nothing was changed")
         }
         return field
     }

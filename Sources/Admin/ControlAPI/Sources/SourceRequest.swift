@@ -67,3 +67,34 @@ public struct SourceReply: Codable, Hashable, Sendable {
         (self.request, self.log, self.key) = (request, log, key)
     }
 }
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension SourceRequest: ControlOperation {
+    public static let signature = Signature.nested("source")
+
+    public var permissions: [Permission] {
+        switch action {
+        case .poll: [.group, .peers, .homes]
+        case .deploy, .log, .previewLog, .url, .hugo: [.group]
+        case .key, .newKey, .trust:
+            [.daemonUser(otherwise: "Nothing was changed. Only root may manage the SSH keys of sources. Use sudo.")]
+        }
+    }
+
+    public var placement: Placement { action == .poll ? .worker : .receiver }
+}
+
+/// Returns the address and the secret of a source's webhook.
+package struct GetWebhook: ControlOperation {
+    package typealias Output = WebhookReport
+    package static let signature = Signature.flat("webhook", output: ["webhook"])
+
+    /// The source.
+    package var name: String
+
+    package init(name: String) { self.name = name }
+
+    package var permissions: [Permission] {
+        [.daemonUser(otherwise: "Nothing was changed. Only root may see a webhook's secret. Use sudo.")]
+    }
+}

@@ -74,3 +74,12 @@ public struct TrafficSeries: Codable, Hashable, Sendable {
         case coveredSeconds = "covered_seconds"
     }
 }
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension TelemetryRequest: ControlOperation {
+    public static let signature = Signature.nested("telemetry")
+
+    public var permissions: [Permission] { isLocal ? [.group, .peers] : [.group] }
+
+    public func validate() throws(Refusal) { if let problem { throw Refusal(problem) } }
+}

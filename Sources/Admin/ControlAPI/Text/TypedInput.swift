@@ -21,21 +21,25 @@ public enum TypedInput {
     /// Decodes JSON, and trims its strings at any depth.
     public static func decode<Value: Codable>(_ type: Value.Type, from bytes: some Sequence<UInt8>) throws -> Value {
         // Decoding as `Value` first drops unknown fields, whose nesting the sender controls.
-        let value = try JSONCoding.decode(type, from: bytes)
+        try trimming(JSONCoding.decode(type, from: bytes))
+    }
+
+    /// Trims a value's strings at any depth.
+    static func trimming<Value: Codable>(_ value: Value) throws -> Value {
         let known = try JSONCoding.encode(value)
         guard known.contains(where: { $0 <= 0x20 || $0 >= 0x80 || $0 == UInt8(ascii: "\\") }) else { return value }
         let tree = try JSONCoding.decode(JSONValue.self, from: known)
-        return try JSONCoding.decode(type, from: JSONCoding.encode(trimming(tree)))
+        return try JSONCoding.decode(Value.self, from: JSONCoding.encode(trimmed(tree)))
     }
 
-    private static func trimming(_ value: JSONValue) -> JSONValue {
+    private static func trimmed(_ value: JSONValue) -> JSONValue {
         switch value {
         case .string(let text): .string(text.trimmed)
-        case .array(let elements): .array(elements.map(trimming))
+        case .array(let elements): .array(elements.map(trimmed))
         case .object(let fields):
             .object(
                 fields.reduce(into: [:]) {
-                    $0[$1.key] = verbatimFields.contains($1.key) ? $1.value : trimming($1.value)
+                    $0[$1.key] = verbatimFields.contains($1.key) ? $1.value : trimmed($1.value)
                 })
         case .null, .bool, .integer, .unsignedInteger, .number: value
         }

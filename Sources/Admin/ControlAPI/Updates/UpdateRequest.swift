@@ -15,9 +15,6 @@ public struct UpdateRequest: Codable, Hashable, Sendable {
         case rollback
         /// Between nodes: says where this node's web server listens, to a node that checks it.
         case local
-
-        /// Whether one node sends it to another.
-        public var isBetweenNodes: Bool { self == .local }
     }
 
     /// The maximum length of `url` in bytes.
@@ -121,4 +118,20 @@ extension ControlReply {
     public static func update(_ update: UpdateReply, message: String? = nil) -> ControlReply {
         ControlReply(ok: true, message: message, update: update)
     }
+}
+
+// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
+extension UpdateRequest: ControlOperation {
+    public static let signature = Signature.nested("update")
+
+    public var permissions: [Permission] { [action == .local ? .peers : action == .status ? .group : .updates] }
+    public var persistence: Persistence { [.status, .local].contains(action) ? .none : .records }
+
+    public func validate() throws(Refusal) { if let problem { throw Refusal(problem) } }
+}
+
+extension Permission {
+    /// Who may hand over a bundle or control an update.
+    public static let updates = daemonUser(
+        otherwise: "Nothing was changed. An update restarts the nodes, so this needs root. Use sudo.")
 }

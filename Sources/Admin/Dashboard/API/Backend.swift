@@ -6,7 +6,9 @@ public import ControlAPI
 /// protocol in this target and adds a property here.
 public struct Backend: Sendable {
     /// Executes a request as the control socket does for root. The principal is nil for a `public` route.
-    public var control: @Sendable (ControlRequest, Principal?) async -> ControlReply
+    public var control: @Sendable (any ControlOperation, Principal?) async -> ControlReply
+    /// The daemon's operations, whose endpoints are routes.
+    public var operations: [any ControlOperation.Type] = []
     /// Checks bearer tokens.
     public var authenticator: any Authenticator
     /// Takes uploads, and reads the files of releases.
@@ -32,7 +34,7 @@ public struct Backend: Sendable {
     /// Creates a backend without topics.
     public init(
         authenticator: any Authenticator,
-        control: @escaping @Sendable (ControlRequest, Principal?) async -> ControlReply
+        control: @escaping @Sendable (any ControlOperation, Principal?) async -> ControlReply
     ) {
         (self.authenticator, self.control) = (authenticator, control)
     }

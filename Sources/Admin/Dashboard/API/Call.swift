@@ -22,6 +22,7 @@ struct Call: Sendable {
 
     /// How long a client may take to send a JSON body.
     private static let bodyTimeout = Duration.seconds(30)
+    private static let noAnswer = APIError.unavailable("The node has no answer yet. Try again in a moment.")
 
     /// The site or app for which the scope `publish` was checked.
     var publishTarget: PublishTarget {
@@ -79,21 +80,36 @@ struct Call: Sendable {
 
     /// Validates a request as the control socket does (400), executes it, and throws if the daemon refuses it (409).
     @discardableResult
-    func send(_ request: ControlRequest) async throws(APIError) -> ControlReply {
-        guard let line = try? request.line else { throw .invalid("The request can't be encoded.") }
-        let validated: ControlRequest
-        do { validated = try ControlRequest(line: line) } catch { throw .invalid(error.description) }
+    func send<Request: ControlOperation>(_ request: Request) async throws(APIError) -> Request.Output {
+        let validated: Request
+        do { validated = try request.validated() } catch { throw .invalid(error.description) }
         let reply = await backend.control(validated, principal)
         guard reply.ok else { throw .failure(reply) }
-        return reply
+        guard let output = Request.output(of: reply) else { throw Self.noAnswer }
+        return output
     }
 
-    /// Sends a request, and returns one part of its reply.
-    func send<Part>(_ request: ControlRequest, for part: KeyPath<ControlReply, Part?>) async throws(APIError) -> Part {
-        guard let value = try await send(request)[keyPath: part] else {
-            throw .unavailable("The node has no answer yet. Try again in a moment.")
-        }
+    /// Sends a request, and returns one part of its output.
+    func send<Request: ControlOperation, Part>(_ request: Request, for part: KeyPath<Request.Output, Part?>)
+        async throws(APIError) -> Part
+    {
+        guard let value = try await send(request)[keyPath: part] else { throw Self.noAnswer }
         return value
+    }
+
+    /// Makes a value whose fields are the parameters. The router has checked their types.
+    func decodeParameters<Value: Decodable>(_ type: Value.Type, query: [QueryParameter]) throws(APIError) -> Value {
+        var fields = parameters.mapValues(JSONValue.string)
+        for parameter in query {
+            switch parameter.kind {
+            case .string: break
+            case .integer: fields[parameter.name] = string(parameter.name).flatMap { Int64($0) }.map(JSONValue.integer)
+            case .boolean: fields[parameter.name] = string(parameter.name).flatMap { Bool($0) }.map(JSONValue.bool)
+            }
+        }
+        do { return try JSONCoding.decode(type, from: JSONCoding.encode(fields)) } catch {
+            throw .invalid((error as? Refusal)?.description ?? "A parameter isn't valid. See /api/openapi.json.")
+        }
     }
 
     /// Passes the body to `consume` chunk by chunk. Nothing more is read while `consume` is suspended.

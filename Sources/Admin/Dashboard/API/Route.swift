@@ -1,31 +1,12 @@
 internal import ControlAPI
 
-/// One operation of the API. The router and `/api/openapi.json` are both made from these declarations.
+/// One path of the API. The router and `/api/openapi.json` are both made from these declarations.
+///
+/// Most follow from an operation's `Endpoint`. The others stream bytes, take a body, or combine operations.
 ///
 /// A path names its parameters in braces: `/api/nodes/{node}/drain`. Bodies are `Codable`, because their schemas are
 /// derived by decoding. An enum with raw values in them should be `CaseIterable`, so that the schema lists its cases.
 struct Route: Sendable {
-    enum Method: String, Sendable {
-        case get = "GET"
-        case post = "POST"
-        case put = "PUT"
-        case patch = "PATCH"
-        case delete = "DELETE"
-    }
-
-    /// A query parameter. Undeclared ones are ignored.
-    struct Parameter: Sendable {
-        enum Kind: String, Sendable { case string, integer, boolean }
-
-        let name: String
-        let kind: Kind
-        let summary: String
-
-        init(_ name: String, _ kind: Kind = .string, _ summary: String) {
-            (self.name, self.kind, self.summary) = (name, kind, summary)
-        }
-    }
-
     /// The type of a request or response body.
     enum Content: Sendable {
         case json(any (Codable & Sendable).Type)
@@ -35,11 +16,11 @@ struct Route: Sendable {
     /// The default limit of a JSON body, in bytes.
     static let defaultMaxBodySize = 16 << 10
 
-    let method: Method
+    let method: APIMethod
     let path: String
     let scope: Scope
     let summary: String
-    let query: [Parameter]
+    let query: [QueryParameter]
     let request: Content?
     let response: Content
     /// Runs after the guards and the scope have been checked.
@@ -49,7 +30,7 @@ struct Route: Sendable {
 extension Route {
     /// Declares a route without a request body that returns JSON.
     init<Output: Codable & Sendable>(
-        _ method: Method, _ path: String, scope: Scope, summary: String, query: [Parameter] = [],
+        _ method: APIMethod, _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [],
         returns: Output.Type, handler: @escaping @Sendable (Call) async throws -> Output
     ) {
         self.init(
@@ -59,7 +40,7 @@ extension Route {
 
     /// Declares a route that takes and returns JSON.
     init<Input: Codable & Sendable, Output: Codable & Sendable>(
-        _ method: Method, _ path: String, scope: Scope, summary: String, query: [Parameter] = [],
+        _ method: APIMethod, _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [],
         body: Input.Type, maxBodySize: Int = Route.defaultMaxBodySize, returns: Output.Type,
         handler: @escaping @Sendable (Call, Input) async throws -> Output
     ) {
@@ -71,7 +52,7 @@ extension Route {
 
     /// Declares a route that takes bytes, which the handler reads with `Call.readBody`, and returns JSON.
     static func upload<Output: Codable & Sendable>(
-        _ method: Method, _ path: String, scope: Scope, summary: String, query: [Parameter] = [],
+        _ method: APIMethod, _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [],
         accepts mediaType: String = "application/octet-stream", returns: Output.Type,
         handler: @escaping @Sendable (Call) async throws -> Output
     ) -> Route {
@@ -83,7 +64,7 @@ extension Route {
 
     /// Declares a `GET` route that returns bytes. The handler throws its errors before it returns `Reply.stream`.
     static func download(
-        _ path: String, scope: Scope, summary: String, query: [Parameter] = [], produces mediaType: String,
+        _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [], produces mediaType: String,
         handler: @escaping @Sendable (Call) async throws -> Reply
     ) -> Route {
         Route(
@@ -92,14 +73,18 @@ extension Route {
     }
 }
 
-/// The response of an action that has no other result.
-struct ActionResult: Codable, Hashable, Sendable {
-    /// What was done.
-    var message: String?
-    /// What the user should know although it succeeded.
-    var warning: String?
-}
-
-extension ActionResult {
-    init(_ reply: ControlReply) { self.init(message: reply.message, warning: reply.warning) }
+extension ControlOperation {
+    /// The routes for the operation's endpoints.
+    static var routes: [Route] {
+        endpoints.map { endpoint in
+            Route(
+                method: endpoint.method, path: endpoint.path, scope: endpoint.scope, summary: endpoint.summary,
+                query: endpoint.query, request: nil, response: .json(endpoint.responseType)
+            ) { call in
+                let output = try await call.send(try call.decodeParameters(Self.self, query: endpoint.query))
+                guard let body = endpoint.response(output) else { throw APIError.notFound("There is no such thing.") }
+                return try .json(body)
+            }
+        }
+    }
 }

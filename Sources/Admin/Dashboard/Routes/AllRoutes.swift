@@ -1,11 +1,15 @@
+internal import ControlAPI
+
 extension Route {
-    /// The routes of all areas.
-    static let all: [Route] = areas.flatMap { $0 }
+    /// Returns the routes of all areas, and those of the operations' endpoints.
+    static func all(for operations: [any ControlOperation.Type]) -> [Route] {
+        areas.flatMap { $0 } + operations.flatMap { $0.routes }
+    }
 
     private static let areas: [[Route]] = [
         SiteRoutes.all, AppRoutes.all, SourceRoutes.all, WebhookRoutes.all,
         StatusRoutes.all,
-        AlertRoutes.all, NightlyRoutes.all, MirrorRoutes.all,
+        NightlyRoutes.all, MirrorRoutes.all,
         NodeRoutes.all, LogRoutes.all, DrillRoutes.all,
         SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
         TelemetryRoutes.all,

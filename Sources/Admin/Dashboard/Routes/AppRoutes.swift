@@ -3,8 +3,6 @@ internal import Wire
 
 /// Apps and their programs.
 enum AppRoutes {
-    private static let node = Route.Parameter("node", .string, "A node's name or ID. Default: the node that answers.")
-
     static let all: [Route] = [
         Route(
             .get, "/api/apps/{app}", scope: .publish,
@@ -26,31 +24,19 @@ enum AppRoutes {
         Route(
             .delete, "/api/apps/{app}/program", scope: .admin, summary: "Takes an app's program off all nodes.",
             returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(.removeSite(site: call.programHost))) },
-        Route(
-            .delete, "/api/apps/{app}/state", scope: .admin,
-            summary: "Takes an app's program off all nodes, and deletes what it has stored there.",
-            returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(.purgeApp(call.required("app")))) },
+        ) { call in ActionResult(try await call.send(RemoveSite(site: call.programHost))) },
         Route(
             .post, "/api/apps/{app}/releases/{release}/publish", scope: .publish,
             summary: "Has all nodes run an earlier release of a program, by its number or ID.",
             returns: ActionResult.self
         ) { call in
-            ActionResult(try await call.send(.rollBack(release: call.required("release"), site: call.programHost)))
+            ActionResult(
+                try await call.send(ActivateRelease(release: call.required("release"), site: call.programHost)))
         },
-        Route(
-            .post, "/api/apps/{app}/drain", scope: .admin, summary: "Stops sending requests to an app on one node.",
-            query: [node], returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(.drainApp(call.required("app"), node: call.string("node")))) },
-        Route(
-            .post, "/api/apps/{app}/resume", scope: .admin, summary: "Sends requests to a drained app again.",
-            query: [node], returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(.resumeApp(call.required("app"), node: call.string("node")))) },
     ]
 
     private static func find(_ call: Call) async throws(APIError) -> (app: AppStatus, all: [AppStatus]) {
-        let (name, apps) = (try call.required("app"), try await call.send(.status, for: \.status).apps ?? [])
+        let (name, apps) = (try call.required("app"), try await call.send(GetStatus()).apps ?? [])
         guard let app = apps.first(where: { $0.name == name }) else {
             throw .notFound("The settings have no app with this name. Add it there first.")
         }

@@ -16,22 +16,22 @@ enum BackupRoutes {
             .get, "/api/backup/key", scope: .read,
             summary: "Says whether there is a recovery key, and whether it is saved. Doesn't return the key.",
             returns: RecoveryKeyReport.self
-        ) { try await $0.send(.backup(BackupRequest(.keyStatus)), for: \.recoveryKey) },
+        ) { try await $0.send(BackupRequest(.keyStatus), for: \.recoveryKey) },
         Route(
             .post, "/api/backup/key", scope: .admin,
             summary: "Returns the recovery key, and makes one if there is none.",
             returns: RecoveryKeyReport.self
-        ) { try await $0.send(.backup(BackupRequest(.showKey)), for: \.recoveryKey) },
+        ) { try await $0.send(BackupRequest(.showKey), for: \.recoveryKey) },
         Route(
             .post, "/api/backup/key/saved", scope: .admin,
             summary: "Confirms that the recovery key with this fingerprint is saved, which starts nightly backups.",
             body: KeyReference.self, returns: RecoveryKeyReport.self
-        ) { try await $0.send(.backup(BackupRequest(.confirmKey, fingerprint: $1.fingerprint)), for: \.recoveryKey) },
+        ) { try await $0.send(BackupRequest(.confirmKey, fingerprint: $1.fingerprint), for: \.recoveryKey) },
         Route(
             .post, "/api/backup/key/new", scope: .admin,
             summary: "Replaces the recovery key with this fingerprint. Earlier backups still need the old one.",
             body: KeyReference.self, returns: RecoveryKeyReport.self
-        ) { try await $0.send(.backup(BackupRequest(.replaceKey, fingerprint: $1.fingerprint)), for: \.recoveryKey) },
+        ) { try await $0.send(BackupRequest(.replaceKey, fingerprint: $1.fingerprint), for: \.recoveryKey) },
     ]
 
     private static let downloads: [Route] = [

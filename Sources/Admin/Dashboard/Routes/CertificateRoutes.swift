@@ -13,20 +13,6 @@ enum CertificateRoutes {
 
     static let all: [Route] = [
         Route(
-            .get, "/api/certificate", scope: .admin,
-            summary: "Returns the certificate's names, issuer and expiry, and the state of its renewal.",
-            returns: CertificateReport.self
-        ) { call in
-            try await call.send(.certificate, for: \.certificate)
-        },
-        Route(
-            .post, "/api/certificate/renew", scope: .admin,
-            summary: "Asks the issuer for a new certificate now, without waiting for it.",
-            returns: CertificateReport.self
-        ) { call in
-            try await call.send(.renewCertificate, for: \.certificate)
-        },
-        Route(
             .put, "/api/certificate", scope: .admin, summary: "Gives all nodes a certificate of your own.",
             body: OwnCertificateFiles.self, maxBodySize: 80 << 10, returns: SettingsChangeReport.self
         ) { call, files in

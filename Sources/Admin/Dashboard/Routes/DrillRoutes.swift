@@ -27,7 +27,7 @@ enum DrillRoutes {
     ]
 
     private static func send(_ request: DrillRequest, _ call: Call) async throws(APIError) -> DrillStatus {
-        let report = try await call.send(.drill(request)).drill
+        let report = try await call.send(request).drill
         return DrillStatus(drill: report, text: report.map { DrillText($0) }, probe: call.backend.probeURL())
     }
 }

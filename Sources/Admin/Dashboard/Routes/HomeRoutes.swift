@@ -46,7 +46,7 @@ enum HomeRoutes {
             .get, "/api/homes", scope: .admin, summary: "Returns the linked homes and the open invitations.",
             returns: HomesReport.self
         ) { call in
-            try await call.send(.home(HomeRequest(.list))).homes ?? HomesReport(homes: [])
+            try await call.send(HomeRequest(.list)).homes ?? HomesReport(homes: [])
         },
         Route(
             .post, "/api/homes/invitations", scope: .admin,
@@ -64,7 +64,7 @@ enum HomeRoutes {
             summary: "Removes a home, or withdraws its invitation. With its own name, this home leaves.",
             returns: ActionResult.self
         ) { call in
-            ActionResult(try await call.send(.home(HomeRequest(.remove, name: call.required("name")))))
+            ActionResult(try await call.send(HomeRequest(.remove, name: call.required("name"))))
         },
     ]
 
@@ -72,7 +72,7 @@ enum HomeRoutes {
         var request = HomeRequest(.invite, name: body.name, addresses: body.addresses ?? [])
         (request.theirAddresses, request.seconds) = (body.theirAddresses, body.seconds)
         (request.followsOnly, request.sharesCredentials) = (body.followsOnly, body.sharesCredentials)
-        let reply = try await call.send(.home(request))
+        let reply = try await call.send(request)
         return InvitationGrant(code: reply.invitationCode ?? "", message: reply.message)
     }
 
@@ -80,7 +80,7 @@ enum HomeRoutes {
         let join: JoinRequest
         do { join = try JoinRequest(body.code) } catch { throw APIError.invalid("\(error)") }
         if body.dryRun == true { return ActionResult(message: join.consequences) }
-        return ActionResult(try await call.send(.home(join.request(addresses: body.addresses ?? []))))
+        return ActionResult(try await call.send(join.request(addresses: body.addresses ?? [])))
     }
 
     private static func edit(_ call: Call, _ body: HomeEdit) async throws -> ActionResult {
@@ -88,12 +88,12 @@ enum HomeRoutes {
         var messages: [String?] = []
         if let addresses = body.addresses {
             messages.append(
-                try await call.send(.home(HomeRequest(.setAddresses, name: name, addresses: addresses))).message)
+                try await call.send(HomeRequest(.setAddresses, name: name, addresses: addresses)).message)
         }
         if let newName = body.name {
             var request = HomeRequest(.rename, name: name)
             request.newName = newName
-            messages.append(try await call.send(.home(request)).message)
+            messages.append(try await call.send(request).message)
         }
         let text = messages.compactMap { $0 }.joined(separator: " ")
         return ActionResult(message: messages.isEmpty ? "Nothing was changed." : text)

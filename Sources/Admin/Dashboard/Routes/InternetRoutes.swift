@@ -2,7 +2,7 @@ internal import ControlAPI
 internal import Settings
 internal import Wire
 
-/// Whether visitors from the Internet reach the site, and DNS. The status says where the names point.
+/// Whether visitors from the Internet reach the site.
 enum InternetRoutes {
     struct OutsideCheck: Codable, Sendable {
         /// The site's name; nil for the first public one in the settings.
@@ -19,15 +19,7 @@ enum InternetRoutes {
             guard name != nil || body.name == nil else {
                 throw APIError.invalid("Write the name of a host, such as example.org, without a path or a port.")
             }
-            return OutsideReport(try await call.send(.checkOutside(name: name), for: \.outside))
-        },
-        route53Failover(.put, "Sets up Route 53's own failover records with health checks."),
-        route53Failover(.delete, "Removes Route 53's own failover records."),
-    ]
-
-    private static func route53Failover(_ method: Route.Method, _ summary: String) -> Route {
-        Route(method, "/api/dns/route53-failover", scope: .admin, summary: summary, returns: ActionResult.self) {
-            ActionResult(try await $0.send(.route53Failover(isOn: method == .put)))
+            return OutsideReport(try await call.send(CheckOutside(site: name)))
         }
-    }
+    ]
 }

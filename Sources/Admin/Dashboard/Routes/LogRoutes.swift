@@ -16,14 +16,14 @@ enum LogRoutes {
             ],
             returns: LogReport.self
         ) { call in
-            try await call.send(.logs(try request(from: call)), for: \.logs)
+            try await call.send(try request(from: call), for: \.logs)
         },
         .download(
             "/api/support", scope: .admin,
             summary: "Returns a zip archive with the status, settings, events and logs of all nodes, without secrets.",
             produces: "application/zip"
         ) { call in
-            let file = try await call.send(.support, for: \.support)
+            let file = try await call.send(GetSupportFile())
             return .stream("application/zip", fileName: "bramble-support.zip") { try await $0(file.bytes) }
         },
     ]

@@ -11,7 +11,7 @@ enum MirrorRoutes {
             returns: MirrorStatus.self
         ) { call in
             let request = MirrorRequest(.sync, name: try Pasted.name(call.required("name")))
-            guard let mirror = try await call.send(.mirror(request), for: \.mirrors).first else {
+            guard let mirror = try await call.send(request, for: \.mirrors).first else {
                 throw APIError.notFound("The settings have no mirror with this name.")
             }
             return mirror

@@ -8,20 +8,20 @@ enum NightlyRoutes {
         let attempt: UInt64
     }
 
-    private static let from = Route.Parameter(
+    private static let from = QueryParameter(
         "from", .string, "`stick`, `folder` or `bucket`. Default: where backups go, or else the stick.")
 
     static let all: [Route] = [
         Route(
             .post, "/api/backups", scope: .admin, summary: "Starts a backup, as `bramble backup now` does.",
             returns: Started.self
-        ) { call in Started(attempt: try await call.send(.nightly(NightlyRequest(.now)), for: \.nightly?.attempt)) },
+        ) { call in Started(attempt: try await call.send(NightlyRequest(.now), for: \.nightly?.attempt)) },
         Route(
             .get, "/api/backups", scope: .admin,
             summary: "Lists the backups on the stick, in the folder or the bucket.",
             query: [from],
             returns: NightlyListing.self
-        ) { call in try await call.send(.nightly(NightlyRequest(.list, place: place(call))), for: \.nightly?.listing) },
+        ) { call in try await call.send(NightlyRequest(.list, place: place(call)), for: \.nightly?.listing) },
         Route(
             .post, "/api/backups/{name}/restore", scope: .admin,
             summary:
@@ -31,7 +31,7 @@ enum NightlyRoutes {
         ) { call in
             var request = NightlyRequest(.stage, place: try place(call), name: try call.required("name"))
             (request.key, request.isFromDashboard) = (call.header(RestoreRoutes.keyHeader), true)
-            let id = try await call.send(.nightly(request), for: \.restore?.id)
+            let id = try await call.send(request, for: \.restore?.id)
             return try await RestoreRoutes.preview(id, RestoreOptions(), call)
         },
     ]

@@ -17,48 +17,42 @@ enum NodeRoutes {
             .post, "/api/nodes/{node}/identify", scope: .admin, summary: "Blinks a node's lights.",
             query: [.init("seconds", .integer, "How long, up to 3600. 0 stops the blinking. Default: 30.")],
             returns: ActionResult.self, handler: identify),
-        action(.post, "/api/nodes/{node}/drain", "Takes a node out of service until it is resumed.") {
-            .drain(node: try $0.required("node"))
-        },
-        action(.post, "/api/nodes/{node}/resume", "Puts a drained node back into service.") {
-            .resume(node: try $0.required("node"))
-        },
         action(.post, "/api/nodes/{node}/restart", "Lets a node finish its requests, and restarts its machine.") {
-            .power(PowerRequest(.reboot, node: try $0.required("node")))
+            PowerRequest(.reboot, node: try $0.required("node"))
         },
         action(.post, "/api/nodes/{node}/poweroff", "Lets a node finish its requests, and switches its machine off.") {
-            .power(PowerRequest(.poweroff, node: try $0.required("node")))
+            PowerRequest(.poweroff, node: try $0.required("node"))
         },
         action(.put, "/api/dismissed/{code}", "Dismisses the current advice with this code.") {
-            .dismiss(code: try $0.required("code"), isUndo: false)
+            DismissAdvice(code: try $0.required("code"))
         },
         action(.delete, "/api/dismissed/{code}", "Shows dismissed advice again.") {
-            .dismiss(code: try $0.required("code"), isUndo: true)
-        },
-        action(.delete, "/api/nodes/{node}", "Forgets a node that is dead or stopped.") {
-            .forget(node: try $0.required("node"))
+            UndismissAdvice(code: try $0.required("code"))
         },
         Route(
             .post, "/api/pairing/admit", scope: .admin,
             summary: "Gives the cluster's key to the node that asks to join with this fingerprint.",
             body: Admission.self, returns: ActionResult.self
         ) { call, admission in
-            ActionResult(try await call.send(.admit(fingerprint: admission.fingerprint)))
+            ActionResult(try await call.send(AdmitNode(fingerprint: admission.fingerprint)))
         },
         Route(
             .post, "/api/pairing/join", scope: .admin,
             summary: "Makes this cluster ask to join that of the node with this fingerprint, which has to admit it.",
             body: Admission.self, returns: ActionResult.self
         ) { call, admission in
-            ActionResult(try await call.send(.pair(.join(fingerprint: admission.fingerprint))))
+            ActionResult(try await call.send(ChangePairing(.join, fingerprint: admission.fingerprint)))
         },
-        action(.post, "/api/pairing/open", "Lets any node without a key join for three minutes.") { _ in .pair(.open) },
-        action(.post, "/api/pairing/close", "Lets nodes join only if they are admitted.") { _ in .pair(.close) },
+        action(.post, "/api/pairing/open", "Lets any node without a key join for three minutes.") { _ in
+            ChangePairing(.open)
+        },
+        action(.post, "/api/pairing/close", "Lets nodes join only if they are admitted.") { _ in ChangePairing(.close)
+        },
     ]
 
-    private static func action(
-        _ method: Route.Method, _ path: String, _ summary: String,
-        request: @escaping @Sendable (Call) throws -> ControlRequest
+    private static func action<Request: ControlOperation<ControlReply>>(
+        _ method: APIMethod, _ path: String, _ summary: String,
+        request: @escaping @Sendable (Call) throws -> Request
     ) -> Route {
         Route(method, path, scope: .admin, summary: summary, returns: ActionResult.self) { call in
             ActionResult(try await call.send(try request(call)))
@@ -68,14 +62,14 @@ enum NodeRoutes {
     /// Waits until the node has confirmed the request.
     @Sendable private static func identify(_ call: Call) async throws -> ActionResult {
         let seconds = try call.integer("seconds", in: 0...3600).map { UInt16($0) }
-        var reply = try await call.send(.identify(node: try call.required("node"), seconds: seconds))
+        var reply = try await call.send(IdentifyNode(node: try call.required("node"), seconds: seconds))
         let deadline = ContinuousClock.now + identifyTimeout
         while let number = reply.pending {
             guard ContinuousClock.now < deadline else {
                 throw APIError.unavailable("This node is busy and doesn't know yet if it has reached the other one.")
             }
             try await Task.sleep(for: identifyPollInterval)
-            reply = try await call.send(.identifyResult(number: number))
+            reply = try await call.send(GetIdentifyResult(number: number))
         }
         return ActionResult(reply)
     }

@@ -1,3 +1,5 @@
+internal import ControlAPI
+
 /// Changing the admin password and the read-only password.
 enum PasswordRoutes {
     static let all: [Route] = [

@@ -1,6 +1,6 @@
 internal import ControlAPI
 
-/// Takes the file of a restore, which doesn't fit into a `ControlRequest`.
+/// Takes the file of a restore, which doesn't fit into a request.
 public protocol RestoreReceiver: Sendable {
     /// Reads and verifies a file, and returns the ID of the staged file. A refusal is an ``APIError``.
     /// - Parameter key: The recovery key; empty if there is none.
@@ -38,12 +38,12 @@ enum RestoreRoutes {
         Route(
             .delete, "/api/restore/{id}", scope: .admin, summary: "Deletes the verified file.",
             returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(.restore(RestoreRequest(.discard, id: call.required("id"))))) },
+        ) { call in ActionResult(try await call.send(RestoreRequest(.discard, id: call.required("id")))) },
         Route(
             .get, "/api/restore-confirmation", scope: .admin,
             summary: "Returns what waits after a restore, with the settings that the confirmation would change.",
             returns: RestoreReport.self
-        ) { call in try await call.send(.restore(RestoreRequest(.status)), for: \.restore) },
+        ) { call in try await call.send(RestoreRequest(.status), for: \.restore) },
         Route(
             .post, "/api/restore-confirmation", scope: .admin,
             summary: "Puts in force what waits after a restore, such as the floating address.",
@@ -51,31 +51,31 @@ enum RestoreRoutes {
             returns: ActionResult.self
         ) { call in
             let options = RestoreOptions(keepAdded: call.string("keep_added").flatMap { Bool($0) })
-            return ActionResult(try await call.send(.restore(RestoreRequest(.confirm, options: options))))
+            return ActionResult(try await call.send(RestoreRequest(.confirm, options: options)))
         },
         Route(
             .delete, "/api/restore-confirmation", scope: .admin,
             summary: "Drops what waits for the confirmation after a restore.", returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(.restore(RestoreRequest(.cancel)))) },
+        ) { call in ActionResult(try await call.send(RestoreRequest(.cancel))) },
         Route(
             .post, "/api/restore-state", scope: .admin,
             summary: "Gives the apps' state that waits after a restore to the nodes in \"nodes\".",
             body: RestoreOptions.self, returns: ActionResult.self
-        ) { call, options in ActionResult(try await call.send(.restore(RestoreRequest(.assign, options: options)))) },
+        ) { call, options in ActionResult(try await call.send(RestoreRequest(.assign, options: options))) },
     ]
 
     /// Returns the preview of a staged file.
     static func preview(_ id: String, _ options: RestoreOptions, _ call: Call) async throws -> RestorePreview {
-        try await call.send(.restore(RestoreRequest(.preview, id: id, options: options)), for: \.restore?.preview)
+        try await call.send(RestoreRequest(.preview, id: id, options: options), for: \.restore?.preview)
     }
 
     /// The restore goes on if the client disconnects.
     private static func apply(_ call: Call, _ options: RestoreOptions) async throws -> RestoreResult {
         let id = try call.required("id")
-        try await call.send(.restore(RestoreRequest(.apply, id: id, options: options)))
+        try await call.send(RestoreRequest(.apply, id: id, options: options))
         while true {
             try await Task.sleep(for: pollInterval)
-            if let result = try await call.send(.restore(RestoreRequest(.progress, id: id))).restore?.result {
+            if let result = try await call.send(RestoreRequest(.progress, id: id)).restore?.result {
                 return result
             }
         }

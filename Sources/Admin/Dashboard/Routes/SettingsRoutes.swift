@@ -32,7 +32,7 @@ enum SettingsRoutes {
             summary: "Returns all settings with their types, defaults, help and values. Secrets are masked.",
             returns: SettingsTable.self
         ) { call in
-            try await call.send(.settings(.table), for: \.settingsTable)
+            try await call.send(SettingsRequest.table, for: \.settingsTable)
         },
         Route(
             .patch, "/api/settings", scope: .admin,
@@ -58,7 +58,7 @@ enum SettingsRoutes {
             .get, "/api/settings/history", scope: .admin, summary: "Returns the latest changes, newest first.",
             returns: History.self
         ) { call in
-            History(changes: try await call.send(.settings(.history), for: \.history))
+            History(changes: try await call.send(SettingsRequest.history, for: \.history))
         },
         Route(
             .get, "/api/settings/diff", scope: .admin, summary: "Returns what a change did, or what has changed since.",
@@ -75,7 +75,7 @@ enum SettingsRoutes {
             returns: SettingsChangeReport.self, handler: protect),
         Route(.get, "/api/ssh-keys", scope: .admin, summary: "Returns the cards' SSH keys.", returns: SSHKeyList.self) {
             call in
-            SSHKeyList(keys: try await call.send(.settings(.sshKeys), for: \.sshKeys))
+            SSHKeyList(keys: try await call.send(SettingsRequest.sshKeys, for: \.sshKeys))
         },
         Route(
             .post, "/api/ssh-keys", scope: .admin, summary: "Lets public keys log in as root on all cards.",
@@ -104,6 +104,6 @@ extension Call {
     /// Sends a request about the settings, and returns what it has changed.
     @discardableResult
     func change(_ request: SettingsRequest) async throws(APIError) -> SettingsChangeReport {
-        try await send(.settings(request), for: \.change)
+        try await send(request, for: \.change)
     }
 }

@@ -10,20 +10,20 @@ enum SiteRoutes {
 
     static let all: [Route] = uploads + additions + releases + contents
 
-    private static let site = Route.Parameter("site", .string, "The host whose site it is. Default: the main site.")
-    private static let publishOptions: [Route.Parameter] = [
+    private static let site = QueryParameter.site
+    private static let publishOptions: [QueryParameter] = [
         site, .init("draft", .boolean, "Make a draft, which visitors don't see."),
         .init("force", .boolean, "Publish it even if it looks incomplete."),
         .init("start_page", .string, "The page of the upload to show at /. Only its folder is published."),
         .init("server_code", .string, "For new files such as config.php: ask, omit or publish. Default: publish."),
         .init("check_passwords", .boolean, "Refuse a netlify.toml with a password that can't be used."),
     ]
-    private static let replaceOptions: [Route.Parameter] =
+    private static let replaceOptions: [QueryParameter] =
         publishOptions + [
             .init("ask", .boolean, "Refuse with looks_partial what looks like a part of the live site. For admins."),
             .init("name", .string, "With ask: the name of the folder that the files came in. Default: loose files."),
         ]
-    private static let addOptions: [Route.Parameter] =
+    private static let addOptions: [QueryParameter] =
         publishOptions + [
             .init("folder", .string, "The folder of the site that gets the files. Default: the top level.")
         ]
@@ -87,7 +87,7 @@ enum SiteRoutes {
             .get, "/api/site/releases", scope: .publish, summary: "Lists the releases and drafts of a site.",
             query: [site], returns: ReleaseList.self
         ) { call in
-            let (host, status) = (try call.site, try await call.send(.status, for: \.status).site)
+            let (host, status) = (try call.site, try await call.send(GetStatus()).site)
             guard let host else { return ReleaseList(releases: status.releases ?? []) }
             return ReleaseList(releases: status.hosts?.first { $0.name == host.description }?.releases ?? [])
         },
@@ -95,7 +95,9 @@ enum SiteRoutes {
             .post, "/api/site/releases/{release}/publish", scope: .publish,
             summary: "Makes a draft or an earlier release live, by its number or ID.", query: [site],
             returns: ActionResult.self
-        ) { call in ActionResult(try await call.send(.rollBack(release: call.required("release"), site: call.site))) },
+        ) { call in
+            ActionResult(try await call.send(ActivateRelease(release: call.required("release"), site: call.site)))
+        },
         Route(
             .post, "/api/site/releases/{release}/open", scope: .admin,
             summary: "Opens the pages that stay closed in a release because they were private.",
@@ -109,7 +111,7 @@ enum SiteRoutes {
             .get, "/api/site/releases/{release}/preview", scope: .publish,
             summary: "Returns the secret address of a draft.", query: [site], returns: Preview.self
         ) { call in
-            let request = ControlRequest.draftURL(release: try call.required("release"), site: try call.site)
+            let request = GetDraftURL(release: try call.required("release"), site: try call.site)
             return Preview(url: try await call.send(request, for: \.message))
         },
         Route(
@@ -117,19 +119,15 @@ enum SiteRoutes {
             summary: "Removes a release or a draft, with its files, from all nodes.", query: [site],
             returns: ActionResult.self
         ) { call in
-            ActionResult(try await call.send(.removeRelease(release: call.required("release"), site: call.site)))
+            ActionResult(try await call.send(RemoveRelease(release: call.required("release"), site: call.site)))
         },
         Route(
             .delete, "/api/sites/{site}", scope: .admin,
             summary: "Removes a host's site, so that the host shows the main site again.", returns: ActionResult.self
         ) { call in
             guard let host = try call.site else { throw APIError.invalid("The main site can't be removed.") }
-            return ActionResult(try await call.send(.removeSite(site: host)))
+            return ActionResult(try await call.send(RemoveSite(site: host)))
         },
-        Route(
-            .get, "/api/visits", scope: .read, summary: "Returns the last day's visits, of all nodes.",
-            returns: VisitReport.self
-        ) { call in try await call.send(.visits, for: \.visits) },
     ]
 
     /// These show private pages too, so a token that may only publish doesn't get them.

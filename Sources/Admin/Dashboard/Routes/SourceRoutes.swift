@@ -35,6 +35,6 @@ enum SourceRoutes {
     private static func send(_ action: SourceRequest.Action, _ call: Call) async throws(APIError) -> SourceReply {
         var request = SourceRequest(action, name: try Pasted.name(call.required("name")))
         request.force = call.flag("force") ? true : nil
-        return try await call.send(.source(request), for: \.source)
+        return try await call.send(request, for: \.source)
     }
 }

@@ -1,14 +1,8 @@
 internal import ControlAPI
 
-/// The node's status, the stream of changes, and the API's description.
+/// The stream of changes, and the API's description.
 enum StatusRoutes {
     static let all: [Route] = [
-        Route(
-            .get, "/api/status", scope: .read, summary: "Returns this node's status, as `bramble status --json` does.",
-            returns: StatusReport.self
-        ) { call in
-            try await call.send(.status, for: \.status)
-        },
         .download(
             "/api/stream", scope: .read, summary: "Sends changes as server-sent events. `x-events` lists them.",
             query: [.init("topics", .string, "The events' names, with commas between them. Default: all.")],

@@ -8,7 +8,7 @@ enum TelemetryRoutes {
         .get, "/api/vitals", scope: .read, summary: "Returns each node's lights, role and hardware readings.",
         returns: VitalsReport.self
     ) { call in
-        try await call.send(.telemetry(TelemetryRequest(.vitals)), for: \.vitals)
+        try await call.send(TelemetryRequest(.vitals), for: \.vitals)
     }
 
     private static let traffic = Route(
@@ -18,7 +18,7 @@ enum TelemetryRoutes {
         guard let range = TrafficRange(rawValue: call.string("range") ?? "hour") else {
             throw APIError.invalid("\"range\" must be hour or day.")
         }
-        return try await call.send(.telemetry(TelemetryRequest(.traffic, range: range)), for: \.traffic)
+        return try await call.send(TelemetryRequest(.traffic, range: range), for: \.traffic)
     }
 
     private static let events = Route(
@@ -34,7 +34,7 @@ enum TelemetryRoutes {
         let maxAge = try call.integer("max_age_seconds").map { UInt32(clamping: $0) }
         let limit = try call.integer("limit", in: TelemetryRequest.limits)
         let request = TelemetryRequest(.events, limit: limit, kinds: kinds, maxAgeSeconds: maxAge)
-        return try await call.send(.telemetry(request), for: \.events)
+        return try await call.send(request, for: \.events)
     }
 
     private static func kinds(named list: String?) throws(APIError) -> [ClusterEvent.Kind] {

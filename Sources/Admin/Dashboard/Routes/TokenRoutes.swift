@@ -5,9 +5,6 @@ internal import Settings
 /// The tokens for programs.
 enum TokenRoutes {
     static let all: [Route] = [
-        Route(.get, "/api/tokens", scope: .admin, summary: "Lists the tokens by name.", returns: TokenList.self) {
-            TokenList(tokens: try await $0.send(.tokens, for: \.tokens))
-        },
         Route(
             .post, "/api/tokens", scope: .admin,
             summary: "Makes a token, and returns it once. Its scope is \(TokenScope.syntax). Default: sites.",
@@ -17,20 +14,10 @@ enum TokenRoutes {
                 throw APIError.invalid("A token's scope is \(TokenScope.syntax).")
             }
             let secret = TokenSecret()
-            let reply = try await call.send(.newToken(name: order.name, digest: secret.digest, scope: scope))
+            let reply = try await call.send(AddToken(name: order.name, digest: secret.digest, scope: scope))
             return NewToken(name: order.name, scope: scope.description, token: secret.text, message: reply.message)
-        },
-        Route(
-            .delete, "/api/tokens/{name}", scope: .admin, summary: "Revokes a token, on all nodes.",
-            returns: ActionResult.self
-        ) { call in
-            ActionResult(try await call.send(.revokeToken(name: call.required("name"))))
-        },
+        }
     ]
-
-    struct TokenList: Codable, Hashable, Sendable {
-        var tokens: [TokenStatus]
-    }
 
     struct TokenOrder: Codable, Hashable, Sendable {
         var name: String

@@ -42,14 +42,14 @@ enum TunnelRoutes {
             _ = try await status(of: name, call)
             let change = try await call.change(.unset(path: "tunnel.\(name)"))
             // A tunnel may have no program.
-            _ = try? await call.send(.removeSite(site: program))
+            _ = try? await call.send(RemoveSite(site: program))
             return change
         },
     ]
 
     private static func add(_ call: Call, _ body: CloudflareTunnel) async throws -> TunnelStatus {
         let (name, program) = try target(of: call)
-        let report = try await call.send(.status, for: \.status)
+        let report = try await call.send(GetStatus())
         let existing = report.tunnels?.first { $0.name == name }
         var entry = TunnelEntry(name: name, in: report)
         entry.kind = .cloudflare
@@ -61,7 +61,7 @@ enum TunnelRoutes {
         do {
             try await call.change(.set(path: "tunnel.\(name)", value: entry.value))
         } catch {
-            if existing == nil { _ = try? await call.send(.removeSite(site: program)) }
+            if existing == nil { _ = try? await call.send(RemoveSite(site: program)) }
             throw error
         }
         let added = TunnelStatus(name: name, kind: entry.kind.rawValue, port: entry.port, program: nil, connectors: [])
@@ -78,7 +78,7 @@ enum TunnelRoutes {
     }
 
     private static func status(of name: String, _ call: Call) async throws(APIError) -> TunnelStatus {
-        guard let tunnel = try await call.send(.status, for: \.status).tunnels?.first(where: { $0.name == name }) else {
+        guard let tunnel = try await call.send(GetStatus()).tunnels?.first(where: { $0.name == name }) else {
             throw .notFound("There is no tunnel called \(name).")
         }
         return tunnel

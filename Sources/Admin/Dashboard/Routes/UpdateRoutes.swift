@@ -17,7 +17,7 @@ enum UpdateRoutes {
         let retry: Bool?
     }
 
-    private static let downtime = Route.Parameter(
+    private static let downtime = QueryParameter(
         "allow_downtime", .boolean, "Don't ask before the last healthy node goes out of service.")
 
     static let all: [Route] = [
@@ -62,6 +62,6 @@ enum UpdateRoutes {
     private static func send(_ request: UpdateRequest, _ call: Call) async throws(APIError) -> UpdateStatus {
         var request = request
         request.allowsDowntime = call.flag(downtime.name)
-        return try await call.send(.update(request), for: \.update?.status)
+        return try await call.send(request, for: \.update?.status)
     }
 }

@@ -15,19 +15,19 @@ enum WebhookRoutes {
             .post, path, scope: .admin, summary: "Gives a source's webhook a new secret. An earlier one stops working.",
             returns: WebhookReport.self
         ) { call in
-            try await call.send(.settings(report(call).renewal))
+            try await call.send(report(call).renewal)
             return try await report(call)
         },
         Route(
             .delete, path, scope: .admin, summary: "Removes a source's webhook. The source is still polled.",
             returns: WebhookReport.self
         ) { call in
-            try await call.send(.settings(report(call).removal))
+            try await call.send(report(call).removal)
             return try await report(call)
         },
     ]
 
     private static func report(_ call: Call) async throws(APIError) -> WebhookReport {
-        try await call.send(.webhook(source: Pasted.name(call.required("name"))), for: \.webhook)
+        try await call.send(GetWebhook(name: Pasted.name(call.required("name"))))
     }
 }

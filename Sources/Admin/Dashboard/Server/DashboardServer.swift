@@ -59,7 +59,10 @@ public final class DashboardServer: Sendable {
             var shared: Router?
             for await connection in accepted.stream {
                 let router =
-                    shared ?? Router(routes: Route.all, backend: backend, requestGuard: requestGuard, logger: logger)
+                    shared
+                    ?? Router(
+                        routes: Route.all(for: backend.operations), backend: backend, requestGuard: requestGuard,
+                        logger: logger)
                 shared = router
                 group.addTask { await connection.serve(router, certificates: self.certificates, logger: self.logger) }
             }

@@ -2,7 +2,7 @@ public import ControlAPI
 public import Releases
 public import Wire
 
-/// The daemon's object store, for what doesn't fit into a `ControlRequest`. A refusal is an ``APIError``.
+/// The daemon's object store, for what doesn't fit into a request. A refusal is an ``APIError``.
 public protocol ReleaseStore: Sendable {
     /// Imports a request's body. For an upload that publishes, it returns when the nodes have the release.
     func receive(_ upload: Upload, body: Upload.BodyReader) async throws -> Upload.Result

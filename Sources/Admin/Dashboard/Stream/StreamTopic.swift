@@ -1,3 +1,5 @@
+public import ControlAPI
+
 /// A named event of `GET /api/stream`.
 ///
 /// Its source runs once for all open streams, and only while one of them has subscribed. It must return when its task

@@ -35,45 +35,36 @@ public struct ControlClient: Sendable {
         self.timeout = timeout
     }
 
-    /// Sends one request and waits for its reply. An error reply is thrown as `Failure.rejected`.
-    public func send(_ request: ControlRequest) throws(Failure) -> ControlReply {
-        // The errors in a settings document have a line each.
-        let escape = if case .settings = request { TerminalText.escapeLines } else { TerminalText.escape }
-        return try decodeReply(responseLine(for: request), escape: escape)
+    /// Sends one request and waits for its output. An error reply is thrown as `Failure.rejected`.
+    public func send<Request: ControlOperation>(_ request: Request) throws(Failure) -> Request.Output {
+        try output(of: Request.self, in: responseLine(for: request))
     }
 
-    private func decodeReply(_ line: String, escape: (String) -> String = TerminalText.escape) throws(Failure)
-        -> ControlReply
+    private func output<Request: ControlOperation>(of type: Request.Type, in line: String) throws(Failure)
+        -> Request.Output
     {
-        guard let reply = try? JSONCoding.decode(ControlReply.self, from: line.utf8) else {
-            throw .malformedResponse(path: path)
-        }
-        guard reply.ok else {
-            throw .rejected(escape(reply.error ?? "the daemon refused and gave no reason"))
-        }
-        return reply
+        guard let reply = try? Request.decodeReply(line.utf8) else { throw .malformedResponse(path: path) }
+        // The errors in a settings document have a line each.
+        let escape = type == SettingsRequest.self ? TerminalText.escapeLines : TerminalText.escape
+        guard reply.ok else { throw .rejected(escape(reply.error ?? "the daemon refused and gave no reason")) }
+        guard let output = Request.output(of: reply) else { throw .malformedResponse(path: path) }
+        return output
     }
 
     /// Fetches the node's status report.
-    public func status() throws(Failure) -> StatusReport {
-        guard let status = try send(.status).status else { throw .malformedResponse(path: path) }
-        return status
-    }
+    public func status() throws(Failure) -> StatusReport { try send(GetStatus()) }
 
     /// Fetches the last day's visit statistics of all nodes.
     public func visits() throws(Failure) -> VisitReport {
         // A longer timeout, because the daemon queries the other nodes first.
-        guard let visits = try ControlClient(path: path, timeout: .seconds(15)).send(.visits).visits else {
-            throw .malformedResponse(path: path)
-        }
-        return visits
+        try ControlClient(path: path, timeout: .seconds(15)).send(GetVisits())
     }
 
     /// Fetches the status report, both decoded and as one line of JSON that keeps the unknown fields of newer daemons.
     public func statusWithJSON() throws(Failure) -> (report: StatusReport, json: String) {
-        let line = try responseLine(for: .status)
-        let reply = try decodeReply(line)
-        guard let report = reply.status, let fields = try? JSONCoding.decode([String: JSONValue].self, from: line.utf8),
+        let line = try responseLine(for: GetStatus())
+        let report = try output(of: GetStatus.self, in: line)
+        guard let fields = try? JSONCoding.decode([String: JSONValue].self, from: line.utf8),
             let json = try? JSONCoding.string(fields["status"])
         else { throw .malformedResponse(path: path) }
         return (report, json)
@@ -84,11 +75,11 @@ public struct ControlClient: Sendable {
         + "systemd restarts it; if you run bramble without systemd, stop it and start it again."
 
     /// Connects, sends `request`, and returns the undecoded line of the reply.
-    private func responseLine(for request: ControlRequest) throws(Failure) -> String {
+    private func responseLine(for request: some ControlOperation) throws(Failure) -> String {
         do {
-            let isStored = request.changesRecords || request.changesNodeFiles
+            let isStored = request.persistence != .none
             let client = try UnixClient(
-                path: path, timeout: timeout + (isStored ? ControlRequest.storageTimeout : .zero))
+                path: path, timeout: timeout + (isStored ? Persistence.timeout : .zero))
             try client.send(line: try request.line)
             if let line = try client.receiveLine() { return line }
         } catch let error as SystemError {

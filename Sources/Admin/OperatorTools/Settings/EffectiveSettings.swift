@@ -21,7 +21,7 @@ public struct EffectiveSettings: Sendable {
         let request = SettingsRequest.preview(.init(file.text ?? "", name: name ?? "bramble.toml"))
         // An older daemon refuses the request, and has no stored settings.
         let client = ControlClient(path: socket ?? file.controlSocket, timeout: request.timeout)
-        var preview = asksDaemon ? (try? client.send(.settings(request)))?.preview : nil
+        var preview = asksDaemon ? (try? client.send(request))?.preview : nil
         if preview == nil {
             do {
                 let store = try NodeFiles(directory: own.node.dataDirectory).loadSettings()

@@ -34,10 +34,13 @@ extension SettingKey {
     static let eabKeyID = SettingKey(["https", "eab_key_id"])
     static let eabHMACKey = SettingKey(["https", "eab_hmac_key"])
 
-    /// Whether the value decides which server gets `dns.secret`, so that only root may change it.
-    public var selectsDNSServer: Bool { self == .dnsProvider || parts == ["dns", "server"] }
+    /// Why only root may change the value, as a sentence; nil if the group `bramble` may. A key without a row of its
+    /// own follows its section.
+    public var rootOnlyReason: String? {
+        (definition ?? SettingDefinition.all.first { $0.section == parts.first })?.rootOnlyReason
+    }
 
-    /// Whether the value is an `[[alert]]`. Its URL decides who gets its token, so only root may change it.
+    /// Whether the value is an `[[alert]]`.
     public var isAlertTarget: Bool { parts.first == EntryKind.alert.rawValue }
 
     /// Whether the value may contain a secret, so that only ``SettingsEditor/display(_:of:)`` may show it. That

@@ -10,7 +10,8 @@ extension SettingDefinition {
             format: { TOMLNode.list($0.alerts.targets) }, copy: { $0.alerts.targets = $1.alerts.targets },
             help: "a service that gets [alerts](alerts.md)",
             comment: "A service that tells you when something fails: \"ntfy\", \"gotify\", \"slack\", \"discord\", "
-                + "\"telegram\", \"home-assistant\" or \"json\".\n"),
+                + "\"telegram\", \"home-assistant\" or \"json\".\n"
+        ).onlyForRoot("An alert's url decides who gets its token, so only root may change it."),
         Self(
             "alerts.delay", \.alerts.delay, .duration(from: .seconds(1), to: .seconds(3600)), [.reloadable],
             help: "[how long a failure must last](alerts.md#what-is-reported) until it is reported",

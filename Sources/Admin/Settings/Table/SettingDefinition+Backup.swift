@@ -44,5 +44,5 @@ extension SettingDefinition {
             "backup.addressing", \.backup.bucket.addressing, .choice, [.reloadable],
             validate: { $0.backup.validate(&$1) },
             help: "whether the bucket's name goes into the `\"host\"` or the `\"path\"` of a URL"),
-    ]
+    ].map { $0.onlyForRoot("Backups have all secrets, so only root may change [backup].") }
 }

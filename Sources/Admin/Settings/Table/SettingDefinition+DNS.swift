@@ -1,5 +1,8 @@
 /// The rows of the settings table for DNS.
 extension SettingDefinition {
+    private static let dnsServerReason =
+        "dns.provider and dns.server decide who gets dns.secret, so only root may change them."
+
     /// `[dns]`
     static let dns: [Self] = [
         Self(
@@ -7,7 +10,8 @@ extension SettingDefinition {
             help: "who hosts your [DNS records](dns.md): `\"cloudflare\"`, `\"route53\"`, `\"rfc2136\"`, "
                 + "`\"duckdns\"` or `\"dyndns2\"`",
             comment: "Who hosts your DNS records: \"cloudflare\", \"route53\", \"rfc2136\", \"duckdns\" or "
-                + "\"dyndns2\". And how Bramble signs in there."),
+                + "\"dyndns2\". And how Bramble signs in there."
+        ).onlyForRoot(dnsServerReason),
         Self(
             "dns.key_id", \.dns.keyID, .string(Configuration.DNS.parseCredential), [.reloadable, .credential],
             help: "the access key ID for Route 53, the key's name for RFC 2136, or the user name for dyndns2"),
@@ -21,7 +25,8 @@ extension SettingDefinition {
         Self(
             "dns.server", \.dns.server, .string(Configuration.DNS.parseServer), [.reloadable, .credential],
             defaultDescription: "the provider's",
-            help: "the name server for RFC 2136, such as `\"ns1.example.org\"`, or the URL for dyndns2"),
+            help: "the name server for RFC 2136, such as `\"ns1.example.org\"`, or the URL for dyndns2"
+        ).onlyForRoot(dnsServerReason),
         Self(
             "dns.names", \.dns.names, .list(Configuration.DNS.parseName), [.reloadable, .credential],
             validate: { $0.dns.validateNames(&$1) },

@@ -10,5 +10,5 @@ extension SettingDefinition {
         Self(
             "dashboard.https_port", \.dashboard.httpsPort, .port, [.reloadable, .locksOut],
             help: "its port for HTTPS, with the site's certificate"),
-    ]
+    ].map { $0.onlyForRoot("Whoever has the dashboard's port gets its sessions, so only root may change [dashboard].") }
 }

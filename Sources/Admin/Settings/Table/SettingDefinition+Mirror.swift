@@ -10,7 +10,7 @@ extension SettingDefinition {
             copy: { $0.mirrors = $1.mirrors }, help: "an S3 bucket that has [a copy of a site](mirror.md)",
             comment: "An S3 bucket that is kept equal to your site, without its private pages. If it isn't at AWS, add "
                 + "the provider's URL as endpoint.\n")
-    ]
+    ].map { $0.onlyForRoot("A mirror's settings decide what its key overwrites, so only root may change them.") }
 }
 
 extension SectionField<Configuration.Mirror> {

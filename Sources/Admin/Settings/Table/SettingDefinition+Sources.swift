@@ -11,7 +11,7 @@ extension SettingDefinition {
             help: "a repository or a bucket that the cluster [follows and publishes](sources.md)",
             comment: "A git repository that the cluster follows. It builds and publishes each new commit. Easier than "
                 + "these lines:\n`sudo bramble source add https://github.com/you/blog`.\n")
-    ]
+    ].map { $0.onlyForRoot("A source's address decides who gets its token, so only root may change it.") }
 }
 
 extension SectionField<Configuration.Source> {

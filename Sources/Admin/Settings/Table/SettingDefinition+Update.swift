@@ -17,5 +17,5 @@ extension SettingDefinition {
             "update.window", \.update.window,
             .string(Configuration.Update.parseWindow) { Configuration.Update.format($0) }, [.reloadable],
             help: "when such an update may start, in the Pi's time zone, or `\"always\"`"),
-    ]
+    ].map { $0.onlyForRoot("An update restarts the nodes, so only root may change [update].") }
 }

@@ -59,6 +59,8 @@ public struct SettingDefinition: Sendable {
     let format: @Sendable (Configuration) -> String?
     /// Copies the value from the second configuration into the first. Every reloadable setting has this.
     let copy: Copy?
+    /// Why only root may change it, as a sentence; nil if the group `bramble` may.
+    private(set) var rootOnlyReason: String?
 
     typealias Copy = @Sendable (inout Configuration, Configuration) -> Void
 
@@ -73,6 +75,13 @@ public struct SettingDefinition: Sendable {
 
     /// The default in TOML syntax, from the initial value of the property; nil if it is unset or empty.
     public var defaultValue: String? { format(Configuration(nodeName: "")).flatMap(TOMLNode.nonEmpty) }
+
+    /// Returns the setting, which only root may change. `reason` is a sentence that says so, and why.
+    func onlyForRoot(_ reason: String) -> Self {
+        var setting = self
+        setting.rootOnlyReason = reason
+        return setting
+    }
 
     /// Defines a setting that is stored in one property. `validate` runs directly after it is read.
     init<Value>(

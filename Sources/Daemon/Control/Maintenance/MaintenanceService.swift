@@ -20,8 +20,6 @@ final class MaintenanceService: Service {
         }
     }
 
-    private typealias Respond = @Sendable (ControlReply) -> Void
-
     private struct Job: Sendable {
         let queue: Queue
         let work: @Sendable (Respond) async -> Void
@@ -41,17 +39,21 @@ final class MaintenanceService: Service {
         support = SupportFileBuilder(daemonState: daemonState)
     }
 
-    /// Queues a `logs`, `power` or `support` request. Doesn't block.
-    func enqueue(_ request: ControlRequest, respond: @escaping @Sendable (ControlReply) -> Void) {
-        switch request {
-        case .logs(let request):
-            enqueue(request.isLocal == true ? .localLogs : .mergedLogs, respond) { [logs] respond in
-                respond(await logs.reply(to: request))
+    static let routes: [OperationRoute] = [
+        .init(LogRequest.self) { request, _, setup, respond in
+            setup.maintenance.enqueue(request.isLocal == true ? .localLogs : .mergedLogs, respond) { respond in
+                respond(await setup.maintenance.logs.reply(to: request))
             }
-        case .power(let request): enqueue(.power, respond) { [power] in await power.execute(request, respond: $0) }
-        case .support: enqueue(.support, respond) { [support] respond in respond(await support.reply()) }
-        default: respond(.failure("this is no maintenance request"))
-        }
+        },
+        .init(PowerRequest.self) { $2.maintenance.enqueue($0, respond: $3) },
+        .init(GetSupportFile.self) { _, _, setup, respond in
+            setup.maintenance.enqueue(.support, respond) { respond in respond(await setup.maintenance.support.reply()) }
+        },
+    ]
+
+    /// Queues a request. Doesn't block.
+    func enqueue(_ request: PowerRequest, respond: @escaping Respond) {
+        enqueue(.power, respond) { [power] in await power.execute(request, respond: $0) }
     }
 
     private func enqueue(

@@ -58,7 +58,7 @@ final class PowerCommand: Sendable {
         let messages = messages(action, member)
         let request = PowerRequest(action, node: "\(member.id)", isLocal: true)
         let timeout = NodeRPC.defaultTimeout + SystemHelper.timeout
-        switch await daemonState.nodeRPC.send(.power(request), to: member.id, timeout: timeout) {
+        switch await daemonState.nodeRPC.send(request, to: member.id, timeout: timeout) {
         case .success(let reply): return reply.ok ? messages.accepted : .failure(LogLine.sanitize(reply.error ?? ""))
         case .failure(.unreachable): return .failure(messages.unanswered)
         case .failure(let error): return .failure(messages.refusal(error.message(node: "it")))

@@ -34,9 +34,7 @@ struct SupportFileBuilder: Sendable {
                     "the support file would be larger than \(SupportFile.maxSize) bytes. Save the output of "
                         + "`bramble status --json` and `bramble logs` instead")
             }
-            var reply = ControlReply.success()
-            reply.support = SupportFile(bytes: bytes, missing: missing)
-            return reply
+            return GetSupportFile.reply(SupportFile(bytes: bytes, missing: missing))
         } catch {
             return .failure("can't make the support file: \(error)")
         }
@@ -55,21 +53,22 @@ struct SupportFileBuilder: Sendable {
 
     /// The reports that one node makes for the whole cluster.
     private func clusterFiles() async -> [File] {
-        let requests: [(path: String, request: ControlRequest)] = [
-            ("events.json", .telemetry(TelemetryRequest(.events, limit: TelemetryRequest.limits.upperBound))),
-            ("vitals.json", .telemetry(TelemetryRequest(.vitals))),
-            ("settings-history.json", .settings(.history)), ("certificate.json", .certificate),
+        let requests: [(path: String, request: any ControlOperation)] = [
+            ("events.json", TelemetryRequest(.events, limit: TelemetryRequest.limits.upperBound)),
+            ("vitals.json", TelemetryRequest(.vitals)),
+            ("settings-history.json", SettingsRequest.history), ("certificate.json", GetCertificate()),
         ]
         return await NodeRPC.map(requests) {
-            File(path: $0.path, text: Self.json(await daemonState.control.execute($0.request, userID: nil)))
+            File(
+                path: $0.path, text: Self.json(await daemonState.control.execute($0.request, as: .user(nil)).encodable))
         }
     }
 
     private func nodeFiles(of member: Member, maxLogSize: Int) async -> (files: [File], failure: NodeFailure?) {
         var logRequest = LogRequest(limit: LogRequest.maxLimit)
         logRequest.isLocal = true
-        let requests: [ControlRequest] = [
-            .status, .settings(.show(includingDefaults: false, includingNodeSettings: true)), .logs(logRequest),
+        let requests: [any ControlOperation] = [
+            GetStatus(), SettingsRequest.show(includingDefaults: false, includingNodeSettings: true), logRequest,
         ]
         // Names come from the network, and two nodes may have the same.
         let name = member.info.name.map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "-" }
@@ -79,7 +78,9 @@ struct SupportFileBuilder: Sendable {
             let result = await daemonState.nodeRPC.send(request, to: member.id)
             let response = NodeRPC.Response(member: member, result: result)
             guard let reply = response.reply else { return (files, response.failure) }
-            if let status = reply.status { files.append(File(path: folder + "/status.json", text: Self.json(status))) }
+            if let status = GetStatus.output(of: reply) {
+                files.append(File(path: folder + "/status.json", text: Self.json(status)))
+            }
             if let toml = reply.settings?.toml { files.append(File(path: folder + "/settings.toml", text: toml)) }
             if let lines = reply.logs?.lines {
                 var size = 0

@@ -36,9 +36,9 @@ struct SettingsCommandService: Service {
         (self.settings, self.daemonState, self.shutdown, self.logger) = (settings, daemonState, shutdown, logger)
     }
 
-    /// Queues a request of the user with this ID. Doesn't block.
-    func enqueue(_ request: SettingsRequest, from userID: UInt32?, respond: @escaping @Sendable (ControlReply) -> Void)
-    {
+    /// Queues a request. Doesn't block.
+    func enqueue(_ request: SettingsRequest, from caller: Caller, respond: @escaping Respond) {
+        let userID: UInt32? = if case .user(let id) = caller { id } else { nil }
         let job = Job(request: request, userID: userID, receivedAt: MonotonicClock.now(), respond: respond)
         (request.isChange ? changes : reads).continuation.yield(job)
     }
@@ -143,7 +143,9 @@ struct SettingsCommandService: Service {
         -> SettingsChangeReport
     {
         guard !plan.isEmpty else { return plan.report }
-        if let refusal = RootOnlyRule.refusal(of: plan.proposal.edits, by: userID) { throw SettingsRefusal(refusal) }
+        if let refusal = SettingPermissions.refusal(of: plan.proposal.edits, by: userID) {
+            throw SettingsRefusal(refusal)
+        }
         if daemonState.snapshot.node?.hasLostRecords == true,
             plan.proposal.edits.contains(where: { $0.key.isProtectedArea && $0.value == nil })
         {

@@ -35,7 +35,7 @@ struct DaemonAccessBackend: AccessBackend {
     func matches(_ password: String, hash: String) -> Bool { PasswordHash(hash).matches(Array(password.utf8)) }
 
     func execute(_ request: AccessRequest) async -> ControlReply {
-        await daemonState.control.execute(.access(request), userID: 0)
+        await daemonState.control.execute(request, as: .root)
     }
 
     func runSessionClock(until hour: UInt64) { mailbox.post(.updateRecords { $0.runSessionClock(until: hour) }) }
@@ -45,7 +45,8 @@ struct DaemonAccessBackend: AccessBackend {
     var pairing: PairingReport? { daemonState.snapshot.node?.pairing.map { .init($0, at: MonotonicClock.now()) } }
 
     func surveySetup() async -> SetupSurvey {
-        let answers = await daemonState.nodeRPC.broadcast(.access(.setupReport)).map { response -> SetupSurvey.Answer in
+        let answers = await daemonState.nodeRPC.broadcast(AccessRequest.setupReport).map {
+            response -> SetupSurvey.Answer in
             switch response.result {
             case .success(let reply): reply.setup.map { .report($0) } ?? .unreachable
             case .failure(.down): .down

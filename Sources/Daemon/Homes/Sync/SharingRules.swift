@@ -37,16 +37,8 @@ struct FollowerRule {
     }
 
     /// Returns why a request is refused; nil if it isn't.
-    func refusal(of request: ControlRequest, records: SharedRecords) -> String? {
-        switch request {
-        case .rollBack: break
-        // Tokens that read or administer stay in their home.
-        case .newToken(_, _, let scope) where scope.isPublishing: break
-        case .revokeToken(let name) where records.tokens.contains(where: { $0.name == name && $0.scope.isPublishing }):
-            break
-        case .removeSite(let host) where SiteRegisters.isReceived(host, in: records): break
-        default: return nil
-        }
+    func refusal(of request: any ControlOperation, records: SharedRecords?) -> String? {
+        guard request.changesLinkedHomes(records ?? SharedRecords()) else { return nil }
         return "nothing was changed, because this home only follows. Run the command in \(otherHomes)"
     }
 

@@ -86,8 +86,8 @@ final class Mailbox: Sendable {
         case setUpdating(Bool)
         /// A drill wants a floating address on this member.
         case resign(IPAddress, to: NodeID)
-        /// A request from the control socket, with the callback for its reply.
-        case controlRequest(ControlRequest, respond: @Sendable (ControlReply) -> Void)
+        /// The handler of an operation that runs on the node thread.
+        case command(@Sendable (NodeCommands) -> Void)
         /// Resign, leave the cluster and exit.
         case stop
     }

@@ -54,7 +54,7 @@ extension NodeLoop {
         case .publishState: publishState(at: now)
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
         case .confirmStorage(let awaitsActivation, let completion):
-            commands.confirmStorage(awaitsActivation: awaitsActivation, at: now, completion)
+            confirmations.add(at: now, awaitsActivation: awaitsActivation, completion)
         case .adoptLeaseIdentity(let identity): driver.perform(driver.node.adoptLeaseIdentity(identity, at: now))
         case .setPrivatePagesFingerprint(let fingerprint):
             driver.perform(driver.node.setPrivatePagesFingerprint(fingerprint, at: now))
@@ -73,8 +73,8 @@ extension NodeLoop {
         case .powerOffFailed(let reason): driver.perform(driver.node.powerOffFailed(reason, at: now))
         case .resign(let ip, let target): driver.perform(driver.node.resign(ip, to: target, at: now))
         case .setUpdating(let isUpdating): driver.perform(driver.node.setUpdating(isUpdating, at: now))
-        case .controlRequest(let request, let reply):
-            commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
+        case .command(let handler):
+            handler(NodeCommands(driver: driver, daemonState: setup.daemonState) { [self] in lights.isAvailable })
         case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)
         }
     }
@@ -84,7 +84,7 @@ extension NodeLoop {
         let (actions, switchesOff) = driver.node.handleButton(gesture, isClusterUpdating: isClusterUpdating, at: now)
         driver.perform(actions)
         guard switchesOff else { return }
-        setup.maintenance.enqueue(.power(PowerRequest(.poweroff))) { [mailbox = setup.mailbox] reply in
+        setup.maintenance.enqueue(PowerRequest(.poweroff)) { [mailbox = setup.mailbox] reply in
             if !reply.ok { mailbox.post(.powerOffFailed(reply.error ?? "")) }
         }
     }

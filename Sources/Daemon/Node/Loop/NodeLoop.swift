@@ -43,7 +43,8 @@ final class NodeLoop {
     private var ticketKeySchedule = TicketKeySchedule()
 
     // The components. Each uses only those above it.
-    let commands: CommandDispatcher
+    /// The commands that wait for the other nodes to confirm their change.
+    var confirmations = ConfirmationQueue()
     let network: NetworkState
     let addresses: LocalAddresses
     let standardMode: StandardModeVRRP
@@ -103,7 +104,6 @@ final class NodeLoop {
             leftovers: Set(driver.node.floatingAddresses.map(\.ip) + [setup.files.leasedAddress()].compactMap { $0 }),
             groups: gossip.groups, announcer: announcer, mailbox: setup.mailbox, logger: setup.logger)
         controlSocket = try ControlSocketHandler(setup)
-        commands = CommandDispatcher(setup, driver: driver)
         network = NetworkState(setup, driver: driver, interfaceManager: interfaceManager)
         addresses = LocalAddresses(setup, driver: driver, interfaceManager: interfaceManager, network: network)
         standardMode = StandardModeVRRP(
@@ -173,7 +173,7 @@ final class NodeLoop {
         lights.stop()
         interfaceManager.waitUntilStopped()
         sharing.ruleManager?.waitUntilStopped()
-        commands.respondToConfirmed(at: Instant(nanoseconds: .max))
+        confirmations.respond(with: driver.node.replicationProgress, at: Instant(nanoseconds: .max))
         controlSocket.close()
     }
 
@@ -197,7 +197,7 @@ final class NodeLoop {
         consider(network.retryAt)
         consider(lifelines.nextDeadline)
         consider(portProbes.nextDeadline)
-        consider(commands.nextDeadline)
+        consider(confirmations.nextDeadline)
         consider(driver.withNode { $0.stopDeadline })
         return next
     }
@@ -247,7 +247,7 @@ final class NodeLoop {
         handover.advance(at: now)
         sharing.expireRetiredPorts(at: now)
         setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
-        commands.respondToConfirmed(at: now)
+        if !confirmations.isEmpty { confirmations.respond(with: driver.node.replicationProgress, at: now) }
         lights.update(at: now)
         controlSocket.notifySystemd(
             watchdog.feed(with: health.lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))

@@ -6,33 +6,21 @@ internal import NodeCore
 internal import WebServer
 internal import Wire
 
-/// Aggregates the last day's visit statistics from all nodes for control socket clients. Confined to one thread.
-struct VisitCollector {
-    private let daemonState: DaemonState
-    private let exchange: Exchange
-    /// The running collections, by the control connection that waits for each.
-    private var tasks: [UInt64: Task<Void, Never>] = [:]
+/// Aggregates the last day's visit statistics from all nodes.
+struct VisitCollector: Job {
+    let daemonState: DaemonState
 
     /// The character that encodes 0 in a sketch: the registers from which the number of unique visitors is estimated.
     private static let sketchZero = UInt8(ascii: "0")
     /// How long to wait for each peer.
     private static let timeout = Duration.seconds(4)
 
-    init(daemonState: DaemonState, exchange: Exchange) { (self.daemonState, self.exchange) = (daemonState, exchange) }
+    var handlers: [OperationHandler] { [OperationHandler(GetVisits.self) { _ in await Self.report(daemonState) }] }
 
-    /// Queries all nodes, then calls `completion` with the report on any thread.
-    mutating func collect(for connection: UInt64, _ completion: @escaping @Sendable (VisitReport) -> Void) {
-        tasks[connection] = Task { [daemonState, exchange] in completion(await Self.report(daemonState, exchange)) }
-    }
-
-    /// Forgets the connection's task once its reply is ready.
-    mutating func finish(_ connection: UInt64) { tasks[connection] = nil }
-
-    /// Cancels all running collections.
-    func cancelAll() { for task in tasks.values { task.cancel() } }
-
-    private static func report(_ daemonState: DaemonState, _ exchange: Exchange) async -> VisitReport {
-        guard let node = daemonState.snapshot.node else { return VisitReport([]) }
+    private static func report(_ daemonState: DaemonState) async -> VisitReport {
+        guard let node = daemonState.snapshot.node, let exchange = daemonState.exchange.value else {
+            return VisitReport([])
+        }
         let others = node.members.filter { $0.id != node.session.node && $0.state.isPresent }
         let responses = await withTaskGroup(of: (Int, VisitCounts?).self) { group in
             for (index, member) in others.enumerated() {

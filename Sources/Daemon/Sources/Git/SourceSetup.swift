@@ -97,7 +97,7 @@ struct SourceSetup {
         update.revision = revision
         guard !Task.isCancelled,
             context.daemonState.snapshot.configuration.sources.map(\.withoutWebhook).contains(source),
-            let problem = await context.daemonState.control.execute(.settings(.update(update)), userID: 0).error
+            let problem = await context.daemonState.control.execute(SettingsRequest.update(update), as: .root).error
         else { return }
         // A new webhook is a conflict too, but the worker goes on.
         guard await context.settings.store.shared.number == revision else { return try await store(fields) }

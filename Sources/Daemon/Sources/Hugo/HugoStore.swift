@@ -72,7 +72,7 @@ struct HugoStore {
             snapshot.configuration.sources.map(\.hugoVersion) + [snapshot.configuration.git.hugoVersion, "\(version)"]
         for host in snapshot.node?.site.hosts.compactMap(\.site) ?? [] {
             guard let other = AppSite.hugo(of: host), !used.contains(other) else { continue }
-            _ = await context.daemonState.control.execute(.removeSite(site: host), userID: 0)
+            _ = await context.daemonState.control.execute(RemoveSite(site: host), as: .root)
         }
     }
 }

@@ -75,19 +75,17 @@ final class WebhookReceiver: Job {
         }
     }
 
-    func handles(_ request: ControlRequest) -> Bool { if case .webhook = request { true } else { false } }
+    var handlers: [OperationHandler] { [OperationHandler(GetWebhook.self) { try self.report(of: $0.name) }] }
 
-    func respond(to request: ControlRequest, from caller: JobCaller) async -> ControlReply {
+    private func report(of name: String) throws(Refusal) -> WebhookReport {
         let snapshot = daemonState.snapshot
-        guard case .webhook(let name) = request,
-            let source = snapshot.configuration.sources.first(where: { $0.name == name })
-        else { return .failure("there is no source with this name. `bramble source list` shows the names") }
+        guard let source = snapshot.configuration.sources.first(where: { $0.name == name }) else {
+            throw Refusal("there is no source with this name. `bramble source list` shows the names")
+        }
         let publicName = snapshot.configuration.https.names.first { !$0.hasPrefix("*") }
-        var reply = ControlReply.success()
-        reply.webhook = WebhookReport(
+        return WebhookReport(
             source: name, baseURL: publicName.map { "https://\($0)" } ?? SiteURL.make(snapshot),
             secret: source.webhookSecret.isEmpty ? nil : source.webhookSecret)
-        return reply
     }
 
     func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
@@ -110,7 +108,7 @@ final class WebhookReceiver: Job {
         delivery.body.reply(UploadResponse(.ok, "Thank you. The cluster looks for changes in the source \(name)."))
         guard isFirst else { return }
         while takeTrigger(name) {
-            let reply = await daemonState.control.execute(.source(SourceRequest(.poll, name: name)), userID: 0)
+            let reply = await daemonState.control.execute(SourceRequest(.poll, name: name), as: .root)
             if let error = reply.error { logger.notice("the source \(name) waits for its next poll: \(error)") }
             guard await sleepUnlessCancelled(Self.triggerInterval) else { return }
         }

@@ -16,7 +16,7 @@ struct BundleCommandSession {
     func run() async {
         defer { channel.close() }
         let reply: ControlReply
-        if let refusal = RootOnlyRule.refusalOfUpdate(by: channel.peerUserID) {
+        if let refusal = Permission.updates.refusal(ofUser: channel.peerUserID) {
             reply = .failure(refusal)
         } else if let file = channel.takeFile() {
             let descriptor = file.rawValue

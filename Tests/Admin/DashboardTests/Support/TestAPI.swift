@@ -87,8 +87,13 @@ extension Backend {
     /// A backend whose daemon is this closure.
     static func test(
         authenticator: TestAuthenticator = TestAuthenticator(),
-        control: @escaping @Sendable (ControlRequest) -> ControlReply = { _ in .success() }
+        control: @escaping @Sendable (any ControlOperation) -> ControlReply = { _ in .success() }
     ) -> Backend {
         Backend(authenticator: authenticator) { request, _ in control(request) }
     }
+}
+
+extension Route {
+    /// The routes that are declared here, and those of some operations. The daemon's tests check the whole API.
+    static let all = all(for: [GetStatus.self, GetVisits.self, DrainApp.self, ResumeApp.self, PurgeApp.self])
 }

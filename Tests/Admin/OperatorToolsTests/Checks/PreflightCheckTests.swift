@@ -182,7 +182,7 @@ struct PreflightCheckTests {
         #expect(PreflightCheck.checkDaemon(at: path).finding.severity == .warning)
         unlink(path)
         let daemon = try FakeDaemon.serveOnce(
-            at: path, answering: [try ControlReply.report(SampleReports.healthy).line])
+            at: path, answering: [try GetStatus.reply(SampleReports.healthy).line])
         let found = PreflightCheck.checkDaemon(at: path)
         #expect(found.isRunning && found.finding.message.contains("pi-elm is running"))
         _ = await daemon.value()

@@ -94,7 +94,7 @@ struct CommandTests {
     func status(isHealthy: Bool) async throws {
         let path = try #require(directory).file("s")
         let report = isHealthy ? SampleReports.healthy : SampleReports.leaderless
-        let daemon = try FakeDaemon.serveOnce(at: path, answering: [try ControlReply.report(report).line])
+        let daemon = try FakeDaemon.serveOnce(at: path, answering: [try GetStatus.reply(report).line])
         let result = try Command.run(["status", "--socket", path])
         #expect(result.status == (isHealthy ? 0 : 1))
         #expect(result.output == StatusRenderer(report, terminal: TerminalInfo()).text)
@@ -126,7 +126,7 @@ struct CommandTests {
             return
         }
         let daemon = try FakeDaemon.serveOnce(
-            at: path, answering: [try ControlReply.report(SampleReports.healthy).line])
+            at: path, answering: [try GetStatus.reply(SampleReports.healthy).line])
         #expect(try Command.run(["status", "--config", file]).status == 0)
         _ = await daemon.value()
     }

@@ -39,7 +39,7 @@ struct JSONFailureTests {
             older: [], dropped: [],
             membersLackingNewest: lacking.map { .init(id: $0, name: $0, state: .alive, canReceiveKeys: true) },
             membersAcceptingDropped: [], isStoring: false, configuredKeyState: "current")
-        var reply = ControlReply.report(report)
+        var reply = GetStatus.reply(report)
         reply.key = "new"
         return reply
     }
@@ -48,12 +48,11 @@ struct JSONFailureTests {
     private func leaderReply(holder: String) -> ControlReply {
         var report = SampleReports.healthy
         (report.floating[0].state, report.floating[0].holderID) = (.active, holder)
-        return ControlReply.report(report)
+        return GetStatus.reply(report)
     }
 
     private func renew(_ report: CertificateReport) async throws -> (status: Int32, fields: FailureFields) {
-        var reply = ControlReply.success()
-        reply.certificate = report
+        let reply = RenewCertificate.reply(report)
         let result = try await run(
             ["certificate", "renew", "--timeout", "1"], reply: reply, printing: CertificateReport.self)
         #expect(result.value == report)
@@ -134,7 +133,7 @@ struct JSONFailureTests {
         "other commands that time out say so",
         arguments: [["drain"], ["rollback"], ["releases", "publish", "3fa9"]])
     func timeout(command: [String]) async throws {
-        var reply = ControlReply.report(SampleReports.healthy)
+        var reply = GetStatus.reply(SampleReports.healthy)
         (reply.node, reply.release) = (SampleReports.elm, 99)
         let result = try await run(command + ["--timeout", "1"], reply: reply, printing: FailureFields.self)
         #expect(result.status == 3 && result.fields.ok == false)

@@ -34,7 +34,9 @@ struct ConfigCommandTests {
         let result = try Command.run(["config", "set", "git.build", "--x=1", "--socket", path])
         #expect(result.status == 1 && result.errors == "bramble: one\ntwo\n")
         let line = await daemon.value() ?? ""
-        #expect(try ControlRequest(line: line) == .settings(.set(path: "git.build", value: "--x=1")))
+        #expect(
+            try OperationParser([SettingsRequest.self]).parse(line) as? SettingsRequest
+                == .set(path: "git.build", value: "--x=1"))
     }
 
     @Test("an edit is sent, and its file is deleted")

@@ -12,7 +12,7 @@ struct ControlClientTests {
     func reports() async throws {
         let path = try #require(directory).file("s")
         let daemon = try FakeDaemon.serveOnce(
-            at: path, answering: [try ControlReply.report(SampleReports.withTwoHolders).line])
+            at: path, answering: [try GetStatus.reply(SampleReports.withTwoHolders).line])
         #expect(try ControlClient(path: path).status() == SampleReports.withTwoHolders)
         #expect(await daemon.value() == #"{"command":"status"}"#)
     }
@@ -22,7 +22,7 @@ struct ControlClientTests {
         let path = try #require(directory).file("s")
         let daemon = try FakeDaemon.serveOnce(at: path, answering: [try ControlReply.failure("no such node").line])
         #expect {
-            try ControlClient(path: path).send(.identify(node: "x"))
+            try ControlClient(path: path).send(IdentifyNode(node: "x"))
         } throws: { "\($0)" == "no such node" }
         _ = await daemon.value()
     }

@@ -55,13 +55,4 @@ struct KeyRotationProgressTests {
         progress = try #require(KeyRotationProgress(of: "new", isDrop: true, in: report))
         #expect(!progress.isDropComplete && progress.text(isDrop: true).contains("pi-fir"))
     }
-
-    @Test(
-        "a request to change keys is read as it was written",
-        arguments: [
-            ControlRequest.rotateKey, .dropKey(force: false), .dropKey(force: true),
-        ])
-    func requests(request: ControlRequest) throws {
-        #expect(try ControlRequest(line: request.line) == request)
-    }
 }

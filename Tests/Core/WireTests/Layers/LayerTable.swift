@@ -92,6 +92,7 @@ struct Layer: Sendable {
             name: "Homes", folder: "Features/Homes/Logic", isPure: true, butNot: ["NodeCore", "Archives"],
             others: ["Crypto"]),
         Layer(name: "Alerting", folder: "Admin/Alerting", isPure: true, butNot: ["NodeCore", "Archives"]),
+        Layer(name: "Registry", folder: "Admin/Registry", others: ["Synchronization"]),
         Layer(name: "NodeCore", folder: "Core/NodeCore", isPure: true, butNot: ["Archives"]),
         Layer(
             name: "Publishing", folder: "Core/Publishing", isPure: true,

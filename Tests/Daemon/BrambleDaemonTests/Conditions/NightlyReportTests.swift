@@ -49,8 +49,8 @@ import Testing
     @Test func theGroupBrambleMayNeitherUseNorRedirectBackups() {
         let edits = [SettingEdit(SettingKey(["backup", "endpoint"]), to: nil)]
         for (userID, isAllowed) in [(UInt32(0), true), (54321, false)] {
-            #expect((RootOnlyRule.refusal(of: edits, by: userID) == nil) == isAllowed)
-            #expect((RootOnlyRule.refusal(of: .nightly(.init(.list)), by: userID, settings: nil) == nil) == isAllowed)
+            #expect((SettingPermissions.refusal(of: edits, by: userID) == nil) == isAllowed)
+            #expect((NightlyRequest(.list).refusal(of: .user(userID)) == nil) == isAllowed)
         }
     }
 

@@ -90,7 +90,7 @@ struct ControlServerTests {
         let place = try TemporaryFolder()
         defer { withExtendedLifetime(place) {} }
         var fixture = try Fixture(place.path)
-        let (path, length) = (fixture.path, ControlRequest.maxSettingsLineLength)
+        let (path, length) = (fixture.path, Signature.maxLength)
         let fitting = ControlServer.maxTotalByteCount / length
         let long = String(repeating: "x", count: length)
         /// Sends a line on a new connection, and returns the answer; nil if the connection was closed.

@@ -1,30 +1,49 @@
+import ControlAPI
 import Testing
 
+@testable import BrambleDaemon
 @testable import TestSupport
 
-/// Checks the callers of `Tests/permissions.txt` that the lab can't play.
+/// Checks the callers of `Tests/permissions.txt` that the lab can't play, and that the record is complete.
 struct PermissionTests {
-    @Test("other nodes and homes have the recorded rights", arguments: RemoteCaller.allCases)
-    func record(caller: RemoteCaller) async throws {
-        let tests = "\(#filePath)".droppingLastComponent + "/../../.."
-        let lines = try TestFiles.read(tests + "/permissions.txt").split(separator: "\n")
-        let node = try RemoteRequestFixture()
-        var (column, count) = (Int?.none, 0)
-        for line in lines where !line.hasPrefix("#") {
+    private let operations: [any ControlOperation.Type]
+    /// Each request of the control socket's tables, with its cells by caller.
+    private var rows: [(line: String, cells: [Substring: Substring])] = []
+
+    init() throws {
+        operations = try OperationFixture.all()
+        let text = try TestFiles.read("\(#filePath)".droppingLastComponent + "/../../../permissions.txt")
+        var callers: [Substring] = []
+        for line in text.split(separator: "\n") where !line.hasPrefix("#") {
             let words = line.split(separator: " ")
-            guard let start = line.firstIndex(of: "{") else {
-                column = words.firstIndex { $0 == caller.rawValue }
-                continue
+            if let start = line.firstIndex(of: "{"), callers.contains("peer") {
+                let cells = Dictionary(uniqueKeysWithValues: zip(callers, words))
+                rows.append((String(line[start...].split(separator: " => ")[0]), cells))
+            } else {
+                callers = words
             }
-            guard let column, words[column] != "-" else { continue }
-            let request = String(line[start...].split(separator: " => ")[0])
-            let cell = try await node.allows(request, from: caller) ? "x" : "."
-            #expect(cell == String(words[column]), "\(request)")
-            count += 1
         }
-        #expect(count > 0)
+    }
+
+    @Test("other nodes and homes have the recorded rights", arguments: ["peer", "home", "follower"])
+    func record(column: String) async throws {
+        let control = InProcessControl()
+        control.register(operations)
+        control.setHandler { $0.respond(.success()) }
+        #expect(rows.count > 100)
+        for (line, cells) in rows where cells[column[...]] != "-" {
+            _ = try OperationParser(operations).parse(line)
+            let reply = await control.respond(to: Array(line.utf8), from: column == "peer" ? .peer : .home)
+            #expect(cells[column[...]] == (reply == nil ? "." : "x"), "\(line)")
+        }
+    }
+
+    @Test("each operation is declared once, and has a row for each of its commands")
+    func completeness() throws {
+        let name = { (command: String, signature: Signature) in "\(command) \(signature.action ?? "")" }
+        let requests = try rows.map { try OperationParser(operations).parse($0.line) }
+        let recorded = Set(requests.map { name($0.command, type(of: $0).signature) })
+        let declared = operations.map { $0.signature }.flatMap { each in each.commands.map { name($0, each) } }
+        #expect(declared.sorted() == recorded.sorted())
     }
 }
-
-/// A column of the record.
-enum RemoteCaller: String, CaseIterable, Sendable { case peer, home, follower }

@@ -106,8 +106,8 @@ struct LeaseReportTests {
         let (node, now) = Self.node(Self.link, answers: true)
         var report = SampleReports.healthy
         report.lease = LeaseReporting.report(node, Self.names, at: now)
-        let line = try ControlReply.report(report).line
-        #expect(try JSONCoding.decode(ControlReply.self, from: line.utf8) == .report(report))
+        let line = try GetStatus.reply(report).line
+        #expect(try GetStatus.decodeReply(line.utf8) == GetStatus.reply(report))
     }
 
     @Test("the status says in its first line that there is no address yet, and later where it comes from")

@@ -121,7 +121,7 @@ struct UploadRuleTests {
             #expect(try TokenValidator.validateName(name) == name)
         }
         for name in [nil, "", "a\nb", "\u{1B}[2J", "a\u{202E}b", String(repeating: "a", count: 65)] {
-            #expect(throws: ControlRequest.ParseError.self) { try TokenValidator.validateName(name) }
+            #expect(throws: Refusal.self) { try TokenValidator.validateName(name) }
         }
     }
 }

@@ -74,12 +74,14 @@ struct SSHKeyInputTests {
         arguments: [0, 1000, nil] as [UInt32?])
     func root(userID: UInt32?) throws {
         let (isRoot, keys) = (userID == 0, try store(Self.ann))
-        #expect((RootOnlyRule.refusal(of: [SettingEdit(Self.annKey, to: nil)], by: userID) == nil) == isRoot)
-        #expect(RootOnlyRule.refusal(of: [SettingEdit(.certificate, to: nil)], by: userID) == nil)
-        for request in [ControlRequest.admit(fingerprint: "a"), .pair(.open), .pair(.join(fingerprint: "a"))] {
+        #expect((SettingPermissions.refusal(of: [SettingEdit(Self.annKey, to: nil)], by: userID) == nil) == isRoot)
+        #expect(SettingPermissions.refusal(of: [SettingEdit(.certificate, to: nil)], by: userID) == nil)
+        for request in [AdmitNode(fingerprint: "a"), ChangePairing(.open), ChangePairing(.join)]
+            as [any ControlOperation]
+        {
             let (with, without) = (
-                RootOnlyRule.refusal(of: request, by: userID, settings: keys),
-                RootOnlyRule.refusal(of: request, by: userID, settings: SettingsStore())
+                request.refusal(of: .user(userID), settings: keys),
+                request.refusal(of: .user(userID), settings: SettingsStore())
             )
             #expect((with == nil) == isRoot && without == nil)
         }

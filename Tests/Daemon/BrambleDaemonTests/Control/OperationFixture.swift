@@ -1,5 +1,4 @@
 import ControlAPI
-import Homes
 import LinuxPlatform
 import Logging
 import Releases
@@ -10,36 +9,12 @@ import Wire
 
 @testable import BrambleDaemon
 
-/// Asks the daemon's permission rules about a request line, without executing it. No service is started.
-struct RemoteRequestFixture {
-    private let folder: TemporaryFolder
-    private let jobs: Jobs
-
-    init() throws {
+/// Finds the daemon's operations. No service is started.
+enum OperationFixture {
+    static func all() throws -> [any ControlOperation.Type] {
         let folder = try TemporaryFolder()
-        jobs = Jobs(try Self.makeContext(in: folder.path))
-        self.folder = folder
-    }
-
-    /// Throws if the line isn't a request.
-    func allows(_ line: String, from caller: RemoteCaller) async throws -> Bool {
-        let request = try ControlRequest(line: line)
-        switch caller {
-        case .peer:
-            let state = DaemonState()
-            state.control.setHandler { $0.respond(.success()) }
-            return await state.nodeRPC.respond(to: Array(line.utf8)) != nil
-        case .home: return allows(request, role: .full)
-        case .follower:
-            let isAllowed = allows(request, role: .follower)
-            #expect(allows(request, role: .followerWithCredentials) == isAllowed, "\(line)")
-            return isAllowed
-        }
-    }
-
-    private func allows(_ request: ControlRequest, role: Home.Role) -> Bool {
-        let home = Home(publicKey: Array(repeating: 1, count: 32), name: "parents", role: role)
-        return jobs.all.first { $0.handles(request) }?.allows(request, from: home) == true
+        let context = try makeContext(in: folder.path)
+        return withExtendedLifetime((folder, Jobs(context))) { context.daemonState.control.operations }
     }
 
     private static func makeContext(in path: String) throws -> JobContext {

@@ -1,0 +1,125 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Homes
+internal import LinuxPlatform
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// What an operation's handler gets on the node thread.
+struct NodeCommands {
+    let driver: NodeDriver
+    let daemonState: DaemonState
+    let hasLights: () -> Bool
+    let now = MonotonicClock.now()
+
+    /// The operations that run on the node thread.
+    static let routes: [OperationRoute] = nodes + keys + releases + credentials + certificates
+
+    private static let nodes: [OperationRoute] = [
+        // `ControlSocketHandler` builds the report on its own thread.
+        .onNodeThread(GetStatus.self) { node, _ in
+            node.driver.publishState(at: node.now)
+            return .success()
+        },
+        .onNodeThread(IdentifyNode.self) {
+            try $0.identify.identify($1.node, seconds: $1.seconds, hasLights: $0.hasLights, at: $0.now)
+        },
+        .onNodeThread(GetIdentifyResult.self) { $0.identify.identifyResult($1.number) },
+        .onNodeThread(DrainNode.self) { try $0.drains.setDraining(true, $1.node, at: $0.now) },
+        .onNodeThread(ResumeNode.self) { try $0.drains.setDraining(false, $1.node, at: $0.now) },
+        .onNodeThread(ResignAddress.self) { $0.drains.resign($1.address, at: $0.now) },
+        .onNodeThread(ForgetNode.self) { try ForgetCommand(driver: $0.driver).forget($1.node, at: $0.now) },
+        .onNodeThread(DrainApp.self) { try $0.apps.setDraining(true, app: $1.app, on: $1.node, at: $0.now) },
+        .onNodeThread(ResumeApp.self) { try $0.apps.setDraining(false, app: $1.app, on: $1.node, at: $0.now) },
+    ]
+
+    private static let keys: [OperationRoute] = [
+        .onNodeThread(RotateKey.self) { node, _ in KeyCommands(driver: node.driver).rotateKey(at: node.now) },
+        .onNodeThread(DropKeys.self) { KeyCommands(driver: $0.driver).dropKey(force: $1.force == true, at: $0.now) },
+        .onNodeThread(AdmitNode.self) { PairingCommands(driver: $0.driver).admit($1.fingerprint, at: $0.now) },
+        .onNodeThread(ChangePairing.self) { PairingCommands(driver: $0.driver).pair($1, at: $0.now) },
+    ]
+
+    private static let releases: [OperationRoute] = [
+        .onNodeThread(ActivateRelease.self) { $0.releases.rollBack($1.release, of: $1.site, at: $0.now) },
+        .onNodeThread(RemoveRelease.self) { $0.releases.removeRelease($1.release, of: $1.site, at: $0.now) },
+        .onNodeThread(GetDraftURL.self) {
+            $0.releases.draftURL($1.release, of: $1.site, base: SiteURL.make($0.daemonState.snapshot))
+        },
+        .onNodeThread(RemoveSite.self) { HostCommands(driver: $0.driver).removeSite(of: $1.site, at: $0.now) },
+    ]
+
+    private static let credentials: [OperationRoute] = [
+        .onNodeThread(AddToken.self) { node, token in
+            let home = node.daemonState.homeLinks.homes?.own.id
+            return node.updateRecords {
+                TokenCommands.add(token.name, digest: token.digest, scope: token.scope, home: home, to: &$0)
+            }
+        },
+        .onNodeThread(ListTokens.self) { node, _ in
+            let snapshot = node.driver.node.snapshot
+            if snapshot.hasLostRecords, let reason = snapshot.lossRefusal { return .failure(reason) }
+            return TokenCommands.list(node.driver.node.records)
+        },
+        .onNodeThread(RevokeToken.self) { node, token in
+            node.updateRecords { TokenCommands.revoke(token.name, in: &$0) }
+        },
+        OperationRoute(AccessRequest.self) { request, _, setup, respond in
+            guard request != .setupReport else { return respond(SetupInspector.reply(setup.daemonState.snapshot)) }
+            setup.mailbox.post(
+                .command { node in
+                    respond(
+                        node.updateRecords { AccessCommands.execute(request, in: &$0, events: node.daemonState.events) }
+                    )
+                })
+        },
+    ]
+
+    private static let certificates: [OperationRoute] = [
+        .onNodeThread(GetCertificate.self) { node, _ in node.makeCertificateHandler().statusReply },
+        .onNodeThread(RenewCertificate.self) { node, _ in
+            let handler = node.makeCertificateHandler()
+            if let rejection = handler.renewalRejectionReason { return .failure(rejection) }
+            if let spec = handler.desiredCertificate {
+                node.driver.perform(node.driver.node.updateRecords(at: node.now) { $0.requestRenewal(for: spec) })
+            }
+            return node.makeCertificateHandler().statusReply
+        },
+    ]
+
+    private var drains: DrainCommands { .init(driver: driver, preempts: driver.configuration.floating.preempt) }
+    private var apps: AppCommands { .init(driver: driver, daemonState: daemonState) }
+    private var releases: ReleaseCommands { .init(driver: driver) }
+
+    private var identify: IdentifyCommands {
+        .init(driver: driver, areLightsOff: driver.configuration.lights.output == .off)
+    }
+
+    /// Runs a command that changes shared records.
+    private func updateRecords(_ command: (inout RecordReplica) -> ControlReply) -> ControlReply {
+        var reply = ControlReply.failure("this node is stopping; ask another one")
+        driver.perform(driver.node.updateRecords(at: now) { reply = command(&$0) })
+        return reply
+    }
+
+    /// Publishes the node's state first, so that the handler sees the latest records.
+    private func makeCertificateHandler() -> CertificateCommandHandler {
+        driver.publishState(at: now)
+        return CertificateCommandHandler(daemonState.snapshot)
+    }
+}
+
+extension OperationRoute {
+    /// Routes an operation to the node thread. The handler must not block.
+    fileprivate static func onNodeThread<Request: ControlOperation>(
+        _ type: Request.Type, _ handler: @escaping @Sendable (NodeCommands, Request) throws -> ControlReply
+    ) -> Self {
+        Self(type) { request, _, setup, respond in
+            setup.mailbox.post(
+                .command { node in
+                    do { respond(try handler(node, request)) } catch { respond(.failure("\(error)")) }
+                })
+        }
+    }
+}

@@ -1,0 +1,76 @@
+internal import ControlAPI
+internal import Homes
+internal import NodeCore
+
+/// Takes an operation's reply, on any thread.
+typealias Respond = @Sendable (ControlReply) -> Void
+
+/// Passes the requests of one operation to the service that executes them.
+struct OperationRoute: Sendable {
+    let type: any ControlOperation.Type
+    fileprivate let submit: @Sendable (any ControlOperation, Caller, NodeSetup, @escaping Respond) -> Void
+
+    /// Creates a route. `submit` runs on the control socket's thread, so it must not block.
+    init<Request: ControlOperation>(
+        _ type: Request.Type, submit: @escaping @Sendable (Request, Caller, NodeSetup, @escaping Respond) -> Void
+    ) {
+        self.type = type
+        self.submit = { if let request = $0 as? Request { submit(request, $1, $2, $3) } }
+    }
+}
+
+/// The one path of every request, from the socket, the dashboard, a peer or a home: it checks the caller's permission,
+/// passes the request to its handler, and holds back a success until the change is on the disks.
+struct OperationRouter {
+    /// The operations that no job handles.
+    static let routes: [OperationRoute] =
+        NodeCommands.routes + MaintenanceService.routes + [
+            .init(SettingsRequest.self) { $2.settingsCommands.enqueue($0, from: $1, respond: $3) },
+            .init(ReloadSettings.self) { _, _, setup, respond in
+                setup.reloader.requestReload()
+                respond(.success("reloading the settings; the log shows the result"))
+            },
+            .init(TelemetryRequest.self) { $2.daemonState.telemetry.enqueue($0, respond: $3) },
+            .init(TestAlert.self) { $2.alerts.test($0.name, respond: $3) },
+            .init(CheckOutside.self) { $2.internet.check($0.site, respond: $3) },
+            .init(SetUpRoute53Failover.self) { $2.dns.setRoute53Failover(isOn: true, respond: $3) },
+            .init(RemoveRoute53Failover.self) { $2.dns.setRoute53Failover(isOn: false, respond: $3) },
+            .init(HomeRequest.self) {
+                $2.daemonState.homeLinks.commands.continuation.yield(.init(request: $0, respond: $3))
+            },
+        ]
+
+    let setup: NodeSetup
+
+    /// Executes a request, and calls `respond` once. Doesn't block.
+    func submit(_ request: any ControlOperation, from caller: Caller, respond: @escaping Respond) {
+        let node = setup.daemonState.snapshot.node
+        if let refusal = request.refusal(of: caller, settings: node?.settings)
+            ?? FollowerRule(setup.daemonState)?.refusal(of: request, records: node?.records)
+        {
+            return respond(.failure(refusal))
+        }
+        let respond = whenStored(request, respond)
+        guard let route = Self.routes.first(where: { $0.type == type(of: request) }) else {
+            return setup.jobs.submit(.init(request: request, caller: caller, respond: respond))
+        }
+        route.submit(request, caller, setup, respond)
+    }
+
+    /// Wraps `respond`, so that it gets the reply to a change only when the disks have answered.
+    private func whenStored(_ request: any ControlOperation, _ respond: @escaping Respond) -> Respond {
+        { [mailbox = setup.mailbox, fileWriter = setup.fileWriter, links = setup.daemonState.homeLinks] reply in
+            switch reply.ok ? request.persistence : .none {
+            case .none: respond(reply)
+            case .nodeFiles:
+                fileWriter.confirmMembership { respond($0 ? reply : .failure(Acknowledgement.localFailure)) }
+            case .records, .activation, .credential:
+                let isLinked = links.homes?.others.isEmpty == false
+                mailbox.post(
+                    .confirmStorage(awaitsActivation: request.persistence == .activation) {
+                        respond(Acknowledgement($0).reply(reply, to: request, hasLinkedHomes: isLinked))
+                    })
+            }
+        }
+    }
+}
