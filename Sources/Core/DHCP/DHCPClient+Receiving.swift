@@ -101,7 +101,7 @@ extension DHCPClient {
             guard state == .rebooting || state == .requesting else { return [.unusable(error)] }
             preferredAddress = nil
             rejectionCount += 1
-            backOff(for: nakBackoff, at: now)
+            backOff(for: Self.nakBackoff.delay(doublings: rejectionCount - 1), at: now)
             return [.unusable(error)]
         }
     }
@@ -118,7 +118,7 @@ extension DHCPClient {
         preferredAddress = nil
         // Retry at once after the first NAK: a server that has forgotten the client will offer another address.
         if isRebooting || rejectionCount == 1 { return actions + discover(at: now) }
-        backOff(for: nakBackoff, at: now)
+        backOff(for: Self.nakBackoff.delay(doublings: rejectionCount - 1), at: now)
         return actions
     }
 
@@ -129,9 +129,8 @@ extension DHCPClient {
         return [.unusable(.withdrawn(offer.address))]
     }
 
-    /// Exponential backoff from 4 to 64 s, so that a server that offers and then sends a NAK does not cause a tight
-    /// loop.
-    private var nakBackoff: Duration { .seconds(4 << min(max(0, rejectionCount - 1), 4)) }
+    /// Keeps a server that offers and then sends a NAK from causing a tight loop.
+    private static let nakBackoff = Backoff(from: .seconds(4), to: .seconds(64))
 
     /// Sanitizes a server's message for logging: printable ASCII only, at most 100 bytes.
     private static func sanitized(_ bytes: [UInt8]) -> String {

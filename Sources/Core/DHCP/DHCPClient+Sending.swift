@@ -81,7 +81,7 @@ extension DHCPClient {
             let delay = max(now.duration(to: end) / 2, min(.seconds(60), lease.duration / 10))
             return min(now.advanced(by: delay), end)
         }
-        let base = Duration.seconds(4 << min(transmissionCount, 4))
+        let base = Backoff(from: .seconds(4), to: .seconds(64)).delay(doublings: transmissionCount)
         return now.advanced(by: base + .milliseconds(Int.random(in: -1000...1000, using: &random)))
     }
 

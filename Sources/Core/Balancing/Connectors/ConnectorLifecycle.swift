@@ -72,7 +72,7 @@ public struct ConnectorLifecycle: Sendable {
     private static let gossipDelay = Duration.milliseconds(1500)
     /// How long the web server must be idle before each signal, because the connector may have buffered responses.
     private static let idleTime = (beforeTerminate: Duration.milliseconds(750), beforeKill: Duration.seconds(2))
-    private static let maxBackoff = Duration.seconds(30)
+    private static let backoff = Backoff(from: .seconds(1), to: .seconds(30))
     /// How long a connector may be not ready before it needs attention.
     private static let attentionDelay = Duration.seconds(10)
 
@@ -155,8 +155,8 @@ public struct ConnectorLifecycle: Sendable {
 
     private mutating func didExit(at now: Instant) {
         if case .running = phase, let current {
-            let count = startedAt.duration(to: now) >= Self.maxBackoff ? 1 : min((failure?.count ?? 0) + 1, 10)
-            failure = (current, count, now.advanced(by: min(.seconds(1 << (count - 1)), Self.maxBackoff)))
+            let count = startedAt.duration(to: now) >= Self.backoff.limit ? 1 : (failure?.count ?? 0) + 1
+            failure = (current, count, now.advanced(by: Self.backoff.delay(doublings: count - 1)))
         } else {
             failure = nil
         }

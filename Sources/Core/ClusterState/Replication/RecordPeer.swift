@@ -35,15 +35,15 @@ struct RecordPeer: Sendable {
     var summary: RecordSummary?
     /// When to send the peer all records; nil unless the digests differ.
     var syncDueAt: Instant?
-    var syncBackoff = Self.minBackoff
+    var syncBackoff = Backoff(from: .milliseconds(60), to: .seconds(20))
     /// Since when the peer's lineage has been incompatible with this node's.
     var incompatibleSince: Instant?
     /// When to stop waiting for the peer to adopt a compatible lineage; nil if this node is not waiting.
     var gracePeriodEnd: Instant?
 
-    static let minBackoff = Duration.milliseconds(60)
-    static let maxBackoff = Duration.seconds(20)
-
     /// Cancels the pending anti-entropy transfer and resets its backoff.
-    mutating func cancelSync() { (syncDueAt, syncBackoff) = (nil, Self.minBackoff) }
+    mutating func cancelSync() {
+        syncDueAt = nil
+        syncBackoff.reset()
+    }
 }

@@ -95,7 +95,7 @@ public struct RecordReplica: Sendable {
         outbox += peerIDs.flatMap { peer in batches.map { ($0, peer) } }
         // A peer that is behind never reaches the same digest, so its backoff has grown to the maximum.
         guard changed.contains(where: RecordBatch.isUrgent) else { return }
-        for (id, peer) in peers where peer.syncBackoff > RecordPeer.minBackoff { peers[id]?.cancelSync() }
+        for (id, peer) in peers where peer.syncBackoff.last != nil { peers[id]?.cancelSync() }
     }
 
     // MARK: - Exchanging with peers
@@ -213,14 +213,13 @@ public struct RecordReplica: Sendable {
     /// A peer without a summary, which may be held back for long, gets only the urgent ones.
     private mutating func sendAllIfDue(to peer: inout RecordPeer, at now: Instant) {
         // Wait briefly at first, because the missing records may be in flight.
-        let due = peer.syncDueAt ?? now.advanced(by: RecordPeer.minBackoff)
+        let due = peer.syncDueAt ?? now.advanced(by: peer.syncBackoff.initial)
         peer.syncDueAt = due
         guard due <= now else { return }
         let id = peer.session.node
         let sent = peer.summary == nil ? records.all.filter(RecordBatch.isUrgent) : records.all
         outbox += RecordBatch.split(sent, lineage: lineage).map { ($0, id) }
-        peer.syncDueAt = now.advanced(by: peer.syncBackoff)
-        peer.syncBackoff = min(peer.syncBackoff + peer.syncBackoff, RecordPeer.maxBackoff)
+        peer.syncDueAt = now.advanced(by: peer.syncBackoff.next())
     }
 
     // MARK: - Tombstones

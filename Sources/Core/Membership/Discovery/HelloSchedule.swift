@@ -16,8 +16,7 @@ struct HelloSchedule: Sendable {
     private struct Entry: Sendable {
         let target: Target
         var dueAt: Instant
-        var interval: Duration
-        var maxInterval: Duration
+        var backoff: Backoff
     }
 
     private var entries: [Entry] = []
@@ -27,7 +26,7 @@ struct HelloSchedule: Sendable {
     /// Schedules hellos to `target`, starting at `first`. Replaces any existing schedule for that target.
     mutating func schedule(_ target: Target, first: Instant, interval: Duration, maxInterval: Duration) {
         cancel(target)
-        entries.append(Entry(target: target, dueAt: first, interval: interval, maxInterval: maxInterval))
+        entries.append(Entry(target: target, dueAt: first, backoff: Backoff(from: interval, to: maxInterval)))
     }
 
     /// Resets the backoff of all targets to `interval`, and makes each due within half of that.
@@ -35,7 +34,7 @@ struct HelloSchedule: Sendable {
         for index in entries.indices {
             let offset = Int64.random(in: 0...(interval / 2).wholeNanoseconds, using: &random)
             entries[index].dueAt = min(entries[index].dueAt, now.advanced(by: .nanoseconds(offset)))
-            entries[index].interval = min(interval, entries[index].maxInterval)
+            entries[index].backoff = Backoff(from: interval, to: entries[index].backoff.limit)
         }
     }
 
@@ -46,10 +45,9 @@ struct HelloSchedule: Sendable {
     mutating func takeDue(at now: Instant, using random: inout SeededGenerator) -> [Target] {
         var due: [Target] = []
         for index in entries.indices where entries[index].dueAt <= now {
-            let interval = entries[index].interval
+            let interval = entries[index].backoff.next()
             let thousandths = Int.random(in: 750...1250, using: &random)
             entries[index].dueAt = now.advanced(by: interval * thousandths / 1000)
-            entries[index].interval = min(interval * 2, entries[index].maxInterval)
             due.append(entries[index].target)
         }
         return due

@@ -28,9 +28,9 @@ struct Diagnosis: Sendable {
     private static let probeInterval = Duration.seconds(30)
     /// The probe interval after no response. The kernel needs seconds to find out that an address is unreachable.
     private static let silentProbeInterval = Duration.seconds(5)
-    /// Caps the exponential backoff used while only the kernel accepts. Frequent probes would fill a hung daemon's
-    /// listen backlog, after which the hang could no longer be detected.
-    private static let maxBackoffDoublings = 5
+    /// The backoff while only the kernel accepts. Frequent probes would fill a hung daemon's listen backlog,
+    /// after which the hang could no longer be detected.
+    private static let backoff = Backoff(from: probeInterval, to: probeInterval * 32)
     /// The maximum number of dead members that are probed.
     private static let maxProbedMembers = 16
 
@@ -81,8 +81,7 @@ struct Diagnosis: Sendable {
             if result != .silent || probe.result == nil || probe.silentCount > 1 { probe.result = result }
             if result == .silent { probe.nextAt = now.advanced(by: Self.silentProbeInterval) }
             if probe.acceptedCount > 1 {
-                let doublings = min(probe.acceptedCount - 1, Self.maxBackoffDoublings)
-                probe.nextAt = now.advanced(by: Self.probeInterval * (1 << doublings))
+                probe.nextAt = now.advanced(by: Self.backoff.delay(doublings: probe.acceptedCount - 1))
             }
             probes[peer.node] = probe
         // A gateway that refuses or ignores the connection still exists.

@@ -30,7 +30,7 @@ struct KeyRotation: Sendable {
     private(set) var outdatedPeers: [SocketAddress] = []
     /// When to send the ring to `outdatedPeers`.
     private(set) var sendAt: Instant?
-    private var backoff = Self.minBackoff
+    private var backoff = Backoff(from: .milliseconds(500), to: .seconds(8))
     private var peers: [SocketAddress: Peer] = [:]
     /// Counts multicasts, to cycle through the older keys.
     private var multicastCount = 0
@@ -40,8 +40,6 @@ struct KeyRotation: Sendable {
     /// How long dropped keys are still accepted: many round trips, and much longer than a new node needs to get the new
     /// key.
     static let retirementGracePeriod = Duration.seconds(10)
-    private static let minBackoff = Duration.milliseconds(500)
-    private static let maxBackoff = Duration.seconds(8)
     /// Staggers distribution: the first node with the key sends it at once, and the others follow in turn in case it
     /// fails.
     private static let staggerDelay = Duration.milliseconds(100)
@@ -115,7 +113,7 @@ struct KeyRotation: Sendable {
         let outdated = present.filter { $0.info.keys.map(ring.isAhead) == true }.compactMap(\.address)
         guard outdated != outdatedPeers else { return }
         outdatedPeers = outdated
-        backoff = Self.minBackoff
+        backoff.reset()
         let rank = present.count { $0.id < localNode && $0.info.keys?.newestHint == ring.newest.key.hint }
         sendAt = outdated.isEmpty ? nil : now.advanced(by: Self.staggerDelay * min(rank, 10))
     }
@@ -129,8 +127,8 @@ struct KeyRotation: Sendable {
     /// Returns the peers to send the ring to now, and schedules the next attempt with backoff.
     mutating func takeDueRecipients(at now: Instant) -> [SocketAddress] {
         guard let due = sendAt, due <= now else { return [] }
-        sendAt = outdatedPeers.isEmpty ? nil : now.advanced(by: backoff)
-        backoff = min(backoff + backoff, Self.maxBackoff)
+        let delay = backoff.next()
+        sendAt = outdatedPeers.isEmpty ? nil : now.advanced(by: delay)
         return outdatedPeers
     }
 

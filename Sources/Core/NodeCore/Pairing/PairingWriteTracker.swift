@@ -15,11 +15,9 @@ struct PairingWriteTracker: Sendable {
     private(set) var retryAt: Instant?
     private var isWriteRequested = false
     private var hasLoggedFailure = false
-    private var backoff = Self.minBackoff
+    private var backoff = Backoff(from: .seconds(1), to: .seconds(60))
     private var deferredResponses: [Action] = []
 
-    private static let minBackoff = Duration.seconds(1)
-    private static let maxBackoff = Duration.seconds(60)
     private static let maxDeferredResponses = 16
 
     /// Queues a record for writing, replacing any pending one.
@@ -27,7 +25,8 @@ struct PairingWriteTracker: Sendable {
         if record.group != pending?.group { (deferredResponses, awaitedOffer) = ([], nil) }
         pending = record
         isWriteRequested = false
-        (retryAt, backoff) = (nil, Self.minBackoff)
+        retryAt = nil
+        backoff.reset()
     }
 
     /// Delays the write until the offer's key is in the stored ring.
@@ -60,10 +59,7 @@ struct PairingWriteTracker: Sendable {
     }
 
     /// Schedules a retry with backoff, after writing the record or its keys has failed.
-    mutating func scheduleRetry(at now: Instant) {
-        retryAt = now.advanced(by: backoff)
-        backoff = min(backoff + backoff, Self.maxBackoff)
-    }
+    mutating func scheduleRetry(at now: Instant) { retryAt = now.advanced(by: backoff.next()) }
 
     /// Marks the failure as logged. Returns true only the first time, when the caller should log it.
     mutating func markFailureLogged() -> Bool {

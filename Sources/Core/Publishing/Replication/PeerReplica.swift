@@ -26,21 +26,21 @@ struct PeerReplica: Hashable, Sendable {
     var ackedSequence: UInt32 = 0
     /// When to send or retransmit this node's status; nil if nothing is pending.
     var statusDueAt: Instant?
-    var statusBackoff = Self.minBackoff
+    var statusBackoff = Backoff(from: .milliseconds(60), to: .seconds(20))
     /// When the peer last made progress with a release.
     var lastProgressAt: Instant
     /// The fewest missing bytes that the peer has reported for its target.
     private var minMissingBytes = UInt64.max
-
-    static let minBackoff = Duration.milliseconds(60)
-    static let maxBackoff = Duration.seconds(20)
 
     init(_ member: SiteMember, at now: Instant) {
         (self.member, firstSeen, lastProgressAt, statusDueAt) = (member, now, now, now)
     }
 
     /// Makes this node's status due at once and resets the backoff.
-    mutating func scheduleStatus(at now: Instant) { (statusDueAt, statusBackoff) = (now, Self.minBackoff) }
+    mutating func scheduleStatus(at now: Instant) {
+        statusDueAt = now
+        statusBackoff.reset()
+    }
 
     /// Stores a status received from the peer and tracks its progress.
     mutating func updateStatus(_ new: ReplicaStatus, at now: Instant) {
@@ -157,13 +157,12 @@ extension SiteReplication {
         }
         let dueNodes = peers.compactMap { node, peer in peer.statusDueAt.flatMap { $0 <= now ? node : nil } }
         for node in dueNodes.sorted() {
-            guard let peer = peers[node] else { continue }
+            guard let peer = peers[node], let delay = peers[node]?.statusBackoff.next() else { continue }
             let isAcked = peer.ackedSequence >= statusSequence
             let message = SiteMessage.status(
                 current, sequence: statusSequence, ack: peer.receivedSequence, wantsAck: !isAcked)
             actions.append(.send(message.encoded, to: node))
-            peers[node]?.statusDueAt = isAcked ? nil : now.advanced(by: peer.statusBackoff)
-            peers[node]?.statusBackoff = min(peer.statusBackoff + peer.statusBackoff, PeerReplica.maxBackoff)
+            peers[node]?.statusDueAt = isAcked ? nil : now.advanced(by: delay)
         }
     }
 }

@@ -21,10 +21,10 @@ extension SiteReplication {
         var failures: [ReleaseID: Failure] = [:]
     }
 
-    /// The initial and maximum backoff after a failed prefetch.
-    private static let prefetchBackoff = (initial: Duration.seconds(30), max: Duration.seconds(3600))
+    /// The backoff after a failed prefetch.
+    private static let prefetchBackoff = Backoff(from: .seconds(30), to: .seconds(3600))
     /// The shorter backoff for a site's current release: this node can't serve that site until it arrives.
-    private static let urgentBackoff = (initial: Duration.seconds(2), max: Duration.seconds(60))
+    private static let urgentBackoff = Backoff(from: .seconds(2), to: .seconds(60))
 
     /// Starts the next prefetch, and cancels a running one that is obsolete or has to yield.
     mutating func schedulePrefetch(at now: Instant, into actions: inout [Action]) {
@@ -49,7 +49,7 @@ extension SiteReplication {
             guard !sources.isEmpty else { continue }
             // A release that has become current must not wait out the long backoff.
             if let failure = prefetch.failures[id], failure.retryAt > now,
-                !isCurrentRelease(id) || failure.backoff <= Self.urgentBackoff.max
+                !isCurrentRelease(id) || failure.backoff <= Self.urgentBackoff.limit
             {
                 scheduleReconcile(at: failure.retryAt)
                 continue
@@ -94,11 +94,9 @@ extension SiteReplication {
         guard prefetch.release == release else { return [] }
         prefetch.release = nil
         let before = prefetch.failures[release]?.backoff
-        let bounds = isCurrentRelease(release) ? Self.urgentBackoff : Self.prefetchBackoff
+        let policy = isCurrentRelease(release) ? Self.urgentBackoff : Self.prefetchBackoff
         // Only network failures start with a short backoff: a full disk stays full, and each attempt wears it.
-        let backoff =
-            problem == .unreachable
-            ? min(before.map { $0 + $0 } ?? bounds.initial, bounds.max) : bounds.max
+        let backoff = problem == .unreachable ? policy.delay(after: before) : policy.limit
         prefetch.failures[release] = PrefetchState.Failure(
             problem: problem, backoff: backoff, retryAt: now.advanced(by: backoff))
         return reconcile(at: now)

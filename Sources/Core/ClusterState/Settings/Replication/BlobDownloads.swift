@@ -39,7 +39,7 @@ struct BlobDownloads: Sendable {
     }
 
     static let windowSize = 16
-    private static let minBackoff = Duration.milliseconds(40)
+    private static let backoff = Backoff(from: .milliseconds(40), to: .milliseconds(1280))
 
     private var downloads: [UInt64: Download] = [:]
 
@@ -58,7 +58,7 @@ struct BlobDownloads: Sendable {
     mutating func takeRequests(at now: Instant) -> [(message: SettingsMessage, peer: NodeID)] {
         downloads.filter { $0.value.requestAt <= now }.sorted { $0.key < $1.key }.map { digest, download in
             downloads[digest]?.windowEnd = download.next + Self.windowSize
-            downloads[digest]?.requestAt = now.advanced(by: Self.minBackoff * (1 << min(download.attempts / 4, 5)))
+            downloads[digest]?.requestAt = now.advanced(by: Self.backoff.delay(doublings: download.attempts / 4))
             downloads[digest]?.attempts += 1
             let source = download.sources[download.attempts % download.sources.count]
             return (.request(digest, first: UInt16(clamping: download.next)), source)

@@ -46,12 +46,9 @@ struct SettingsPeer: Sendable {
     private var sequence: UInt32 = 0
     private var ackedSequence: UInt32 = 0
     private var receivedSequence: UInt32 = 0
-    private var backoff = Self.minBackoff
+    private var backoff = Backoff(from: .milliseconds(40), to: .milliseconds(640))
     /// When to send or retransmit the status; nil if nothing is pending.
     private(set) var sendAt: Instant?
-
-    private static let minBackoff = Duration.milliseconds(40)
-    private static let maxBackoff = Duration.milliseconds(640)
 
     init(_ member: SettingsMember, at now: Instant) { (self.member, firstSeen) = (member, now) }
 
@@ -74,11 +71,12 @@ struct SettingsPeer: Sendable {
     mutating func takeMessage(counter: inout UInt32, at now: Instant) -> SettingsMessage? {
         if sent != outgoing {
             counter &+= 1
-            (sent, sequence, sendAt, backoff) = (outgoing, counter, now, Self.minBackoff)
+            (sent, sequence, sendAt) = (outgoing, counter, now)
+            backoff.reset()
         }
         guard let due = sendAt, due <= now else { return nil }
-        sendAt = isAcknowledged ? nil : now.advanced(by: backoff)
-        backoff = min(backoff * 2, Self.maxBackoff)
+        let delay = backoff.next()
+        sendAt = isAcknowledged ? nil : now.advanced(by: delay)
         return .status(outgoing, sequence: sequence, ack: receivedSequence, wantsAck: !isAcknowledged)
     }
 }
