@@ -15,7 +15,7 @@ public enum LinkPolicy {
 
     /// Returns the delay before the next round of attempts: up to 8 s for about ten minutes, and then one minute.
     public static func backoff(afterFailures failures: Int) -> Duration {
-        failures > 60 ? .seconds(60) : .milliseconds(250) * (1 << min(max(failures, 0), 5))
+        failures > 60 ? .seconds(60) : Backoff(from: .milliseconds(250), to: .seconds(8)).delay(doublings: failures)
     }
 
     /// Returns the addresses to try for one name: at most four, with IPv4 and IPv6 taking turns. Each round starts with

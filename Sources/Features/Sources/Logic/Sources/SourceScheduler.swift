@@ -275,7 +275,7 @@ public struct SourceScheduler: Sendable {
 
     private mutating func backOff(after failure: SourceFailure, at now: Instant) {
         failures = min(failures + 1, 16)
-        let delay = min(min(settings.interval, .seconds(10)) * (1 << (failures - 1)), maxBackoff)
+        let delay = Backoff(from: min(settings.interval, .seconds(10)), to: maxBackoff).delay(doublings: failures - 1)
         nextPoll = max(earliestPoll, now.advanced(by: delay))
         let isAwaited = state.finishedRequest < state.startedRequest
         guard failure.kind != .changed || changedBuilds > Self.toleratedChanges,

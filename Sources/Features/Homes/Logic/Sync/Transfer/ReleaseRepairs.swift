@@ -8,7 +8,7 @@ public import Wire
 public struct ReleaseRepairs: Sendable {
     private var attempts: [ReleaseID: (backoff: Duration, retryAt: Instant)] = [:]
 
-    private static let backoff = (initial: Duration.seconds(30), max: Duration.seconds(3600))
+    private static let backoff = Backoff(from: .seconds(30), to: .seconds(3600))
 
     /// Creates a schedule without attempts.
     public init() {}
@@ -31,8 +31,8 @@ public struct ReleaseRepairs: Sendable {
 
     /// Records that a download has ended. A success backs off too, because a full disk may evict the release again.
     public mutating func didAttempt(_ release: ReleaseID, at now: Instant) {
-        attempts = attempts.filter { now < $0.value.retryAt.advanced(by: Self.backoff.max) }
-        let backoff = min(attempts[release].map { $0.backoff * 2 } ?? Self.backoff.initial, Self.backoff.max)
+        attempts = attempts.filter { now < $0.value.retryAt.advanced(by: Self.backoff.limit) }
+        let backoff = Self.backoff.delay(after: attempts[release]?.backoff)
         attempts[release] = (backoff, now.advanced(by: backoff))
     }
 }
