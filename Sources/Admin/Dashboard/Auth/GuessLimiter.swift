@@ -9,8 +9,7 @@ internal import Wire
 struct GuessLimiter: Sendable {
     /// The failures of an address before it has to wait.
     static let freeFailures = 5
-    static let minBackoff = Duration.seconds(15)
-    static let maxBackoff = Duration.seconds(3600)
+    static let backoff = Backoff(from: .seconds(15), to: .seconds(3600))
     /// The size of the bucket.
     static let burst = 60
     /// The bucket gains one guess in this time.
@@ -31,8 +30,8 @@ struct GuessLimiter: Sendable {
         let usable = failures == 0 ? Self.burst : Self.burst / 2
         var wait = now.duration(to: fullAt) - Self.refillInterval * (usable - 1)
         if let client, failures >= Self.freeFailures {
-            let backoff = min(Self.minBackoff * (1 << min(failures - Self.freeFailures, 16)), Self.maxBackoff)
-            wait = max(wait, now.duration(to: client.lastGuess.advanced(by: backoff)))
+            let delay = Self.backoff.delay(doublings: failures - Self.freeFailures)
+            wait = max(wait, now.duration(to: client.lastGuess.advanced(by: delay)))
         }
         guard wait <= .zero else { return wait }
         if clients[address] == nil, clients.count >= Self.maxAddresses,

@@ -10,8 +10,6 @@ struct LifelineBackoff {
     static let fastRetryTimeouts: [Int] = [4, 8, 16, 32, 64]
     /// The timeout of all other attempts.
     static let connectTimeout = Duration.seconds(3)
-    static let initialDelay = Duration.milliseconds(100)
-    static let maxDelay = Duration.seconds(5)
     /// A connection that lasts this long counts as stable and resets the backoff.
     static let minStableDuration = Duration.seconds(1)
 
@@ -25,7 +23,7 @@ struct LifelineBackoff {
 
     /// The number of fast retries made; nil outside a burst of fast retries.
     private(set) var fastRetryCount: Int?
-    private var delay = initialDelay
+    private var backoff = Backoff(from: .milliseconds(100), to: .seconds(5))
 
     /// Whether fast retries are in progress, so that a refusal directly follows a disconnect.
     var isFastRetrying: Bool { fastRetryCount != nil }
@@ -36,7 +34,7 @@ struct LifelineBackoff {
     /// Handles the end of a connection that was established at `connectedAt`.
     mutating func handleDisconnect(connectedAt: Instant, at now: Instant) -> Step {
         if connectedAt.duration(to: now) >= Self.minStableDuration {
-            delay = Self.initialDelay
+            backoff.reset()
             fastRetryCount = 0
         }
         return retryFast(at: now)
@@ -57,7 +55,6 @@ struct LifelineBackoff {
 
     private mutating func backOff(at now: Instant) -> Step {
         fastRetryCount = nil
-        defer { delay = min(delay * 2, Self.maxDelay) }
-        return .wait(until: now.advanced(by: delay))
+        return .wait(until: now.advanced(by: backoff.next()))
     }
 }
