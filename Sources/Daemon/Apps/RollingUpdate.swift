@@ -67,7 +67,7 @@ struct RollingUpdate {
     private(set) var retryAt: Instant?
     /// The release that `backoff` counts for. Unlike `rejected`, it is kept during a retry.
     private var postponed: ReleaseID?
-    private var backoff = ExponentialBackoff(initialDelay: .seconds(5), maxDelay: .seconds(300))
+    private var backoff = Backoff(from: .seconds(5), to: .seconds(300))
     /// The last release that failed, kept for the status report until another new release is unpacked.
     private(set) var lastRejected: ReleaseID?
     /// The environment of the last start.
@@ -216,7 +216,7 @@ struct RollingUpdate {
     /// Schedules a retry of a release that a local fault, such as a full disk, kept from being unpacked or started.
     mutating func postpone(_ release: ReleaseID, at now: Instant) {
         var random = SeededGenerator(seed: UInt64(truncatingIfNeeded: now.nanoseconds))
-        retryAt = now.advanced(by: backoff.nextDelay(&random))
+        retryAt = now.advanced(by: backoff.next().addingJitter(using: &random))
         (rejected, postponed, phase) = (release, release, .idle)
     }
 }

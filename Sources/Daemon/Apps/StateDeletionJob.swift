@@ -113,7 +113,7 @@ final class StateDeletionJob: Job {
     }
 
     private func deletePending() async {
-        var backoff = ExponentialBackoff(initialDelay: .seconds(2), maxDelay: .seconds(150))
+        var backoff = Backoff(from: .seconds(2), to: .seconds(150))
         var random = SeededGenerator(seed: .random(in: 0 ... .max))
         var (delay, attempts) = (Self.pollInterval, 0)
         while await sleepUnlessCancelled(delay) {
@@ -123,7 +123,7 @@ final class StateDeletionJob: Job {
             }
             attempts += 1
             let isOverdue = attempts > Self.graceAttempts
-            if isOverdue { delay = backoff.nextDelay(&random) }
+            if isOverdue { delay = backoff.next().addingJitter(using: &random) }
             let (id, helper) = (node.session.node, StorageHelper())
             for (app, last) in node.records[StateDeletion.key(id)]?.apps ?? [:] {
                 // Deleting the previous folder may have taken minutes.

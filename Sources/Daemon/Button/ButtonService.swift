@@ -25,15 +25,14 @@ struct ButtonService: Service {
     func run() async throws {
         guard let path else { return }
         await cancelWhenGracefulShutdown {
-            var delay = Duration.seconds(1)
+            var backoff = Backoff(from: .seconds(2), to: .seconds(3600))
             var lastProblem: SystemError?
             repeat {
                 if let problem = await read(path), problem.code != ENOENT, problem != lastProblem {
                     logger.warning("the button doesn't work, but everything else does: \(problem)")
                     lastProblem = problem
                 }
-                delay = min(delay * 2, .seconds(3600))
-            } while await sleepUnlessCancelled(delay)
+            } while await sleepUnlessCancelled(backoff.next())
         }
     }
 

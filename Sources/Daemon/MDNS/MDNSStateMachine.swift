@@ -56,10 +56,10 @@ struct MDNSStateMachine: Sendable {
     /// Every floating address that the cluster has had since startup. Old ones stay in mDNS caches for a while.
     private var clusterAddresses: Set<IPAddress> = []
     private var connection = ConnectionState.disconnected(nil, nextAttempt: .zero)
-    private var reconnectBackoff = ExponentialBackoff(initialDelay: .seconds(1), maxDelay: .seconds(60))
+    private var reconnectBackoff = Backoff(from: .seconds(1), to: .seconds(60))
     /// A constant delay: no signal announces that D-Bus is back, and trying to connect is cheap.
-    private static let noBusBackoff = ExponentialBackoff(initialDelay: .seconds(2), maxDelay: .seconds(2))
-    private var conflictBackoff = ExponentialBackoff(initialDelay: .seconds(1), maxDelay: .seconds(300))
+    private static let noBusDelay = Duration.seconds(2)
+    private var conflictBackoff = Backoff(from: .seconds(1), to: .seconds(300))
     /// The watched keys whose initial browse has finished.
     private var completedLookups: Set<MulticastRecordKey> = []
     private var observedRecords: Set<DiscoveredRecord> = []
@@ -121,8 +121,8 @@ struct MDNSStateMachine: Sendable {
         if let since = connectedAt, since.duration(to: now) >= Self.reconnectResetTime { reconnectBackoff.reset() }
         connectedAt = nil
         let isWithoutBus = if case .noBus = problem { true } else { false }
-        let delay = isWithoutBus ? Self.noBusBackoff.currentDelay(&random) : reconnectBackoff.nextDelay(&random)
-        resetConnection(to: .disconnected(problem, nextAttempt: now.advanced(by: delay)))
+        let delay = isWithoutBus ? Self.noBusDelay : reconnectBackoff.next()
+        resetConnection(to: .disconnected(problem, nextAttempt: now.advanced(by: delay.addingJitter(using: &random))))
     }
 
     mutating func handle(_ event: AvahiClient.Event, at now: Instant) {
@@ -182,12 +182,12 @@ struct MDNSStateMachine: Sendable {
         let hadConflict = hasNameConflict
         observedRecords.remove(record)
         guard hadConflict, !hasNameConflict else { return }
-        holdOffUntil = max(holdOffUntil, now.advanced(by: conflictBackoff.currentDelay(&random)))
+        holdOffUntil = max(holdOffUntil, now.advanced(by: conflictBackoff.current.addingJitter(using: &random)))
     }
 
     private mutating func backOffAfterConflict(at now: Instant) {
         if let since = publishedSince, since.duration(to: now) >= Self.conflictResetTime { conflictBackoff.reset() }
-        holdOffUntil = now.advanced(by: conflictBackoff.nextDelay(&random))
+        holdOffUntil = now.advanced(by: conflictBackoff.next().addingJitter(using: &random))
     }
 
     // MARK: - Decisions

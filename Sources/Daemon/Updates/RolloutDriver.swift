@@ -165,7 +165,7 @@ actor RolloutDriver {
 
     /// Asks for the status until the helper answers.
     private func readSlots(_ helper: UpdateHelper) async {
-        var delay = Duration.seconds(2)
+        var backoff = Backoff(from: .seconds(2), to: .seconds(300))
         while !Task.isCancelled {
             do throws(UpdateHelper.Failure) {
                 let (system, timeLeft) = try await helper.status()
@@ -176,8 +176,7 @@ actor RolloutDriver {
                 slots.update { $0.problem = error.description }
             }
             step()
-            _ = await sleepUnlessCancelled(delay)
-            delay = min(delay * 2, .seconds(300))
+            _ = await sleepUnlessCancelled(backoff.next())
         }
     }
 

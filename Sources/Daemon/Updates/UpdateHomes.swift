@@ -10,7 +10,6 @@ internal import Wire
 /// Nothing is sent or stored before the first update in any home.
 struct UpdateHomes: Sendable {
     private static let requestKind = LinkRequestKind(rawValue: 5)
-    private static let retryDelay = Duration.seconds(5)
 
     private let context: JobContext
     private var links: HomeLinks { context.daemonState.homeLinks }
@@ -70,12 +69,10 @@ struct UpdateHomes: Sendable {
             }
             for await _ in own.values() {
                 // An older version refuses every request.
-                var delay = Self.retryDelay
+                var backoff = Backoff(from: .seconds(5), to: .seconds(600))
                 while let bytes = own.value, (try? await links.request(Self.requestKind, bytes, to: home.id)) != [1],
-                    await sleepUnlessCancelled(delay)
-                {
-                    delay = min(delay * 2, .seconds(600))
-                }
+                    await sleepUnlessCancelled(backoff.next())
+                {}
             }
         }
     }

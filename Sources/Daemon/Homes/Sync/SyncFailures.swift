@@ -16,7 +16,7 @@ struct SyncFailures {
 
     private var failures: [SyncKey: Failure] = [:]
 
-    private static let backoff = (initial: Duration.seconds(2), max: Duration.seconds(30))
+    private static let backoff = Backoff(from: .seconds(2), to: .seconds(30))
 
     /// The problems in full sentences, without duplicates.
     var messages: [String] { Set(failures.values.compactMap(\.message)).sorted() }
@@ -40,7 +40,7 @@ struct SyncFailures {
     mutating func didStore(_ update: SyncUpdate, at now: Instant) { add(update, message: nil, at: now) }
 
     private mutating func add(_ update: SyncUpdate, message: String?, at now: Instant) {
-        let backoff = failures[update.key].map { min($0.backoff * 2, Self.backoff.max) } ?? Self.backoff.initial
+        let backoff = Self.backoff.delay(after: failures[update.key]?.backoff)
         failures[update.key] = Failure(
             entry: update.entry, message: message, backoff: backoff, retryAt: now.advanced(by: backoff))
     }

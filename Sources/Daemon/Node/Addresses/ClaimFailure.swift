@@ -13,8 +13,7 @@ struct ClaimFailure: Sendable {
     /// When this node may stand for election again; nil once that time has passed.
     var retryAt: Instant?
 
-    static let minBackoff = Duration.seconds(10)
-    static let maxBackoff = Duration.seconds(300)
+    private static let policy = Backoff(from: .seconds(10), to: .seconds(300))
 
     /// Creates a failure at `now`. `previous` is the last failure, if no claim has succeeded since.
     init(
@@ -26,9 +25,9 @@ struct ClaimFailure: Sendable {
         self.interface = interface
         if let previous, previous.message == message {
             // A second report of the same attempt doesn't double the backoff, which is already running.
-            backoff = previous.retryAt == nil ? min(previous.backoff * 2, Self.maxBackoff) : previous.backoff
+            backoff = previous.retryAt == nil ? Self.policy.delay(after: previous.backoff) : previous.backoff
         } else {
-            backoff = Self.minBackoff
+            backoff = Self.policy.initial
         }
         retryAt = now.advanced(by: backoff)
     }

@@ -24,10 +24,9 @@ struct FolderImportRetry {
     private let nextAttempt: Instant
     private let backoff: Duration
 
-    private static let minBackoff = Duration.seconds(5)
-    private static let maxBackoff = Duration.seconds(3600)
+    private static let policy = Backoff(from: .seconds(5), to: .seconds(3600))
     /// A lower cap, because most incomplete files are finished eventually and the user is waiting for them.
-    private static let maxBackoffIfUnfinished = Duration.seconds(60)
+    private static let policyIfUnfinished = Backoff(from: policy.initial, to: .seconds(60))
 
     /// Creates the retry state after an attempt that ended at `now`. `earlier` is the state after the attempt before.
     /// `error` is nil if a release was made, but lacks some files.
@@ -36,8 +35,8 @@ struct FolderImportRetry {
         if case .store(.noSpace)? = error { wasOutOfSpace = true } else { wasOutOfSpace = false }
         if case .fileKeptChanging? = error { isUnfinished = true } else { isUnfinished = error == nil }
         let isSameFailure = earlier?.lastSnapshot.scan == snapshot.scan || isUnfinished && earlier?.isUnfinished == true
-        let limit = isUnfinished ? Self.maxBackoffIfUnfinished : Self.maxBackoff
-        backoff = min(limit, isSameFailure ? (earlier?.backoff ?? .zero) * 2 : Self.minBackoff)
+        let policy = isUnfinished ? Self.policyIfUnfinished : Self.policy
+        backoff = policy.delay(after: isSameFailure ? earlier?.backoff : nil)
         nextAttempt = now.advanced(by: backoff)
     }
 
@@ -50,5 +49,5 @@ struct FolderImportRetry {
     }
 
     /// The delay until the next scan, which limits scanning to about 5% of the time.
-    var scanInterval: Duration { max(Self.minBackoff, lastSnapshot.duration * 20) }
+    var scanInterval: Duration { max(Self.policy.initial, lastSnapshot.duration * 20) }
 }
