@@ -120,39 +120,32 @@ struct AppStateInstaller: Sendable {
 
     /// Unpacks the folders next to those in use. Returns why it failed.
     private func stage(_ state: RestoredState, from release: ReleaseID) async -> String? {
-        let (store, isCancelled) = (context.releaseManager.store, LockedOptional<Bool>())
-        let thread = try? NamedThread(name: "bramble-restore") { () -> String? in
-            let helper = StorageHelper()
-            do {
-                // No folder is replaced unless all can be.
-                let manifest = try store.manifest(release)
-                for app in state.apps {
-                    guard let file = manifest.files[state.path(of: app)] else {
-                        throw StoreError.releaseCorrupt(release)
+        let (store, helper) = (context.releaseManager.store, StorageHelper())
+        do {
+            return try await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) { () -> String? in
+                do {
+                    // No folder is replaced unless all can be.
+                    let manifest = try store.manifest(release)
+                    for app in state.apps {
+                        guard let file = manifest.files[state.path(of: app)] else {
+                            throw StoreError.releaseCorrupt(release)
+                        }
+                        try Self.send(try store.open(file.object), to: try helper.stageState(of: app))
                     }
-                    try Self.send(try store.open(file.object), to: try helper.stageState(of: app)) {
-                        isCancelled.value == nil
-                    }
+                    return nil
+                } catch {
+                    for app in state.apps { try? helper.discardState(of: app) }
+                    return TerminalText.escape("\(error)")
                 }
-                return nil
-            } catch {
-                for app in state.apps { try? helper.discardState(of: app) }
-                return TerminalText.escape("\(error)")
             }
-        }
-        guard let thread else { return "the node is too busy" }
-        return await withTaskCancellationHandler {
-            await thread.value()
-        } onCancel: {
-            isCancelled.value = true
+        } catch {
+            return "the node is too busy"
         }
     }
 
-    private static func send(_ object: borrowing OpenObject, to stream: StorageStream, while shouldContinue: () -> Bool)
-        throws
-    {
+    private static func send(_ object: borrowing OpenObject, to stream: StorageStream) throws {
         var buffer = [UInt8](repeating: 0, count: chunkSize)
-        while shouldContinue() {
+        while !Task.isCancelled {
             let count = read(object.descriptor, &buffer, chunkSize)
             guard count >= 0 else { throw SystemError(operation: "read it from the card", code: errno) }
             if count == 0 { return try stream.finish() }

@@ -73,10 +73,11 @@ struct RestoreExecutor {
         } catch {
             throw RestoreFailure(reading: error)
         }
-        guard let own = states.first(where: { $0.target == plan.node.session.node }),
-            let thread = try? NamedThread(name: "bramble-restore", body: { try? StorageHelper().freeStateBytes() }),
-            let free = await thread.value(), free < own.bytes
-        else { return }
+        guard let own = states.first(where: { $0.target == plan.node.session.node }) else { return }
+        let free = try? await BlockingThread.run(name: "bramble-restore", keepsCapabilities: true) {
+            try StorageHelper().freeStateBytes()
+        }
+        guard let free, free < own.bytes else { return }
         throw .noSpace(needed: own.bytes - free)
     }
 

@@ -27,8 +27,9 @@ struct SupportFileBuilder: Sendable {
         let missing = parts.compactMap(\.failure)
         let files = await [File(path: "README.txt", text: readme(missing))] + clusterFiles() + parts.flatMap(\.files)
         do {
-            let thread = try NamedThread(name: "bramble-support") { Result { try Self.zip(files) } }
-            let bytes = try await thread.value().get()
+            let bytes = try await BlockingThread.run(name: "bramble-support", keepsCapabilities: true) {
+                try Self.zip(files)
+            }
             guard bytes.count <= SupportFile.maxSize else {
                 return .failure(
                     "the support file would be larger than \(SupportFile.maxSize) bytes. Save the output of "

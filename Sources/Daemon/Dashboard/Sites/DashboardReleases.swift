@@ -17,6 +17,7 @@ final class DashboardReleases: ReleaseStore {
     /// The limit on concurrent comparisons and downloads, each of which holds up to two manifests. Others wait.
     private static let maxThreads = 2
     private static let queueInterval = Duration.milliseconds(100)
+    private static let busy = APIError.unavailable("This node is busy. Try again.")
 
     init(uploads: UploadService, comparisons: ReleaseComparisonHandler, daemonState: DaemonState, logger: Logger) {
         self.uploads = DashboardUploads(service: uploads, daemonState: daemonState, logger: logger)
@@ -28,17 +29,16 @@ final class DashboardReleases: ReleaseStore {
     }
 
     func changes(_ request: ComparisonRequest, page: ReleaseChanges.Page) async throws -> ReleaseChanges {
-        let thread = try await startThread {
+        try await runBlocking {
             let selection = try self.select(request)
             return ReleaseChanges(from: selection.before?.manifest, to: selection.new.manifest, page: page)
         }
-        return try await thread.value().get()
     }
 
     func find(_ release: String, of site: HostName?) async throws -> ReleaseID {
         // Without a folder, the request would also need an earlier release.
         let request = ComparisonRequest(new: release, folder: "", site: site)
-        return try await startThread { try self.select(request).new.manifest.id }.value().get()
+        return try await runBlocking { try self.select(request).new.manifest.id }
     }
 
     func zip(_ release: ReleaseID, to write: ([UInt8]) async throws -> Void) async throws {
@@ -70,6 +70,17 @@ final class DashboardReleases: ReleaseStore {
         }
     }
 
+    private func runBlocking<Value: Sendable>(_ work: () throws -> Value) async throws -> Value {
+        while !takeSlot() { try await Task.sleep(for: Self.queueInterval) }
+        defer { releaseSlot() }
+        let result = try? await BlockingThread.run(name: "bramble-release", keepsCapabilities: true) {
+            Result { try work() }
+        }
+        guard let result else { throw Self.busy }
+        return try result.get()
+    }
+
+    /// Starts work that runs while the caller goes on, and that the caller need not wait for.
     private func startThread<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws
         -> NamedThread<Result<Value, any Error>>
     {
@@ -81,7 +92,7 @@ final class DashboardReleases: ReleaseStore {
             }
         } catch {
             releaseSlot()
-            throw APIError.unavailable("This node is busy. Try again.")
+            throw Self.busy
         }
     }
 

@@ -37,12 +37,15 @@ public enum BlockingThread {
 
     /// Runs `body` and its child tasks on a new thread. Throws a `SystemError` if there can be no further thread.
     ///
-    /// The thread has no capabilities, and neither have the programs that it starts. Cancellation doesn't interrupt a
-    /// call that blocks.
-    public static func run<Value: Sendable>(name: String, _ body: () async throws -> Value) async throws -> Value {
+    /// Cancellation doesn't interrupt a call that blocks. Don't call it from an actor, which `body` would block.
+    /// - Parameter keepsCapabilities: If false, the thread has no capabilities, and neither have the programs and
+    ///   threads that it starts. Those may include a worker of the global executor.
+    public static func run<Value: Sendable>(
+        name: String, keepsCapabilities: Bool = false, _ body: () async throws -> Value
+    ) async throws -> Value {
         let executor = try Executor()
         _ = try NamedThread(name: name) {
-            _ = Capabilities.dropAll()
+            if !keepsCapabilities { _ = Capabilities.dropAll() }
             executor.run()
         }
         defer { executor.stop() }
