@@ -1,6 +1,5 @@
 internal import Glibc
-internal import NIOCore
-internal import NIOPosix
+internal import LinuxPlatform
 public import Wire
 
 /// Resolves host names with the system's resolver, without blocking the caller's thread.
@@ -8,12 +7,10 @@ public enum HostResolver {
     /// The addresses of `host`, which may itself be an address, in the system's order; empty if it has none.
     public static func addresses(of host: String) async -> [IPAddress] {
         if let address = IPAddress(host) { return [address] }
-        let thread = NIOThreadPool(numberOfThreads: 1)
-        thread.start()
-        defer { thread.shutdownGracefully { _ in } }
         // `getaddrinfo` can't be cancelled. Reading from a stream can, so a cancelled caller doesn't wait for it.
         let (results, continuation) = AsyncStream.makeStream(of: [IPAddress].self)
-        thread.submit { continuation.yield($0 == .active ? resolve(host) : []) }
+        let thread = try? NamedThread<Void>(name: "bramble-resolve") { continuation.yield(resolve(host)) }
+        guard thread != nil else { return [] }
         for await addresses in results { return addresses }
         return []
     }
