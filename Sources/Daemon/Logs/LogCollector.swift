@@ -8,7 +8,6 @@ internal import Wire
 /// Answers a `LogRequest`: for this node, or by asking the nodes and merging their lines.
 struct LogCollector: Sendable {
     let history: LogHistory
-    let helper: SystemHelper
     let daemonState: DaemonState
 
     func reply(to request: LogRequest) async -> ControlReply {
@@ -40,7 +39,7 @@ struct LogCollector: Sendable {
             let isFiltered = request.level != nil || request.text != nil
             let count = isFiltered ? LogRequest.maxLimit : request.limit ?? LogRequest.defaultLimit
             let maxAge = request.maxAgeSeconds.map { " \($0)" } ?? ""
-            lines = try await helper.call("log \(program) \(count)\(maxAge)") {
+            lines = try await SystemHelper.call("log \(program) \(count)\(maxAge)") {
                 JournalEntry.logLine($0, bootMilliseconds: boot)
             }
         } else {

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import LinuxPlatform
 internal import Updates
 
 /// The client of the root helper that installs systems, and chooses the slot that starts. Only a card has one.
@@ -66,9 +67,10 @@ struct UpdateHelper: Sendable {
     private func call(_ command: String, timeout: Duration, onField: (@Sendable (String, String) -> Void)? = nil)
         async throws(Failure) -> [String: String]
     {
-        let helper = SystemHelper(path: path, unit: "bramble-update.socket", timeout: timeout)
-        do throws(SystemHelper.Failure) {
-            let fields = try await helper.call(command) { line -> (String, String)? in
+        do throws(HelperConnection.Failure) {
+            let fields = try await HelperConnection.call(
+                command, at: path, unit: "bramble-update.socket", timeout: timeout
+            ) { line -> (String, String)? in
                 let words = line.split(separator: " ", maxSplits: 1).map(String.init)
                 guard words.count == 2 else { return nil }
                 onField?(words[0], words[1])

@@ -1,24 +1,11 @@
 internal import Glibc
+internal import LinuxPlatform
 internal import Settings
 
 extension LogLine {
     /// Escapes control characters, expands tabs, and cuts the text off after `maxMessageLength` bytes. Applying it
     /// twice changes nothing more.
-    package static func sanitize(_ text: String) -> String {
-        let ellipsis = "…"
-        // Escaping never shortens a text, so the rest would be cut off anyway.
-        let start = text.unicodeScalars.prefix(maxMessageLength + 1)
-        let escaped = start.split(separator: "\t", omittingEmptySubsequences: false)
-            .map { TerminalText.escape(String($0)) }.joined(separator: "    ")
-        guard escaped.utf8.count > maxMessageLength else { return escaped }
-        var (kept, count) = ("", ellipsis.utf8.count)
-        for scalar in escaped.unicodeScalars {
-            count += UTF8.width(scalar)
-            guard count <= maxMessageLength else { break }
-            kept.unicodeScalars.append(scalar)
-        }
-        return kept + ellipsis
-    }
+    package static func sanitize(_ text: String) -> String { PrintableText.line(text, maxLength: maxMessageLength) }
 
     /// The line for a terminal or a text file: local time, node, level and message. The node's name is padded to
     /// `nodeWidth`.

@@ -32,7 +32,8 @@ public struct SiteBuildClient: Sendable {
         let preamble = try preamble(for: host, controlPath: controlPath)
         let isBuilt: Bool
         do throws(SystemError) {
-            let service = try UnixStream(path: socketPath)
+            let service = try HelperConnection(path: socketPath)
+            defer { withExtendedLifetime(service) {} }
             _ = try service.send(preamble[...])
             isBuilt = try build(at: service)
             if isBuilt, dup2(service.descriptor, STDIN_FILENO) < 0 {
@@ -63,7 +64,7 @@ public struct SiteBuildClient: Sendable {
     }
 
     /// Runs the build and returns whether it succeeded. On success, a zero byte ends the log and the archive follows.
-    private func build(at service: borrowing UnixStream) throws(SystemError) -> Bool {
+    private func build(at service: HelperConnection) throws(SystemError) -> Bool {
         let request = [
             "\(settings.buildTimeout.components.seconds)", settings.folder.isEmpty ? "." : settings.folder,
             settings.buildCommand,
@@ -71,11 +72,10 @@ public struct SiteBuildClient: Sendable {
         if try service.send(Array(request.joined(separator: "\0").utf8 + [0])[...]) {
             try service.send(contentsOf: STDIN_FILENO)
         }
-        while let (bytes, isEnd) = try service.receive(upTo: 0) {
+        return try service.receive(upTo: 0) { bytes in
             _ = bytes.withUnsafeBytes { write(STDERR_FILENO, $0.baseAddress, $0.count) }
-            if isEnd { return true }
+            return true
         }
-        return false
     }
 
     private func message(_ error: SystemError) -> String {

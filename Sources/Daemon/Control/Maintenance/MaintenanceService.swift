@@ -33,9 +33,8 @@ final class MaintenanceService: Service {
     private let running = Mutex([Queue: Int]())
 
     init(history: LogHistory, daemonState: DaemonState, logger: Logger) {
-        let helper = SystemHelper()
-        logs = LogCollector(history: history, helper: helper, daemonState: daemonState)
-        power = PowerCommand(helper: helper, daemonState: daemonState, logger: logger)
+        logs = LogCollector(history: history, daemonState: daemonState)
+        power = PowerCommand(daemonState: daemonState, logger: logger)
         support = SupportFileBuilder(daemonState: daemonState)
     }
 

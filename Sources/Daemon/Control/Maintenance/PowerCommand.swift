@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import LinuxPlatform
 internal import Logging
 internal import Membership
 internal import NodeCore
@@ -15,15 +16,12 @@ final class PowerCommand: Sendable {
     /// The time for the reply to reach the client, before the daemon is stopped.
     private static let replyDelay = Duration.milliseconds(500)
 
-    private let helper: SystemHelper
     private let daemonState: DaemonState
     private let logger: Logger
     /// Whether a request has been accepted and not yet passed to the helper.
     private let isPending = Atomic(false)
 
-    init(helper: SystemHelper, daemonState: DaemonState, logger: Logger) {
-        (self.helper, self.daemonState, self.logger) = (helper, daemonState, logger)
-    }
+    init(daemonState: DaemonState, logger: Logger) { (self.daemonState, self.logger) = (daemonState, logger) }
 
     /// Executes the request, or passes it to its node. Responds before the machine goes down.
     func execute(_ request: PowerRequest, respond: (ControlReply) -> Void) async {
@@ -72,13 +70,13 @@ final class PowerCommand: Sendable {
             return respond(.failure(messages.refusal("it is already about to restart or switch off")))
         }
         defer { isPending.store(false, ordering: .sequentiallyConsistent) }
-        do { try await helper.call("ping") } catch { return respond(.failure(messages.refusal("\(error)"))) }
+        do { try await SystemHelper.call("ping") } catch { return respond(.failure(messages.refusal("\(error)"))) }
         logger.notice("\(messages.event)")
         daemonState.events.record(.action, messages.event, level: .info)
         respond(messages.accepted)
         // An accepted request is executed even if the daemon is stopping meanwhile.
         _ = await sleepUnlessCancelled(Self.replyDelay)
-        do { try await helper.call(action.rawValue) } catch {
+        do { try await SystemHelper.call(action.rawValue) } catch {
             // The shutdown may end the helper before it has responded. Then the daemon is being stopped, too.
             let shutdownDuration = daemonState.snapshot.configuration.maxShutdownDuration
             if !error.isReported, !(await sleepUnlessCancelled(shutdownDuration)) { return }

@@ -73,7 +73,7 @@ public final class UnixChannel: Sendable {
             }
             switch errno {
             case EINTR: continue
-            case EAGAIN: try wait(for: POLLOUT, until: deadline)
+            case EAGAIN: try socket.wait(for: POLLOUT, until: deadline, "talk to bramble")
             // Other connections of this user also have descriptors in flight.
             case ETOOMANYREFS:
                 if let deadline, deadline <= MonotonicClock.now() {
@@ -96,7 +96,7 @@ public final class UnixChannel: Sendable {
                 return (incoming.lines.popFirst(), !mayReceiveMore)
             }
             if line != nil || isEOF { return line }
-            try wait(for: POLLIN, until: deadline)
+            try socket.wait(for: POLLIN, until: deadline, "talk to bramble")
         }
     }
 
@@ -127,16 +127,5 @@ public final class UnixChannel: Sendable {
             incoming.lines = try LineBuffer.takeLines(from: &incoming.partialLine, maxLength: Self.maxLineLength)[...]
         }
         return true
-    }
-
-    private func wait(for event: Int32, until deadline: Instant?) throws(SystemError) {
-        while true {
-            let remaining = deadline.map { $0.nanoseconds - MonotonicClock.now().nanoseconds }
-            if let remaining, remaining <= 0 { throw SystemError(operation: "talk to bramble", code: ETIMEDOUT) }
-            var pollDescriptor = pollfd(fd: socket.rawValue, events: Int16(event), revents: 0)
-            let count = poll(&pollDescriptor, 1, remaining.map { Int32(clamping: $0 / 1_000_000 + 1) } ?? -1)
-            if count > 0 { return }
-            if count < 0 && errno != EINTR { throw .fromErrno("talk to bramble") }
-        }
     }
 }

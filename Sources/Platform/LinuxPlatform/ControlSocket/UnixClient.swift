@@ -26,21 +26,14 @@ public final class UnixClient {
 
     /// Sends one line.
     public func send(line: String) throws(SystemError) {
-        var remaining = Array((line + "\n").utf8)[...]
-        while !remaining.isEmpty {
-            let count = remaining.withUnsafeBytes {
-                Glibc.send(socket.rawValue, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
-            }
-            if count < 0 && errno != EINTR { throw .fromErrno("ask bramble") }
-            remaining = remaining.dropFirst(max(0, count))
-        }
+        try socket.sendAll(Array((line + "\n").utf8)[...], "ask bramble")
     }
 
     /// Returns the next line of the response, or nil at end of file. Throws ETIMEDOUT if none arrives in time.
     public func receiveLine() throws(SystemError) -> String? {
         let deadline = MonotonicClock.now().advanced(by: timeout)
         while lines.isEmpty {
-            try waitForInput(until: deadline)
+            try socket.wait(for: POLLIN, until: deadline, "read bramble's answer")
             var buffer = [UInt8](repeating: 0, count: 1 << 16)
             let count = recv(socket.rawValue, &buffer, buffer.count, Int32(MSG_DONTWAIT))
             if count < 0 {
@@ -52,17 +45,6 @@ public final class UnixClient {
             lines += try LineBuffer.takeLines(from: &partialLine, maxLength: Self.maxLineLength)
         }
         return lines.removeFirst()
-    }
-
-    private func waitForInput(until deadline: Instant) throws(SystemError) {
-        while true {
-            let remaining = deadline.nanoseconds - MonotonicClock.now().nanoseconds
-            guard remaining > 0 else { throw SystemError(operation: "read bramble's answer", code: ETIMEDOUT) }
-            var pollDescriptor = pollfd(fd: socket.rawValue, events: Int16(POLLIN), revents: 0)
-            let count = poll(&pollDescriptor, 1, Int32(clamping: remaining / 1_000_000 + 1))
-            if count > 0 { return }
-            if count < 0 && errno != EINTR { throw .fromErrno("read bramble's answer") }
-        }
     }
 
     static func advice(for code: Int32, _ path: String) -> String? {

@@ -1,5 +1,6 @@
 internal import CLinux
 internal import Glibc
+internal import Wire
 
 /// A uniquely owned file descriptor that is closed on deinitialization.
 ///
@@ -29,6 +30,28 @@ public struct Descriptor: ~Copyable, Sendable {
         // A short write does not set errno.
         if (0..<bytes.count).contains(count) { errno = EIO }
         return count == bytes.count
+    }
+
+    /// Sends all bytes on a blocking socket, without SIGPIPE.
+    borrowing func sendAll(_ bytes: ArraySlice<UInt8>, _ operation: String) throws(SystemError) {
+        var remaining = bytes
+        while !remaining.isEmpty {
+            let count = remaining.withUnsafeBytes { send(rawValue, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
+            if count < 0 && errno != EINTR { throw .fromErrno(operation) }
+            remaining = remaining.dropFirst(max(0, count))
+        }
+    }
+
+    /// Blocks until a poll(2) event occurs. Throws ETIMEDOUT for `operation` after the deadline.
+    borrowing func wait(for event: Int32, until deadline: Instant?, _ operation: String) throws(SystemError) {
+        while true {
+            let remaining = deadline.map { $0.nanoseconds - MonotonicClock.now().nanoseconds }
+            if let remaining, remaining <= 0 { throw SystemError(operation: operation, code: ETIMEDOUT) }
+            var pollDescriptor = pollfd(fd: rawValue, events: Int16(event), revents: 0)
+            let count = poll(&pollDescriptor, 1, remaining.map { Int32(clamping: $0 / 1_000_000 + 1) } ?? -1)
+            if count > 0 { return }
+            if count < 0 && errno != EINTR { throw .fromErrno(operation) }
+        }
     }
 
     /// Connects a Unix socket. Returns 0 or the errno.

@@ -87,10 +87,10 @@ public struct StorageHelper: Sendable {
         let request = words.joined(separator: " ")
         guard request.utf8.allSatisfy({ $0 >= 0x20 }), !words.dropLast().contains(where: { $0.utf8.contains(0x20) })
         else { throw StorageError(.failed, "that is no valid name") }
-        do throws(SystemError) {
-            return try StorageStream(request, at: path, idleTimeoutSeconds: idleTimeoutSeconds)
-        } catch {
-            throw StorageStream.failure(error)
+        return try StorageStream.attempt { () throws(SystemError) -> StorageStream in
+            let connection = try HelperConnection(path: path, idleTimeoutSeconds: idleTimeoutSeconds)
+            _ = try connection.send(Array((request + "\n").utf8)[...])
+            return StorageStream(connection)
         }
     }
 }

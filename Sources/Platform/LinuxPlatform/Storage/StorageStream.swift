@@ -1,4 +1,3 @@
-internal import CLinux
 internal import Glibc
 internal import Synchronization
 
@@ -6,19 +5,10 @@ internal import Synchronization
 ///
 /// Releasing the stream closes the connection, which ends the request.
 public final class StorageStream: Sendable {
-    private static let chunkSize = 1 << 16
-
-    private let socket: UnixStream
+    private let connection: HelperConnection
     private let response = Mutex(StorageResponse())
 
-    init(_ request: String, at path: String, idleTimeoutSeconds: Int) throws(SystemError) {
-        socket = try UnixStream(path: path)
-        var timeout = timeval(tv_sec: idleTimeoutSeconds, tv_usec: 0)
-        for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
-            setsockopt(socket.descriptor, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
-        }
-        _ = try socket.send(Array((request + "\n").utf8)[...])
-    }
+    init(_ connection: HelperConnection) { self.connection = connection }
 
     /// Whether files changed while they were read, so that the copy may be inconsistent. Valid once `read` has
     /// returned nil.
@@ -26,28 +16,17 @@ public final class StorageStream: Sendable {
 
     /// Returns the next 1 to 65,536 bytes; nil at the end. Throws if the helper has failed or the stream is cut off.
     public func read() throws(StorageError) -> [UInt8]? {
-        var buffer = [UInt8](repeating: 0, count: Self.chunkSize)
-        while true {
-            let count = recv(socket.descriptor, &buffer, Self.chunkSize, 0)
-            let code = errno
-            if count > 0 {
-                let received = buffer[..<count]
-                let payload = response.withLock { $0.append(received) }
-                if !payload.isEmpty { return payload }
-            } else if count == 0 || code == ECONNRESET {
-                _ = try response.withLock { $0 }.finish()
-                return nil
-            } else if code != EINTR {
-                throw Self.failure(SystemError(operation: "receive", code: code))
-            }
+        while let received = try Self.attempt({ () throws(SystemError) in try connection.receive() }) {
+            let payload = response.withLock { $0.append(received) }
+            if !payload.isEmpty { return payload }
         }
+        _ = try response.withLock { $0 }.finish()
+        return nil
     }
 
     /// Sends bytes. Throws the helper's reason if it has given up, for example because the medium is full.
     public func write(_ bytes: ArraySlice<UInt8>) throws(StorageError) {
-        let isOpen: Bool
-        do throws(SystemError) { isOpen = try socket.send(bytes) } catch { throw Self.failure(error) }
-        guard !isOpen else { return }
+        if try Self.attempt({ () throws(SystemError) in try connection.send(bytes) }) { return }
         try finish()
         throw StorageError(.failed, "Bramble's storage helper has ended before it had all data")
     }
@@ -59,10 +38,10 @@ public final class StorageStream: Sendable {
     }
 
     /// Ends the input. Safe to call from any thread.
-    public func closeInput() { _ = shutdown(socket.descriptor, Int32(SHUT_WR)) }
+    public func closeInput() { connection.closeInput() }
 
     /// Makes blocked and later calls throw. Safe to call from any thread.
-    public func cancel() { _ = shutdown(socket.descriptor, Int32(SHUT_RDWR)) }
+    public func cancel() { connection.close() }
 
     /// Reads a response that consists of lines, and returns the words of each.
     func readTable(maxSize: Int = 1 << 20) throws(StorageError) -> [[String]] {
@@ -76,11 +55,12 @@ public final class StorageStream: Sendable {
         }
     }
 
-    static func failure(_ error: SystemError) -> StorageError {
-        let reason = error.code == EAGAIN ? "timeout" : error.reason
-        return StorageError(
-            .failed,
-            "Bramble's storage helper doesn't answer (\(reason)). `systemctl status bramble-storage.socket` on that "
-                + "node shows why")
+    /// Calls `body`, and reports its error as a helper that doesn't answer.
+    static func attempt<Value>(_ body: () throws(SystemError) -> Value) throws(StorageError) -> Value {
+        do throws(SystemError) { return try body() } catch {
+            let reason = error.code == EAGAIN ? "timeout" : error.reason
+            let advice = "`systemctl status bramble-storage.socket` on that node shows why"
+            throw StorageError(.failed, "Bramble's storage helper doesn't answer (\(reason)). \(advice)")
+        }
     }
 }

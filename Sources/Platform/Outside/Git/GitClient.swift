@@ -67,7 +67,7 @@ public struct GitClient: Sendable {
         let operation = recipe.command.isEmpty ? "folder" : "checkout"
         let (fetcher, response) = try await ask(
             operation, timeout: Self.fetchTimeout, branch: branch, folder: recipe.folder)
-        defer { fetcher.close() }
+        defer { fetcher.stream.close() }
         for line in response.log { log(Array((line + "\n").utf8)) }
         do throws(SourceFailure) {
             let size = try response.result.get()
@@ -98,7 +98,7 @@ public struct GitClient: Sendable {
         let response = try await fetcher.perform { [remote] () throws(SystemError) -> FetchResponse in
             try fetcher.send(request)
             var bytes: [UInt8] = []
-            let isComplete = try fetcher.receive { chunk in
+            let isComplete = try fetcher.stream.receive(upTo: 0) { chunk in
                 bytes += chunk
                 return bytes.count <= FetchResponse.maxSize
             }
@@ -120,9 +120,9 @@ public struct GitClient: Sendable {
             if let path = recipe.hugoArchive { try builder.send("hugo", file: path) }
             try builder.send(request)
             guard try fetcher.copy(size, to: builder) else { return FetchResponse.incomplete }
-            fetcher.close()
+            fetcher.stream.close()
             var tail: [UInt8] = []
-            let isBuilt = try builder.receive { chunk in
+            let isBuilt = try builder.stream.receive(upTo: 0) { chunk in
                 log(Array(chunk))
                 tail = Array((tail + chunk).suffix(Self.maxTailSize))
                 return true

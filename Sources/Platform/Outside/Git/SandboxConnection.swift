@@ -4,12 +4,11 @@ internal import LinuxPlatform
 
 /// One request to the fetch or the build sandbox. Closing the connection stops the sandbox.
 final class SandboxConnection: Sendable {
-    private let stream: UnixStream
+    let stream: HelperConnection
     private let unit: String
 
     /// How much longer than its own time limit a sandbox may be silent, in seconds.
     private static let graceSeconds = 120
-    private static let chunkSize = 1 << 16
 
     /// Connects to the socket of `unit`, whose work has the time limit `timeout`. `path` is nil outside systemd.
     init(unit: String, path: String?, timeout: Duration) throws(SourceFailure) {
@@ -18,36 +17,26 @@ final class SandboxConnection: Sendable {
                 .refused, "Bramble wasn't started by its systemd service on this node, so it can't use \(unit).")
         }
         self.unit = unit
-        do throws(SystemError) { stream = try UnixStream(path: path) } catch { throw Self.failure(error, of: unit) }
-        var limit = timeval(tv_sec: Int(timeout.components.seconds) + Self.graceSeconds, tv_usec: 0)
-        for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
-            setsockopt(stream.descriptor, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
+        let seconds = Int(timeout.components.seconds) + Self.graceSeconds
+        do throws(SystemError) { stream = try HelperConnection(path: path, idleTimeoutSeconds: seconds) } catch {
+            throw Self.failure(error, of: unit)
         }
     }
 
     /// Runs blocking calls on a thread of their own. Cancelling the task makes this connection's calls return.
-    func perform<Value: Sendable>(_ body: @escaping @Sendable () throws(SystemError) -> Value)
-        async throws(SourceFailure) -> Value
+    func perform<Value: Sendable>(_ body: @Sendable () throws(SystemError) -> Value) async throws(SourceFailure)
+        -> Value
     {
-        let result: Result<Value, SystemError>
-        do throws(SystemError) {
-            let thread = try NamedThread<Result<Value, SystemError>>(name: "bramble-fetch") { Result(catching: body) }
-            result = await withTaskCancellationHandler(operation: { await thread.value() }, onCancel: { self.close() })
-        } catch {
-            throw Self.failure(error, of: unit)
-        }
+        let result = await stream.perform(threadName: "bramble-fetch", body)
         try Self.checkCancellation()
-        do throws(SystemError) { return try result.get() } catch { throw Self.failure(error, of: unit) }
+        return try result.mapError { Self.failure($0, of: unit) }.get()
     }
 
     /// Lets `consume` read the rest of the response.
     func pass(to consume: @Sendable (Int32) async -> Void) async throws(SourceFailure) {
-        await withTaskCancellationHandler(operation: { await consume(stream.descriptor) }, onCancel: { self.close() })
+        await withTaskCancellationHandler(operation: { await consume(stream.descriptor) }, onCancel: { stream.close() })
         try Self.checkCancellation()
     }
-
-    /// Ends the request. The descriptor stays valid until the connection is released.
-    func close() { _ = shutdown(stream.descriptor, Int32(SHUT_RDWR)) }
 
     /// Sends fields, each with a zero byte after it. Blocks.
     func send(_ fields: [String]) throws(SystemError) {
@@ -64,27 +53,14 @@ final class SandboxConnection: Sendable {
         try stream.send(contentsOf: file)
     }
 
-    /// Passes the response up to a zero byte to `handler`, while that returns true. Returns whether the zero byte has
-    /// come. Blocks.
-    func receive(_ handler: (ArraySlice<UInt8>) -> Bool) throws(SystemError) -> Bool {
-        while let (bytes, isEnd) = try stream.receive(upTo: 0) {
-            guard handler(bytes) else { break }
-            if isEnd { return true }
-        }
-        return false
-    }
-
     /// Copies `count` bytes to another sandbox, or until that has closed its connection. Returns false if this
     /// connection ends first. Blocks.
     func copy(_ count: Int, to other: SandboxConnection) throws(SystemError) -> Bool {
-        var buffer = [UInt8](repeating: 0, count: Self.chunkSize)
         var remaining = count
         while remaining > 0 {
-            let received = recv(stream.descriptor, &buffer, min(remaining, Self.chunkSize), 0)
-            if received < 0, errno == EINTR { continue }
-            guard received > 0 else { return false }
-            guard try other.stream.send(buffer[..<received]) else { break }
-            remaining -= received
+            guard let bytes = try? stream.receive(maxCount: remaining) else { return false }
+            guard try other.stream.send(bytes) else { break }
+            remaining -= bytes.count
         }
         return true
     }
