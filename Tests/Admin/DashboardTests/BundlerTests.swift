@@ -15,6 +15,7 @@ struct BundlerTests {
     func modules() throws {
         let main = """
             say(/** @type {import("./a.js").A} */ (a), "Drop the export here, or import it.");
+            import "./a.js";
             import { a, all } from "./index.js";
             import(`./pages/${name}.js`);
             """
@@ -33,6 +34,7 @@ struct BundlerTests {
             const $1=await $import("a.js");
             return{...$1,all:$0}},
             "main.js":async()=>{
+            await $import("a.js");
             const {a,all}=await $import("index.js");
             say((a), "Drop the export here, or import it.");
             $import(`pages/${name}.js`);
@@ -50,7 +52,8 @@ struct BundlerTests {
         arguments: [
             "export let a;", "export default a;", "export { a };", "export const { a } = b;", "export function* a() {}",
             "export function then() {}", "a(); export const b = 1;", "export{a};", "import {", "a(import.meta.url);",
-            #"import "./a.js";"#, #"import a from "./a.js";"#, #"import a, { b } from "./a.js";"#,
+            #"import "a.js";"#, #"import "./a.js"; a();"#,
+            #"import a from "./a.js";"#, #"import a, { b } from "./a.js";"#,
             #"import * as a from "./a.js";"#, #"import { a as b } from "./a.js";"#, #"import { a } from "a.js";"#,
             #"import { a } from "../a.js";"#, #"import { a } from "./a.js"; a();"#, #"await import("./a.js");"#,
             "await import(`./a/${b}/c.js`);", "a(import(`./a/${b}.js`), import (c));",

@@ -5,8 +5,8 @@ import Testing
 
 @Suite("The embedded pages")
 struct StaticFilesTests {
-    private static let folder =
-        "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/Sources/Admin/CDashboardPages/web/"
+    private static let sources = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/Sources/"
+    private static let folder = sources + "Admin/CDashboardPages/web/"
 
     private let api = TestAPI()
 
@@ -16,11 +16,30 @@ struct StaticFilesTests {
         }
     }
 
+    /// The frame with the files of each feature's folder `web`.
+    private func withAllFeatures() throws -> StaticFiles {
+        var features: [String: [String: [UInt8]]] = [:]
+        for feature in TestFiles.list(Self.sources + "Features") {
+            let folder = Self.sources + "Features/\(feature)/web/"
+            for name in TestFiles.list(folder) {
+                features[feature.lowercased(), default: [:]][name] = Array(try TestFiles.read(folder + name).utf8)
+            }
+        }
+        return StaticFiles(features: features)
+    }
+
+    /// The body of a file's response; nil if it isn't served.
+    private func body(of path: String, in pages: StaticFiles, acceptEncoding: String? = nil) -> [UInt8]? {
+        let reply = pages.reply(for: path, acceptEncoding: acceptEncoding, ifNoneMatch: nil)
+        guard case .bytes(let bytes)? = reply?.body else { return nil }
+        return bytes
+    }
+
     @Test("pages.c lists every file of the folder once, and all but imported modules are served")
     func complete() async throws {
-        #expect(StaticFiles.paths.sorted() == files().sorted())
+        #expect(StaticFiles.framePaths.sorted() == files().sorted())
         for path in files() {
-            let source = StaticFiles.content(of: path) ?? []
+            let source = StaticFiles().content(of: path) ?? []
             let isSame = try String(decoding: source, as: UTF8.self) == TestFiles.read(Self.folder + path)
             #expect(isSame, "\(path)")
             let isServed = !path.hasSuffix(".js") || StaticFiles.entryPoints.contains(path)
@@ -30,9 +49,26 @@ struct StaticFilesTests {
 
     @Test("every module with code is in a bundle")
     func bundles() throws {
-        let scripts = try StaticFiles.entryPoints.flatMap { try StaticFiles.bundle($0) ?? [] }
+        let pages = try withAllFeatures()
+        let scripts = try StaticFiles.entryPoints.flatMap { try pages.bundle($0) ?? [] }
         let lines = Set(String(decoding: scripts, as: UTF8.self).split(separator: "\n"))
-        #expect(files().filter { $0.hasSuffix(".js") && !lines.contains("\"\($0)\":async()=>{") } == ["types.js"])
+        #expect(pages.paths.filter { $0.hasSuffix(".js") && !lines.contains("\"\($0)\":async()=>{") } == ["types.js"])
+    }
+
+    @Test("features run before the frame starts, in the order of their names, and add to its style sheet")
+    func features() {
+        let features = [
+            "b": ["index.js": "b();", "b.css": "/* B. */\n.b {}\n", "b.svg": "<svg/>"],
+            "a": ["index.js": "a();", "a.css": ".a {}\n"], "without-pages": [:],
+        ]
+        let pages = StaticFiles(features: features.mapValues { $0.mapValues { Array($0.utf8) } })
+        func text(_ path: String) -> String { String(decoding: body(of: path, in: pages) ?? [], as: UTF8.self) }
+        let main = text("main.js").split(separator: "\n").drop { $0 != "\"main.js\":async()=>{" }.dropFirst()
+        let imports = main.prefix { $0.hasPrefix("await ") }.map(String.init)
+        #expect(imports == [#"await $import("features/a/index.js");"#, #"await $import("features/b/index.js");"#])
+        #expect(text("shell.css").hasSuffix("\n.a {}\n\n.b {}\n"))
+        #expect(text("features/b/b.svg") == "<svg/>")
+        #expect(body(of: "features/a/index.js", in: pages) == nil)
     }
 
     @Test(
@@ -52,12 +88,12 @@ struct StaticFilesTests {
     }
 
     @Test("all files together stay under 150 KB with gzip, which is all that browsers accept without TLS")
-    func size() async throws {
-        var total = 0
-        for path in StaticFiles.paths {
-            let reply = try await api.send("GET", "/" + path, headers: ["Accept-Encoding": "gzip"])
-            if reply.status == 200 { total += reply.body.count }
-        }
+    func size() throws {
+        let pages = try withAllFeatures()
+        #expect(body(of: "main.js", in: pages) != nil)
+        // Browsers get the features' style sheets inside shell.css.
+        let paths = pages.paths.filter { !($0.hasPrefix("features/") && $0.hasSuffix(".css")) }
+        let total = paths.compactMap { body(of: $0, in: pages, acceptEncoding: "gzip")?.count }.reduce(0, +)
         #expect(total < 150_000)
     }
 

@@ -2,6 +2,7 @@
 ///
 /// It reads lines and doesn't parse the code. These are the forms that it knows; all but the last must start a line:
 ///
+///     import "./c.js";
 ///     import { a, b } from "./c.js";
 ///     export { a, b } from "./c.js";
 ///     export * from "./c.js";
@@ -43,12 +44,23 @@ struct ScriptModule {
     /// Returns false if the line has module syntax of another form.
     private mutating func add(_ line: String) -> Bool {
         guard line.hasPrefix("import ") || line.hasPrefix("export ") else { return addCode(line) }
+        if case ("", let rest)? = line.cut(at: "import \"") { return addBareImport(rest) }
         let declarations = ["export const ", "export function ", "export async function ", "export class "]
         guard let declaration = declarations.first(where: line.hasPrefix) else { return addDependency(line) }
         let name = String(line.dropFirst(declaration.count).prefix(while: Self.isInName))
         exports.append(name)
         properties.append(name)
         return Self.isName(name) && addCode(String(line.dropFirst("export ".count)))
+    }
+
+    /// Adds an import without names. `rest` is the line after the opening quote.
+    private mutating func addBareImport(_ rest: String) -> Bool {
+        guard let (specifier, end) = rest.cut(at: "\";"), end.isEmpty, let path = resolve(specifier) else {
+            return false
+        }
+        head += "await $import(\"\(path)\");\n"
+        dependencies.append(Dependency(path: path))
+        return true
     }
 
     private mutating func addDependency(_ line: String) -> Bool {

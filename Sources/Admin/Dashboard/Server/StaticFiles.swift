@@ -5,12 +5,17 @@ internal import WebServer
 
 /// Serves the pages that are embedded in the program. Each is bundled, minified and compressed on first use, once
 /// for each coding.
+///
+/// A feature's files have the paths `features/NAME/FILE`. They cost no request: `main.js` imports each feature's
+/// `index.js` first, and `shell.css` ends with the features' style sheets.
 final class StaticFiles: Sendable {
     private struct Key: Hashable {
         let path: String
         let coding: CompressedVariants.Coding?
     }
 
+    /// The features' files by path.
+    private let featureFiles: [String: [UInt8]]
     private let cache = Mutex<[Key: Reply]>([:])
 
     /// The media types by file extension.
@@ -23,22 +28,50 @@ final class StaticFiles: Sendable {
     /// The scripts that browsers load. Other modules are only served inside these, so a page never mixes two versions.
     static let entryPoints = ["main.js", "upload/worker.js"]
 
-    /// The paths of all files, below the folder `web`.
-    static let paths = {
+    /// The paths of the frame's files, below the folder `web`.
+    static let framePaths = {
         var paths: [String] = []
         while let file = dashboard_file_at(paths.count) { paths.append(String(cString: file.pointee.path)) }
         return paths
     }()
 
-    /// Returns a file's content; nil if there is no such file.
-    static func content(of path: String) -> [UInt8]? {
-        guard let file = paths.firstIndex(of: path).flatMap({ dashboard_file_at($0) }) else { return nil }
-        return Array(String(cString: file.pointee.text).utf8)
+    /// `features` has each feature's files, by the feature's name and then by file name.
+    init(features: [String: [String: [UInt8]]] = [:]) {
+        var files: [String: [UInt8]] = [:]
+        for (feature, contents) in features {
+            for (name, content) in contents { files["features/\(feature)/\(name)"] = content }
+        }
+        featureFiles = files
+    }
+
+    /// The paths of all files.
+    var paths: [String] { Self.framePaths + featurePaths(endingIn: "") }
+
+    /// Sorted, so that all nodes send the same ETag.
+    private func featurePaths(endingIn suffix: String) -> [String] {
+        featureFiles.keys.filter { $0.hasSuffix(suffix) }.sorted()
+    }
+
+    /// Returns a file's content, with what the features add to it; nil if there is no such file.
+    func content(of path: String) -> [UInt8]? {
+        guard let file = Self.framePaths.firstIndex(of: path).flatMap({ dashboard_file_at($0) }) else {
+            return featureFiles[path]
+        }
+        let text = Array(String(cString: file.pointee.text).utf8)
+        switch path {
+        case "main.js":
+            let imports = featurePaths(endingIn: "/index.js").map { "import \"./\($0)\";\n" }
+            return Array(imports.joined().utf8) + text
+        case "shell.css":
+            return text + featurePaths(endingIn: ".css").flatMap { featureFiles[$0, default: []] }
+        default:
+            return text
+        }
     }
 
     /// Returns an entry point with the modules that it imports; nil for any other path.
-    static func bundle(_ path: String) throws(Bundler.Failure) -> [UInt8]? {
-        guard entryPoints.contains(path) else { return nil }
+    func bundle(_ path: String) throws(Bundler.Failure) -> [UInt8]? {
+        guard Self.entryPoints.contains(path) else { return nil }
         let sources = paths.filter { $0.hasSuffix(".js") }.reduce(into: [:]) { $0[$1] = content(of: $1) }
         return try Bundler.bundle(path, sources: sources)
     }
@@ -64,8 +97,8 @@ final class StaticFiles: Sendable {
         else { return nil }
         let content =
             fileExtension == "js"
-            ? try? Self.bundle(key.path)
-            : Self.content(of: key.path).map { Minifier.minify($0, fileExtension: fileExtension) }
+            ? try? bundle(key.path)
+            : self.content(of: key.path).map { Minifier.minify($0, fileExtension: fileExtension) }
         guard let content else { return nil }
         var reply = Reply(mediaType: type, body: .bytes(content))
         // Browsers ask again each time, because the next answer may come from a node with another version.
