@@ -23,7 +23,7 @@ const entry = entryForms.tunnel;
 
 /** @param {string} name */
 const pathOf = (name) => `/api/tunnels/${encodeURIComponent(name)}`;
-const mirrorField = () => field("Download cloudflared from", { name: "from", inputmode: "url", hint: "The URL of a folder. Default: Cloudflare's latest release at GitHub." });
+const downloadFolderField = () => field("Download cloudflared from", { name: "from", inputmode: "url", hint: "The URL of a folder. Default: Cloudflare's latest release at GitHub." });
 
 /** Asks for a Cloudflare token, and resolves to whether a tunnel was added. */
 export function addTunnel() {
@@ -38,7 +38,7 @@ export function addTunnel() {
     h("p", { class: "quiet" }, "Create a tunnel in Cloudflare's dashboard first. This node downloads cloudflared for all nodes, which can take some minutes."),
     field("What is the tunnel's token?", { name: "token", type: "password", required: true, hint: "You can paste the whole command that Cloudflare shows." }),
     replaces && notice("warn", "This replaces your tunnel “cloudflare”. To keep both, choose another name under More."),
-    details("More", field("Name", { name: "name", required: true, value: "cloudflare", hint: "A tunnel with this name is replaced." }), mirrorField()),
+    details("More", field("Name", { name: "name", required: true, value: "cloudflare", hint: "A tunnel with this name is replaced." }), downloadFolderField()),
   );
 }
 
@@ -47,7 +47,7 @@ const updateProgram = (name) =>
   formDialog(
     { title: "Update cloudflared", submit: "Update", onsubmit: ({ from }) => api.post(`${pathOf(name)}/update`, { from: from || undefined }, { timeout: 0 }) },
     h("p", { class: "quiet" }, "The nodes change to the latest release one after the other. If it doesn't connect on the first, the others keep theirs."),
-    details("More", mirrorField()),
+    details("More", downloadFolderField()),
   );
 
 /** @param {string} name */
