@@ -11,6 +11,7 @@ import pytest
 from pages import PROJECT
 
 WEB = PROJECT / "Sources/Admin/CDashboardPages/web"
+FEATURES = sorted(PROJECT.glob("Sources/Features/*/web"))
 FIX = PROJECT / "Sources/Admin/Alerting/Conditions/Fix.swift"
 # Their messages are printed by commands, and never pass through the daemon.
 COMMAND_TARGETS = {"bramble", "OperatorTools"}
@@ -18,10 +19,16 @@ COMMAND = re.compile(r"`(?:sudo )?bramble ([^`\n]+)`")
 
 
 def evaluate(expression: str, argument: object = None) -> object:
-    """Evaluates JavaScript with the exports of advice-rules.js as `advice`, and `argument`."""
+    """Evaluates JavaScript with `argument`, and the exports of advice-rules.js as `advice`. Features' rules apply."""
     with tempfile.TemporaryDirectory() as folder:
-        module = shutil.copy(WEB / "advice-rules.js", Path(folder) / "rules.mjs")
-        script = f"""import * as advice from "{module}"; import fs from "node:fs";
+        Path(folder, "package.json").write_text('{"type": "module"}', encoding="utf-8")
+        for name in ("advice-rules.js", "extensions.js"):
+            shutil.copy(WEB / name, folder)
+        added = [shutil.copy(path, f"{folder}/feature-{web.parent.name}.js")
+                 for web in FEATURES for path in web.glob("advice-rules.js")]
+        script = f"""import * as advice from "{folder}/advice-rules.js"; import fs from "node:fs";
+            import {{ register }} from "{folder}/extensions.js";
+            for (const path of {json.dumps(added)}) register({{ order: 0, advice: (await import(path)).advice }});
             const argument = JSON.parse(fs.readFileSync(0, "utf8")); console.log(JSON.stringify({expression}));"""
         done = subprocess.run(["node", "--input-type=module", "--eval", script], input=json.dumps(argument),
                               capture_output=True, text=True, check=True)
@@ -49,9 +56,14 @@ def test_each_command_in_a_message_has_a_rule():
 
 
 def test_each_button_that_advice_names_exists():
-    pages = [path.read_text(encoding="utf-8") for path in [*WEB.glob("*/**/*.js"), FIX]]
-    for control in evaluate("advice.rules.flatMap(rule => rule[2] ?? [])"):
+    features = [path for web in FEATURES for path in web.glob("*.js") if path.name != "advice-rules.js"]
+    pages = [path.read_text(encoding="utf-8") for path in [*WEB.glob("*/**/*.js"), *features, FIX]]
+    for control in evaluate("advice.allRules().flatMap(rule => rule[2] ?? [])"):
         assert any(f'"{control}"' in page for page in pages), control
+
+
+def test_each_rule_names_a_known_place():
+    assert evaluate("advice.allRules().filter(([, place]) => place && !advice.allPlaces()[place])") == []
 
 
 def cases_of(enum: str) -> set[str]:
@@ -61,7 +73,7 @@ def cases_of(enum: str) -> set[str]:
 
 
 def test_the_dashboard_knows_each_page_and_action_of_a_fix():
-    assert {"nodes", "alerts"} <= cases_of("Page") <= set(evaluate("Object.keys(advice.places)"))
+    assert {"nodes", "alerts"} <= cases_of("Page") <= set(evaluate("Object.keys(advice.allPlaces())"))
     handled = re.findall(r'case "(\w+)":', (WEB / "conditions/fix.js").read_text(encoding="utf-8"))
     assert cases_of("Action") == {"open", *handled}
 
@@ -83,6 +95,7 @@ def test_the_dashboard_knows_each_page_and_action_of_a_fix():
     ("`bramble source log blog` shows the output.",
      "[“Build log” on the source's card](#/sites/sources/blog) shows the output."),
     ("run `bramble source trust git@host:a`", "use [“Trust the new host key” on the source's card](#/sites/sources)"),
+    ("run `bramble mirror sync spare`", "use [“Sync now” on the mirror's card](#/sites/mirrors/spare)"),
     ("Or run `sudo bramble key show` there.", "Or run <sudo bramble key show> there."),
     ("a mistake in `bramble.toml`, and a lone ` sign", "a mistake in <bramble.toml>, and a lone ` sign"),
 ])

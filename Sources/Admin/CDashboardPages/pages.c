@@ -26,6 +26,8 @@ static const dashboard_file files[] = {
 #embed "web/conditions/list.js"
     NEXT("conditions/state.js")
 #embed "web/conditions/state.js"
+    NEXT("extensions.js")
+#embed "web/extensions.js"
     NEXT("index.html")
 #embed "web/index.html"
     NEXT("main.js")

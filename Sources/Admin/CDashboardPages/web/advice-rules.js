@@ -1,7 +1,15 @@
 // Rewrites the commands in the daemon's messages as links to the pages that do the same.
 // It uses no DOM, so that Tests/Manual/test_advice.py can run it on every message in the sources.
+import { extensions } from "./extensions.js";
 
-/** The pages that messages and conditions link to: the fragment, and the name in a sentence. */
+/** @typedef {[fragment: string, name: string, takesEntry?: boolean]} Place with `takesEntry`, the name that ends a command is added to the fragment */
+/** @typedef {[start: string, place?: string, button?: string]} Rule */
+/** @typedef {{places: Record<string, Place>, rules: Rule[]}} Advice what a feature adds to the two tables here */
+
+/**
+ * The pages that messages and conditions link to: the fragment, and the name in a sentence.
+ * @type {Record<string, Place>}
+ */
 export const places = {
   overview: ["#/", "the Overview"],
   sites: ["#/sites", "the Sites page"],
@@ -22,8 +30,8 @@ export const places = {
   outside: ["#/settings/outside", "the Internet page"],
   ssh: ["#/settings/ssh", "the page “SSH keys”"],
   alerts: ["#/settings/alerts", "the Alerts page"],
-  sources: ["#/sites/sources", "the source's card"],
-  mirrors: ["#/sites/mirrors", "the mirror's card"],
+  sources: ["#/sites/sources", "the source's card", true],
+  mirrors: ["#/sites/mirrors", "the mirror's card", true],
   backups: ["#/backups", "the Backups page"],
   restore: ["#/backups/restore", "the Restore page"],
   updates: ["#/updates", "the Updates page"],
@@ -32,9 +40,9 @@ export const places = {
 /**
  * The start of a command after "bramble", its page, and the button there. The first match applies.
  * A command without a page stays a command: the dashboard can't do it.
- * @type {[string, (keyof typeof places)?, string?][]}
+ * @type {Rule[]}
  */
-export const rules = [
+const rules = [
   ["status", "overview"],
   ["admit", "nodes", "Admit"],
   ["pair open", "nodes", "Add a Pi"],
@@ -115,8 +123,14 @@ export const rules = [
  * @typedef {{text: string, isCode?: boolean, href?: string}} Part
  */
 
+/** @returns {Record<string, Place>} those of the frame and of the features */
+export const allPlaces = () => Object.assign({}, places, ...extensions.map(({ advice }) => advice?.places));
+
+/** The features' rules come first, so they can be more specific than one of the frame. */
+export const allRules = () => [...extensions.flatMap(({ advice }) => advice?.rules ?? []), ...rules];
+
 /** @param {string} command the words after "bramble" */
-export const findRule = (command) => rules.find(([start]) => `${command} `.startsWith(`${start} `));
+export const findRule = (command) => allRules().find(([start]) => `${command} `.startsWith(`${start} `));
 
 /** The verb before a command, the command, and the words after it that say on which node to run it. */
 const pattern = /(?:\b([Rr]un|ran|[Uu]se) )?`([^`]*)`( (?:here|on this node|on a member)\b| there\b| on that node\b)?/g;
@@ -126,9 +140,9 @@ function rewrite(verb, code, where) {
   const command = /^journalctl /.test(code) ? "logs" : /^(?:sudo )?(?:bramble |(?=config ))(.*)$/.exec(code)?.[1];
   const [, name, control] = findRule(command ?? "") ?? [];
   if (!name) return [{ text: verb ? `${verb} ` : "" }, { text: code, isCode: true }, { text: where }];
-  const [fragment, page] = places[name];
+  const [fragment, page, takesEntry] = allPlaces()[name];
   const setting = /^config (?:un)?set '?([a-z][^\s']*)/.exec(command ?? "")?.[1];
-  const entry = ["sources", "mirrors"].includes(name) && /^\S+ \S+ (?:--\S+ )*([a-z0-9][a-z0-9-]*)$/.exec(command ?? "")?.[1];
+  const entry = takesEntry && /^\S+ \S+ (?:--\S+ )*([a-z0-9][a-z0-9-]*)$/.exec(command ?? "")?.[1];
   const href = setting ? `${fragment}/general?search=${encodeURIComponent(setting)}` : entry ? `${fragment}/${entry}` : fragment;
   // One dashboard acts on all nodes of its cluster, but not on another cluster.
   const isElsewhere = /there|that/.test(where) && !["logs", "settings"].includes(name);

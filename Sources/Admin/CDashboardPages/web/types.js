@@ -24,7 +24,7 @@
  * @property {number} since_seconds
  * @property {string} title without a period
  * @property {string} details
- * @property {keyof typeof import("./advice-rules.js").places} page
+ * @property {string} page a key of `allPlaces` in advice-rules.js
  * @property {{action: string, targets: string[], label: string}} fix
  * @property {boolean} dismissed
  */

@@ -1,5 +1,6 @@
 // The status's conditions, and the page that each belongs to.
-import { places } from "../advice-rules.js";
+import { allPlaces, places } from "../advice-rules.js";
+import { statusLists } from "../extensions.js";
 import { isNew } from "../pages/apps/state.js";
 import { placeOf } from "../pages/deploy/parts.js";
 import { href } from "../router.js";
@@ -27,16 +28,16 @@ export const isReported = (code, name) => activeConditions().some((each) => each
 export const toneOf = ({ severity }) => (severity === "outage" ? "bad" : severity === "advice" ? "accent" : "warn");
 
 /** @param {Condition} condition */
-const pageFragment = ({ page }) => (places[page] ?? places.nodes)[0];
+const pageFragment = ({ page }) => (allPlaces()[page] ?? places.nodes)[0];
 
 /**
- * The fragment of the condition's app, source or mirror, or else of its page.
+ * The fragment of the condition's app or of its entry in a feature's list, or else of its page.
  * @param {Condition} condition @param {Status} status
  */
 export function fragmentOf(condition, status) {
   const { page, subject } = condition;
   /** @type {import("../pages/deploy/parts.js").Entry[] | undefined} */
-  const entries = ["apps", "sources", "mirrors"].includes(page) ? status[page] : [];
+  const entries = ["apps", "sources", "mirrors", ...statusLists()].includes(page) ? status[page] : [];
   const entry = entries?.find(({ name }) => name === subject);
   return !entry ? pageFragment(condition) : page === "apps" ? href("apps", subject) : placeOf(entry);
 }

@@ -1,6 +1,7 @@
 // Sites: a tab for the main site, one for each host that has its own, and the visits.
 import { api } from "../api.js";
 import { bookmarkHint } from "../bookmark.js";
+import { statusLists } from "../extensions.js";
 import { href, navigate } from "../router.js";
 import { session } from "../session.js";
 import { subscribe } from "../stream.js";
@@ -27,7 +28,7 @@ function addSite() {
 }
 
 /**
- * Goes on to the page that has a source or a mirror. Messages know only its name, or not even that.
+ * Goes on to the page that has an entry of a feature's list. Messages know only its name, or not even that.
  * @param {import("./deploy/parts.js").Entry[]} entries @param {string} [name]
  */
 function redirect(entries = [], name) {
@@ -36,7 +37,7 @@ function redirect(entries = [], name) {
 
 /** @param {import("../router.js").Page} page */
 export function show({ root, path, signal }) {
-  if (path[0] === "sources" || path[0] === "mirrors") {
+  if (["sources", "mirrors", ...statusLists()].includes(path[0])) {
     update(root, pageHeader("Sites"), loadingState());
     return subscribe("status", (status) => redirect(status[path[0]], path[1]), signal);
   }
@@ -53,7 +54,7 @@ export function show({ root, path, signal }) {
   function render(status) {
     /** @type {Set<string>} */
     const hosts = new Set(status.site.hosts?.map((/** @type {{name: string}} */ host) => host.name));
-    for (const entry of [{ site }, ...(status.sources ?? []), ...(status.mirrors ?? [])]) if (entry.site) hosts.add(entry.site);
+    for (const entry of [{ site }, ...["sources", "mirrors", ...statusLists()].flatMap((key) => status[key] ?? [])]) if (entry.site) hosts.add(entry.site);
     const items = [
       { label: "Main site", href: href("sites"), current: !isVisits && !site },
       ...[...hosts].sort().map((name) => ({ label: name, href: href("sites", "site", name), current: name === site })),

@@ -1,6 +1,7 @@
 // The events of all nodes, newest first and by day. New ones arrive over the stream.
 import { advice } from "../../advice.js";
 import { api, every } from "../../api.js";
+import { featureEvent } from "../../extensions.js";
 import { subscribe } from "../../stream.js";
 import { button, emptyState, errorState, field, format, h, icon, isAbort, keep, loadingState, notice, update } from "../../ui/index.js";
 
@@ -41,6 +42,9 @@ const groups = {
   "Homes and alerts": (event) => ["home", "alert"].includes(event.kind),
 };
 
+/** @param {ClusterEvent} event @param {string} group */
+const isInGroup = (event, group) => groups[group](event) || featureEvent(event.kind)?.group === group;
+
 /** @param {ClusterEvent} event @returns {TimedEvent} */
 const timed = (event) => ({ ...event, at: event.approximate && event.time ? event.time : (Date.now() - event.age_ms) / 1000 });
 
@@ -61,7 +65,7 @@ function item(event) {
   return h(
     "li",
     { class: "event", key: event.id },
-    h("span", { class: ["tile", tone] }, icon(icons[event.kind] ?? "info")),
+    h("span", { class: ["tile", tone] }, icon(icons[event.kind] ?? featureEvent(event.kind)?.icon ?? "info")),
     h("p", { class: "grow" }, event.level === "warning" && h("span", { class: "visually-hidden" }, "Warning: "), advice(event.text)),
     h("span", { class: "quiet small nowrap" }, when),
   );
@@ -107,7 +111,7 @@ export function eventList(signal) {
     if ("error" in fetched) return errorState(fetched.error, fetchEvents);
     const text = filter.text.toLowerCase();
     const matches = all.filter(
-      (event) => groups[filter.group](event) && (!filter.node || event.node === filter.node) && event.text.toLowerCase().includes(text),
+      (event) => isInGroup(event, filter.group) && (!filter.node || event.node === filter.node) && event.text.toLowerCase().includes(text),
     );
     const empty = all.length
       ? emptyState({ icon: "search", title: "No event matches", text: "Try other filters." })

@@ -1,4 +1,5 @@
 // All settings of the table as one form, with a search.
+import { featureSections } from "../../extensions.js";
 import { button, card, emptyState, field, h, update } from "../../ui/index.js";
 import { helpText, labelOf } from "./control.js";
 import { editEntry, entryItems } from "./entries.js";
@@ -10,19 +11,20 @@ import { withQuestion } from "./questions.js";
 
 /**
  * The sections that come first, with their titles. The others follow in the order of the table.
- * @type {Record<string, string>}
+ * @returns {Record<string, string>}
  */
-const titles = {
+const titles = () => ({
   site: "Main site",
   sites: "Other sites",
   app: "Apps",
   service: "Services",
   source: "Sources",
   mirror: "Mirrors",
+  ...Object.fromEntries(Object.entries(featureSections()).map(([section, { title }]) => [section, title])),
   floating: "Floating address",
   http: "Web server",
   https: "HTTPS",
-};
+});
 /**
  * Repeated sections that have a page of their own.
  * @type {Record<string, [string, string]>}
@@ -47,7 +49,7 @@ const synonyms = { https: "ssl tls domain", dns: "domain ddns", sites: "subdomai
 /** @param {Setting} setting */
 const sectionOf = (setting) => setting.path.split(".")[0];
 /** @param {string} section */
-const titleOf = (section) => titles[section] ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
+const titleOf = (section) => titles()[section] ?? ownPages[section]?.[1] ?? { alerts: "Heartbeat and timing of alerts", backup: "Nightly backup", update: "Updates" }[section] ?? labelOf(section);
 
 /** @param {string} section */
 const namesOf = (section) => `${titleOf(section)} ${synonyms[section] ?? ""}`;
@@ -82,13 +84,14 @@ export function show({ root, query, signal }) {
     layout(table, controls) {
       const exact = table.settings.filter(({ path }) => path.includes(".") && path === filter.text.trim());
       const shown = (exact.length > 0 ? exact : table.settings).filter(matches);
-      const sections = [...Object.keys(titles), ...shown.map(sectionOf)];
+      const sections = [...Object.keys(titles()), ...shown.map(sectionOf)];
       const named = sections.filter((section) => isFound(namesOf(section)));
       const cards = [...new Set([...named, ...sections])].map((section) => {
         const settings = shown.filter((setting) => sectionOf(setting) === section);
         const options = { title: titleOf(section), key: section };
         if (settings[0]?.type !== "sections") return settings.length > 0 && card(options, controls(settings));
-        const [page, entry] = [ownPages[section]?.[0], entryForms[section]];
+        const feature = featureSections()[section];
+        const [page, entry] = [ownPages[section]?.[0], entryForms[section] ?? feature?.form];
         const href = page ? `#/settings/${page}` : section === "source" && "#/sites";
         const actions = href ? button("Open", { href, label: `Open ${options.title}` }) : button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
         return card({ ...options, text: helpText(settings[0].help), actions }, !page && entryItems(table, entry));

@@ -2,6 +2,7 @@
 import { advice } from "../../advice.js";
 import { api, every } from "../../api.js";
 import { isReported } from "../../conditions/state.js";
+import { extensions } from "../../extensions.js";
 import { badge, button, card, confirmDialog, copyable, details, dialog, emptyState, field, format, formDialog, h, load, notice, row, toast, update } from "../../ui/index.js";
 import { lines } from "./control.js";
 
@@ -51,6 +52,7 @@ export async function inviteHome(own) {
     if (!values.follow_only || values.share_credentials) await refuseSharedNames(Object.values(addresses).flat());
     invitation = await api.post("/api/homes/invitations", { ...values, ...addresses, share_credentials: values.follow_only && values.share_credentials }, slow);
   }
+  const credentials = ["DNS", "tunnels", "sources", "mirrors", ...extensions.flatMap((extension) => extension.credentials ?? [])];
   await formDialog(
     { title: "Invite a home", submit: "Create the code", onsubmit },
     field("What do you call the other home?", { name: "name", required: true, placeholder: "parents", hint: "Small letters, digits and hyphens." }),
@@ -59,7 +61,7 @@ export async function inviteHome(own) {
       "More",
       addressField("Where can this home reach the other?", "their_addresses", "Only if this home can't be reached."),
       field("It only follows", { name: "follow_only", type: "checkbox", hint: "It serves, but can't change anything." }),
-      field("A follower gets the credentials", { name: "share_credentials", type: "checkbox", hint: "Those for DNS, tunnels, sources, mirrors and alerts." }),
+      field("A follower gets the credentials", { name: "share_credentials", type: "checkbox", hint: `Those for ${credentials.join(", ")} and alerts.` }),
     ),
   );
   if (!invitation.code) return;

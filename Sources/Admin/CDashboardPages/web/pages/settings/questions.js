@@ -1,10 +1,11 @@
 // The labels of settings in forms. A setting that isn't listed gets its key as label, and the table's help.
+import { featureSections } from "../../extensions.js";
 
 /** @typedef {[label: string, hint?: string, placeholder?: string]} Question an empty hint stands for the table's help */
 /** @typedef {Record<string, Question>} Questions by key; "key kind" applies to one kind or provider */
 
 /** @type {Questions} */
-const bucket = {
+export const bucketQuestions = {
   bucket: ["Which bucket?", "Its name, or its address from your provider's website", "my-bucket"],
   endpoint: ["At which provider?", "The address that it calls the S3 endpoint. Leave it empty for AWS, or if you pasted the bucket's address"],
   key_id: ["What is the access key's ID?", "Create a key for this bucket on your provider's website"],
@@ -66,10 +67,10 @@ const sections = {
     heartbeat_interval: ["Time between heartbeats"],
     delay: ["Time before an alert"],
   },
-  source: { ...bucket, repository: ["Where is the repository?"] },
-  mirror: { ...bucket, site: ["Site to copy"], interval: ["Time between checks"] },
+  source: { ...bucketQuestions, repository: ["Where is the repository?"] },
+  mirror: { ...bucketQuestions, site: ["Site to copy"], interval: ["Time between checks"] },
   backup: {
-    ...bucket,
+    ...bucketQuestions,
     to: ["Where should the backups go?", "A USB stick can be in any of the Pis"],
     folder: ["Which folder?", "", "/mnt/nas/bramble"],
     time: ["Time of day"],
@@ -131,7 +132,7 @@ const sections = {
  * @param {T} field @param {string} section @param {string} [kind] @param {Questions} [overrides] @returns {T}
  */
 export function withQuestion(field, section, kind, overrides) {
-  const questions = { ...sections[section], ...overrides };
+  const questions = { ...sections[section], ...featureSections()[section]?.questions, ...overrides };
   const [label, hint, placeholder] = questions[`${field.key} ${kind}`] ?? questions[field.key] ?? [];
   return { ...field, label, placeholder, help: hint || field.help };
 }

@@ -1,6 +1,7 @@
 // One site: what is live, the box that publishes, its drafts and its releases.
 import { advice } from "../../advice.js";
 import { api } from "../../api.js";
+import { extensions } from "../../extensions.js";
 import { href, navigate } from "../../router.js";
 import { session } from "../../session.js";
 import { liveURL, siteURL } from "../../site-url.js";
@@ -126,16 +127,19 @@ export function siteView(site, signal) {
     const branchButtons = ({ branch, release }) => drafts.filter((draft) => draft.release === release).map((draft) => previewButton(draft, branch));
 
     const isMirrorFailing = status.mirrors?.some((/** @type {import("../deploy/mirror.js").Mirror} */ mirror) => mirror.site === site && (mirror.state === "failing" || mirror.warning));
+    const featureCards = extensions.map(({ siteCards }) => siteCards?.(status, site));
     update(
       element,
       h("div", { class: "pair", key: "top" }, liveCard(site, live, status.site), upload),
       sourceCard(status, { site }, branchButtons),
       isMirrorFailing && mirrorCards(status, site),
+      featureCards.map((cards) => cards?.above),
       drafts.length > 0 &&
         card({ key: "drafts", title: "Drafts", text: "Only those who have its address see a draft." }, releaseTable("Drafts", drafts, isAdmin && actions)),
       releases.length > 0 &&
         card({ key: "releases", title: "Releases", text: `The last ${site ? "four" : "ten"} stay on every Pi, so you can go back at once.` }, releaseTable("Releases", releases, isAdmin && actions)),
       !isMirrorFailing && mirrorCards(status, site),
+      featureCards.map((cards) => cards?.below),
       isAdmin && site && all.length > 0 && button("Remove this site", { icon: "trash", onclick: () => removeSite(site) }),
     );
   }
