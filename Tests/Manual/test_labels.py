@@ -10,7 +10,8 @@ INTERPOLATED = {"Publish “dist”", "Up on 3 of 3"}
 
 
 def test_each_bold_label_is_in_the_dashboard():
-    code = "".join(path.read_text(encoding="utf-8") for path in PROJECT.glob("Sources/Admin/CDashboardPages/web/**/*.js"))
+    scripts = [*PROJECT.glob("Sources/Admin/CDashboardPages/web/**/*.js"), *PROJECT.glob("Sources/Features/*/web/*.js")]
+    code = "".join(path.read_text(encoding="utf-8") for path in scripts)
     pages = [*PROJECT.glob("docs/start/*.md"), *PROJECT.glob("docs/guides/*.md")]
     bold = {text for page in pages for text in re.findall(r"\*\*(.+?)\*\*", page.read_text(encoding="utf-8"))}
     # Emphasis ends with punctuation.

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from harness.dashboard import PORT, WEB
+from harness.dashboard import PORT, WEB, page_source
 
 CSS_TOKEN = re.compile(r"""/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|(?:\\.|[^\s"'/\\])+|/""", re.DOTALL)
 ADVICE = "keep each template literal, string and trailing comment on one line"
@@ -27,15 +27,13 @@ def test_each_file_means_the_same_as_its_source(single):
     single.start()
     address = single.wait_formed().address
 
-    def source_of(name):
-        return (WEB / name).read_text(encoding="utf-8")
-
     def get(name):
         return single.http(f"/{name}", address, port=PORT).body.decode()
 
-    scripts = {name: (source_of(name), bundle) for bundle in map(get, ("main.js", "upload/worker.js"))
+    scripts = {name: (page_source(name), bundle) for bundle in map(get, ("main.js", "upload/worker.js"))
                for name in re.findall(r'^"(.+)":async', bundle, re.MULTILINE)}
-    styles = {name: (source_of(name), get(name)) for name in (path.relative_to(WEB) for path in WEB.rglob("*.css"))}
+    sheets = [str(path.relative_to(WEB)) for path in WEB.rglob("*.css")]
+    styles = {name: (page_source(name), get(name)) for name in sheets}
     assert "@param" in scripts["api.js"][0]
     assert "@param" not in scripts["api.js"][1]
     # The comparison has to find these.

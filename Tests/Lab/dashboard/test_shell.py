@@ -2,7 +2,7 @@
 
 import re
 
-from harness.dashboard import PASSWORD, PORT, WEB, browser, expect, open_dashboard, set_password
+from harness.dashboard import PASSWORD, PORT, WEB, browser, expect, feature_files, open_dashboard, set_password
 
 PAGES = ["overview", "sites", "apps", "nodes", "events", "updates", "backups", "settings", "guides", "start"]
 # The pages that request data. All others get theirs from the stream.
@@ -26,7 +26,8 @@ def walk(dashboard, starts):
 def test_axe_finds_nothing_on_any_page(formed):
     lab, _ = formed
     # Advice must lead to pages that exist.
-    advised = re.findall(r'\["#/([^"]+)"', (WEB / "advice-rules.js").read_text(encoding="utf-8"))
+    rules = [WEB / "advice-rules.js", *(path for path in feature_files().values() if path.name == "advice-rules.js")]
+    advised = re.findall(r'\["#/([^"]+)"', "".join(path.read_text(encoding="utf-8") for path in rules))
     failures = []
     with open_dashboard(lab) as dashboard:
         for fragment in walk(dashboard, dict.fromkeys(PAGES + advised)):

@@ -6,14 +6,15 @@
         expect(dashboard.toasts).to_contain_text("blinks")
 
 Leaving the `with` fails the test if a script threw or logged an error, the CSP was violated, or the API answered 500.
-With DASHBOARD_PAGES=FOLDER, all files but index.html come from that folder instead of the program, unbundled. With
-DASHBOARD_SCREENSHOTS=FOLDER, `check` saves screenshots there.
+With DASHBOARD_PAGES=Sources/Admin/CDashboardPages/web, all files but index.html come from that folder and from the
+features' folders instead of the program, unbundled. With DASHBOARD_SCREENSHOTS=FOLDER, `check` saves screenshots there.
 """
 
 from __future__ import annotations
 
 import contextlib
 import json
+import mimetypes
 import os
 import re
 import subprocess
@@ -52,6 +53,26 @@ def tool(name: str) -> Path:
         pytest.skip(done.stderr.strip())
     assert done.returncode == 0, done.stderr
     return PROJECT / ".build/dashboard" / name
+
+
+def feature_files() -> dict[str, Path]:
+    """The files of the features' pages, sorted by their paths in the dashboard."""
+    paths = PROJECT.glob("Sources/Features/*/web/*")
+    return dict(sorted((f"features/{path.parents[1].name.lower()}/{path.name}", path) for path in paths))
+
+
+def page_source(name: str, frame: Path = WEB) -> str | None:
+    """A file of the dashboard with what the features add to it, like `content(of:)` in StaticFiles.swift."""
+    features = feature_files()
+    path = features.get(name, frame / name)
+    if not path.is_file():
+        return None
+    text = path.read_text(encoding="utf-8")
+    if name == "main.js":
+        return "".join(f'import "./{other}";\n' for other in features if other.endswith("/index.js")) + text
+    if name == "shell.css":
+        return text + "".join(file.read_text(encoding="utf-8") for file in features.values() if file.suffix == ".css")
+    return text
 
 
 def _packages() -> Path:
@@ -187,9 +208,10 @@ def _serve_pages(page: Page, origin: str, folder: Path, policy: str) -> None:
     """The document still comes from the node: Chromium treats one from Playwright as public, without LAN access."""
 
     def fulfill(route: Route) -> None:
-        path = folder / urlsplit(route.request.url).path[1:]
-        if path.is_file():
-            route.fulfill(path=path, headers={"Content-Security-Policy": policy})
+        name = urlsplit(route.request.url).path[1:]
+        if (text := page_source(name, folder)) is not None:
+            media_type = mimetypes.guess_type(name)[0]
+            route.fulfill(body=text, content_type=media_type, headers={"Content-Security-Policy": policy})
         else:
             route.fallback()
 
