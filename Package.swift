@@ -17,6 +17,7 @@ let small = standard + [.unsafeFlags(["-Osize"], .when(configuration: .release))
 /// Optimized in debug builds too, with all checks: the simulator runs this code for hours of virtual time.
 let simulated = standard + [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 
+let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
@@ -31,14 +32,34 @@ let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio
 let nioTLS: Target.Dependency = .product(name: "NIOTLS", package: "swift-nio")
 let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
 
+/// What every feature may import.
+let featureBase: [Target.Dependency] = [
+    "FeatureKit", "JobCoordination", "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Outside",
+    "WebServer",
+    "LinuxPlatform", "NodeCore", "Publishing", "Membership", "Releases", "ClusterState", "Wire", arguments, crypto,
+    logging,
+]
+
+/// The target of a folder in `Sources/Features`. `pages` are the files in its folder `web`.
+func feature(
+    _ name: String, dependencies: [Target.Dependency] = [], exclude: [String] = [], pages: [String] = []
+) -> Target {
+    .target(
+        name: name, dependencies: featureBase + dependencies, path: "Sources/Features/\(name)", exclude: exclude,
+        resources: pages.map { .embedInCode("web/\($0)") }, swiftSettings: small)
+}
+
+let features: [Target] = [
+    feature("Mirrors", pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"])
+]
+
 /// A target imports only what stands below it here: arrows point down.
 let layers: [Target] = [
     .executableTarget(
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            "Backups", "Deploying", "Updates", "Imager",
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            "Backups", "Deploying", "Updates", "Imager", "FeatureList", "FeatureKit", arguments,
         ],
         swiftSettings: small,
         // Swift exports every function, so none can be left out. Nobody links to this program.
@@ -49,16 +70,26 @@ let layers: [Target] = [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals, "Backups", "Deploying", "Updates", "Imager", "SiteRules",
+            signals, "Backups", "Deploying", "Updates", "Imager", "SiteRules", "FeatureKit",
         ], path: "Sources/Daemon",
         swiftSettings: small),
+    .target(
+        name: "FeatureList", dependencies: ["FeatureKit"] + features.map { .target(name: $0.name) },
+        path: "Sources/Features/List", swiftSettings: small),
+    .target(
+        name: "FeatureKit",
+        dependencies: [
+            "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
+            "Outside", "WebServer",
+            "NodeCore", "Releases", "ClusterState", "Wire", arguments, logging,
+        ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(
         name: "OperatorTools",
         dependencies: [
             "ControlAPI", "Settings", "Outside", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
             "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes",
             "Alerting", "Wire", "Deploying", "Imager",
-            crypto,
+            crypto, arguments,
             system, .product(name: "Subprocess", package: "swift-subprocess"),
         ], path: "Sources/Admin/OperatorTools",
         swiftSettings: small),
@@ -69,6 +100,9 @@ let layers: [Target] = [
             "Publishing", "CDashboardPages", crypto,
             logging, lifecycle, nioCore, nioPosix, nioSSL, .product(name: "HummingbirdCore", package: "hummingbird"),
         ], path: "Sources/Admin/Dashboard",
+        swiftSettings: small),
+    .target(
+        name: "JobCoordination", dependencies: ["Homes", "ClusterState", "Wire"], path: "Sources/Admin/JobCoordination",
         swiftSettings: small),
     .target(name: "Registry", path: "Sources/Admin/Registry", swiftSettings: small),
     .target(name: "CDashboardPages", path: "Sources/Admin/CDashboardPages", exclude: ["web", "jsconfig.json"]),
@@ -92,7 +126,7 @@ let layers: [Target] = [
         dependencies: [
             "LinuxPlatform", "Homes", "NodeCore", "Membership", "DHCP", "Balancing", "ClusterState", "Alerting", "Wire",
             "Deploying", "Publishing", "SiteRules", crypto,
-            system, "CTOML",
+            system, "CTOML", "Registry",
         ], path: "Sources/Admin/Settings",
         swiftSettings: small),
     .target(
@@ -145,7 +179,9 @@ let layers: [Target] = [
         swiftSettings: small),
     .target(
         name: "Deploying",
-        dependencies: ["Homes", "Publishing", "Releases", "SiteRules", "ClusterState", "Wire", crypto],
+        dependencies: [
+            "JobCoordination", "Homes", "Publishing", "Releases", "SiteRules", "ClusterState", "Wire", crypto,
+        ],
         path: "Sources/Features/Sources/Logic",
         swiftSettings: small),
     .target(
@@ -153,7 +189,8 @@ let layers: [Target] = [
         path: "Sources/Features/Homes/Logic",
         swiftSettings: simulated),
     .target(
-        name: "Alerting", dependencies: ["Membership", "ClusterState", "Wire"], path: "Sources/Admin/Alerting",
+        name: "Alerting", dependencies: ["Registry", "Membership", "ClusterState", "Wire"],
+        path: "Sources/Admin/Alerting",
         swiftSettings: small),
     .target(
         name: "NodeCore",
@@ -208,6 +245,12 @@ let tests: [Target] = [
         name: "HomesTests", dependencies: ["Homes", "Publishing", "Releases", "ClusterState", "Wire"],
         path: "Tests/Features/HomesTests",
         swiftSettings: standard),
+    .testTarget(
+        name: "JobCoordinationTests", dependencies: ["JobCoordination", "Homes", "ClusterState", "Wire"],
+        path: "Tests/Admin/JobCoordinationTests", swiftSettings: standard),
+    .testTarget(
+        name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
+        path: "Tests/Features/MirrorsTests", swiftSettings: standard),
     .testTarget(
         name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],
         path: "Tests/Features/DeployingTests",
@@ -299,7 +342,8 @@ let tests: [Target] = [
     .testTarget(
         name: "SettingsTests",
         dependencies: [
-            "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting",
+            "CTestStartup", "TestSupport", "Settings", "LinuxPlatform", "NodeCore", "Membership", "DHCP",
+            "ClusterState", "Alerting",
             "Wire",
         ], path: "Tests/Admin/SettingsTests",
         exclude: ["Cases"], swiftSettings: standard),
@@ -318,7 +362,8 @@ let tests: [Target] = [
     .testTarget(
         name: "OperatorToolsTests",
         dependencies: [
-            "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings", "Certificates", "Exchange",
+            "CTestStartup", "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings", "Certificates",
+            "Exchange",
             "LinuxPlatform",
             "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Homes", "Alerting", "Wire",
         ], path: "Tests/Admin/OperatorToolsTests",
@@ -326,7 +371,8 @@ let tests: [Target] = [
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
-            "TestSupport", "bramble", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer",
+            "CTestStartup", "TestSupport", "bramble", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings",
+            "WebServer",
             "HTTPCore",
             "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting", "Wire",
             logging,
@@ -348,6 +394,13 @@ let tests: [Target] = [
     .testTarget(name: "Conformance", dependencies: ["VRRP", "Wire"], swiftSettings: standard),
 ]
 
+/// A test target that depends on `CTestStartup` has all features registered before its first test.
+let startup: [Target] = [
+    .target(name: "CTestStartup", dependencies: ["TestFeatures"], path: "Tests/Startup/C"),
+    .target(
+        name: "TestFeatures", dependencies: ["FeatureList"], path: "Tests/Startup/Features", swiftSettings: standard),
+]
+
 /// Whole nodes on a seeded network in virtual time: for the scenarios, and for `make simulate` and its curves.
 let simulator: [Target] = [
     .target(
@@ -359,7 +412,7 @@ let simulator: [Target] = [
         swiftSettings: simulated),
     .executableTarget(
         name: "simulate",
-        dependencies: ["Simulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],
+        dependencies: ["Simulator", arguments],
         path: "Tests/Simulation/Command", swiftSettings: small),
 ]
 
@@ -367,6 +420,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
+    "CTestStartup", "Mirrors",
     "Telemetry", "Backups", "Deploying", "Updates", "Imager",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
@@ -392,7 +446,7 @@ let fuzzing: [Target] =
             swiftSettings: standard)
     ]
 
-let targets = layers + (isFuzzing ? [] : simulator + tests) + fuzzing
+let targets = layers + features + startup + (isFuzzing ? [] : simulator + tests) + fuzzing
 /// SwiftPM links all test targets into one program. `make unit PART=…` names one, so that the others aren't built.
 let part = Context.environment["BRAMBLE_TEST_TARGET"]
 

@@ -1,5 +1,7 @@
 import ArgumentParser
 import ControlAPI
+import FeatureKit
+import FeatureList
 import OperatorTools
 
 /// Every command sets its `commandName`. A default name is derived by reflection, for all commands at each start.
@@ -18,18 +20,25 @@ struct Bramble: AsyncParsableCommand {
               sudo bramble key new --write /etc/bramble/bramble.toml
             """,
         version: "bramble \(Version.current)",
-        subcommands: [
-            Run.self, Status.self, Check.self, Config.self, Publish.self, Releases.self, Rollback.self, Diff.self,
-            Checkout.self, SourceCommand.self,
-            Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
-            Logs.self, Support.self, Backup.self, Restore.self, Update.self, Reboot.self, Poweroff.self,
-            MirrorCommand.self, Vitals.self, Traffic.self, Events.self,
-            Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Dismiss.self, Key.self, Pair.self,
-            Admit.self, Drill.self,
-            Home.self, DNS.self, AlertCommand.self, Image.self, Tidy.self, PrintGitSettings.self,
-        ])
+        subcommands: firstCommands + Features.all.flatMap { $0.commands } + lastCommands)
 
-    static func main() async { await runCommand() }
+    private static let firstCommands: [any ParsableCommand.Type] = [
+        Run.self, Status.self, Check.self, Config.self, Publish.self, Releases.self, Rollback.self, Diff.self,
+        Checkout.self, SourceCommand.self,
+        Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
+        Logs.self, Support.self, Backup.self, Restore.self, Update.self, Reboot.self, Poweroff.self,
+    ]
+    private static let lastCommands: [any ParsableCommand.Type] = [
+        Vitals.self, Traffic.self, Events.self,
+        Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Dismiss.self, Key.self, Pair.self,
+        Admit.self, Drill.self,
+        Home.self, DNS.self, AlertCommand.self, Image.self, Tidy.self, PrintGitSettings.self,
+    ]
+
+    static func main() async {
+        registerFeatures()
+        await runCommand()
+    }
 
     /// Runs off the main thread, which must stay free to handle signals even if the parent process has blocked them.
     @concurrent private static func runCommand() async {
@@ -53,9 +62,15 @@ struct Bramble: AsyncParsableCommand {
     private static func parseMaskingSecrets(_ arguments: [String]) throws -> any ParsableCommand {
         do { return try parseAsRoot(arguments) } catch {
             guard exitCode(for: error) != .success,
-                let problem = MisplacedSecret.masking(message(for: error), arguments: arguments)
+                let problem = MisplacedSecret.masking(
+                    message(for: error), arguments: arguments, commandAdvice: secretAdvice(arguments.first))
             else { throw error }
             throw Output.report(ValidationError(problem), code: ExitCode.validationFailure.rawValue)
         }
+    }
+
+    private static func secretAdvice(_ name: String?) -> String? {
+        let command = configuration.subcommands.first { $0.configuration.commandName == name }
+        return (command as? any SecretPromptingCommand.Type)?.secretAdvice
     }
 }

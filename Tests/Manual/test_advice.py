@@ -14,7 +14,7 @@ WEB = PROJECT / "Sources/Admin/CDashboardPages/web"
 FEATURES = sorted(PROJECT.glob("Sources/Features/*/web"))
 FIX = PROJECT / "Sources/Admin/Alerting/Conditions/Fix.swift"
 # Their messages are printed by commands, and never pass through the daemon.
-COMMAND_TARGETS = {"bramble", "OperatorTools"}
+COMMAND_TARGETS = {"bramble", "OperatorTools", "Commands"}
 COMMAND = re.compile(r"`(?:sudo )?bramble ([^`\n]+)`")
 
 
@@ -73,7 +73,10 @@ def cases_of(enum: str) -> set[str]:
 
 
 def test_the_dashboard_knows_each_page_and_action_of_a_fix():
-    assert {"nodes", "alerts"} <= cases_of("Page") <= set(evaluate("Object.keys(advice.allPlaces())"))
+    source = "".join(path.read_text(encoding="utf-8") for path in (PROJECT / "Sources").rglob("*.swift"))
+    declarations = "".join(re.findall(r"(?ms)^(?:extension Fix\.Page|    public struct Page: Ext).*?^}", source))
+    assert {"nodes", "alerts", "mirrors"} <= set(re.findall(r'Self\(\s*"(\w+)"', declarations)) <= \
+        set(evaluate("Object.keys(advice.allPlaces())"))
     handled = re.findall(r'case "(\w+)":', (WEB / "conditions/fix.js").read_text(encoding="utf-8"))
     assert cases_of("Action") == {"open", *handled}
 

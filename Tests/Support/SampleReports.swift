@@ -21,29 +21,32 @@ enum SampleReports {
     /// Three healthy nodes. pi-oak is the leader, and the report comes from pi-elm.
     static var healthy: StatusReport {
         StatusReport(
-            node: NodeStatus(
-                id: elm, short: "7c11d0e2", name: "pi-elm", version: "0.1.0", uptimeSeconds: 7560, signal: "member",
-                isDraining: false),
-            cluster: ClusterStatus(
-                keyFingerprint: "8d50-d458-c55f-54e1",
-                members: [
-                    member(oak, "pi-oak", "192.168.1.21:7373"),
-                    member(elm, "pi-elm", "192.168.1.22:7373", isSelf: true),
-                    member(ash, "pi-ash", "192.168.1.23:7373"),
-                ]),
-            floating: [
-                FloatingStatus(
-                    address: "192.168.1.250", routerID: 51, state: .backup, holderID: oak, holderName: "pi-oak",
-                    priority: 100, intervalMilliseconds: 20,
-                    transitions: [
-                        .init(from: .initialize, to: .backup, reason: "this node can serve", agoSeconds: 7499)
-                    ])
-            ],
-            site: SiteStatus(
-                release: String(repeating: "a1b2c3d4", count: 8), files: 12, bytes: 345_678, activatedSecondsAgo: 7555),
-            health: HealthStatus(serving: true, reasons: []), drops: DroppedDatagramStatus([:]),
-            http: WebServerStatus(port: 80, requests: 1234, openConnections: 3), lights: LightStatus(output: "gpio"),
-            realTime: true, warnings: [])
+            CoreStatus(
+                node: NodeStatus(
+                    id: elm, short: "7c11d0e2", name: "pi-elm", version: "0.1.0", uptimeSeconds: 7560, signal: "member",
+                    isDraining: false),
+                cluster: ClusterStatus(
+                    keyFingerprint: "8d50-d458-c55f-54e1",
+                    members: [
+                        member(oak, "pi-oak", "192.168.1.21:7373"),
+                        member(elm, "pi-elm", "192.168.1.22:7373", isSelf: true),
+                        member(ash, "pi-ash", "192.168.1.23:7373"),
+                    ]),
+                floating: [
+                    FloatingStatus(
+                        address: "192.168.1.250", routerID: 51, state: .backup, holderID: oak, holderName: "pi-oak",
+                        priority: 100, intervalMilliseconds: 20,
+                        transitions: [
+                            .init(from: .initialize, to: .backup, reason: "this node can serve", agoSeconds: 7499)
+                        ])
+                ],
+                site: SiteStatus(
+                    release: String(repeating: "a1b2c3d4", count: 8), files: 12, bytes: 345_678,
+                    activatedSecondsAgo: 7555),
+                health: HealthStatus(serving: true, reasons: []), drops: DroppedDatagramStatus([:]),
+                http: WebServerStatus(port: 80, requests: 1234, openConnections: 3),
+                lights: LightStatus(output: "gpio"),
+                realTime: true, warnings: []))
     }
 
     /// Some of the site's files are not served.
@@ -152,13 +155,15 @@ enum SampleReports {
     static var startupBlocked: StatusReport {
         let problem = "bramble.toml:5: [floating] interval = \"5ms\": must be 10 ms to 40.95 s"
         return StatusReport(
-            node: NodeStatus(
-                id: "", short: "", name: "pi-oak", version: Version.current, uptimeSeconds: 0, signal: "cannot_serve",
-                isDraining: false),
-            cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
-            health: HealthStatus(serving: false, reasons: [problem]), drops: DroppedDatagramStatus([:]),
-            http: WebServerStatus(port: 80, requests: 0, openConnections: 0), lights: LightStatus(output: "auto"),
-            realTime: false, warnings: [])
+            CoreStatus(
+                node: NodeStatus(
+                    id: "", short: "", name: "pi-oak", version: Version.current, uptimeSeconds: 0,
+                    signal: "cannot_serve",
+                    isDraining: false),
+                cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
+                health: HealthStatus(serving: false, reasons: [problem]), drops: DroppedDatagramStatus([:]),
+                http: WebServerStatus(port: 80, requests: 0, openConnections: 0), lights: LightStatus(output: "auto"),
+                realTime: false, warnings: []))
     }
 
     /// A lone node without a key, floating address or site. Its name contains a terminal escape sequence.

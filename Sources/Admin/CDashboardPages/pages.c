@@ -56,8 +56,6 @@ static const dashboard_file files[] = {
 #embed "web/pages/backups/staging.js"
     NEXT("pages/backups/waiting.js")
 #embed "web/pages/backups/waiting.js"
-    NEXT("pages/deploy/mirror.js")
-#embed "web/pages/deploy/mirror.js"
     NEXT("pages/deploy/parts.js")
 #embed "web/pages/deploy/parts.js"
     NEXT("pages/deploy/source-dialogs.js")

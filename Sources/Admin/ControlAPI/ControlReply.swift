@@ -53,8 +53,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var homes: HomesReport?
     /// The result of a `source` request.
     @Boxed public var source: SourceReply?
-    /// The mirrors, for a `mirror` request.
-    public var mirrors: [MirrorStatus]?
     /// The log lines, if requested.
     @Boxed public var logs: LogReport?
     /// The result of a `nightly` request.
@@ -74,7 +72,7 @@ public struct ControlReply: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, vitals, traffic, series,
             events, pending, settings, settingsTable, rejection, setting, history, change, preview, sshKeys, homes,
-            source, mirrors, logs, nightly, update, drill, invitationCode, exposure, warning
+            source, logs, nightly, update, drill, invitationCode, exposure, warning
     }
 
     /// Makes a success reply.

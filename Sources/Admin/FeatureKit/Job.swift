@@ -1,13 +1,16 @@
-internal import Alerting
-internal import ControlAPI
-internal import Settings
-internal import Wire
+package import Alerting
+package import ControlAPI
+package import Dashboard
+package import Settings
+package import Wire
 
-/// Work that one node does for all, with its commands and its reports. `Jobs` has the list, and calls these methods.
+/// A feature's part in the daemon: work on every node or on one for all, with its operations and its reports.
 ///
 /// Every requirement has a default that does nothing. The methods that aren't async run on any thread and on every
 /// node, so they must not block, and must take what the worker knows from the shared records.
-protocol Job: SettingsSubscriber {
+///
+/// If `work` or `run` throws, the daemon reports a condition and calls it again after a backoff.
+package protocol Job: SettingsSubscriber {
     /// Among which nodes one does the `work`.
     var scope: JobScope { get }
 
@@ -15,42 +18,48 @@ protocol Job: SettingsSubscriber {
     func isEnabled(in configuration: Configuration) -> Bool
     /// Does the work, until the task is cancelled. It runs while the job is enabled and this node is its worker. During
     /// a split or a takeover, two nodes may run it for a while.
-    func work() async
+    func work() async throws
     /// Runs on every node, enabled or not, until the task is cancelled.
-    func run() async
+    func run() async throws
 
-    /// The keys of the job's states; see `JobContext.setState`. States under other keys are deleted.
+    /// The keys of the job's states; see `NodeAccess.setState`. States under other keys are deleted.
     func stateKeys(in configuration: Configuration) -> [String]
 
     /// The operations that it executes, each request in a task of its own.
     var handlers: [OperationHandler] { get }
+    /// Its routes in the dashboard's API that follow from no operation's endpoint, such as uploads.
+    var routes: [Route] { get }
 
     /// Adds the job's part of the status.
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport)
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport)
     /// Adds the job's metrics.
-    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage)
+    func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage)
+    /// Returns the subjects of its conditions that exist. The alert of a removed subject ends without a message.
+    func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]]
     /// Ends a problem that the owner dismisses, if that takes more than hiding advice. Returns nil otherwise.
     func dismiss(_ code: Condition.Code) async -> ControlReply?
     /// Returns what is wrong now. Every node calls it about once a second.
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition]
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition]
 }
 
 extension Job {
-    var scope: JobScope { .home }
-    var subscriptions: [SettingsSubscription] { [] }
-    func isEnabled(in configuration: Configuration) -> Bool { false }
-    func work() async {}
-    func run() async {}
-    func stateKeys(in configuration: Configuration) -> [String] { [] }
-    var handlers: [OperationHandler] { [] }
-    func dismiss(_ code: Condition.Code) async -> ControlReply? { nil }
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {}
-    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {}
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] { [] }
+    package var scope: JobScope { .home }
+    package var subscriptions: [SettingsSubscription] { [] }
+    package func isEnabled(in configuration: Configuration) -> Bool { false }
+    package func work() async {}
+    package func run() async {}
+    package func stateKeys(in configuration: Configuration) -> [String] { [] }
+    package var handlers: [OperationHandler] { [] }
+    package var routes: [Route] { [] }
+    package func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] { [:] }
+    package func dismiss(_ code: Condition.Code) async -> ControlReply? { nil }
+    package func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {}
+    package func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {}
+    package func conditions(_ view: NodeView, at now: Instant) -> [Condition] { [] }
 }
 
 /// Among which nodes one does a job's work.
-enum JobScope: Sendable {
+package enum JobScope: Sendable {
     /// One node in each home. The job's states stay in the home.
     case home
     /// One node of one home, the working home. The job's states are the same in all homes.

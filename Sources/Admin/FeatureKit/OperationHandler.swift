@@ -1,14 +1,14 @@
-internal import ControlAPI
+package import ControlAPI
 
 /// Executes the requests of one operation. The caller's permission has been checked, and the input is valid.
-struct OperationHandler: Sendable {
+package struct OperationHandler: Sendable {
     /// The operation.
-    let type: any ControlOperation.Type
+    package let type: any ControlOperation.Type
     /// Returns the reply to a request of that type.
-    let execute: @Sendable (any ControlOperation) async -> ControlReply
+    package let execute: @Sendable (any ControlOperation) async -> ControlReply
 
     /// Creates a handler. The caller gets the description of an error, so throw a `Refusal`.
-    init<Request: ControlOperation>(
+    package init<Request: ControlOperation>(
         _ type: Request.Type, _ body: @escaping @Sendable (Request) async throws -> Request.Output
     ) {
         self.type = type

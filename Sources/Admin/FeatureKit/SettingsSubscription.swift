@@ -1,7 +1,7 @@
-internal import Settings
+package import Settings
 
 /// A part of the daemon that applies settings at run time.
-protocol SettingsSubscriber: Sendable {
+package protocol SettingsSubscriber: Sendable {
     /// The settings that it uses, each with its handler.
     var subscriptions: [SettingsSubscription] { get }
 }
@@ -11,13 +11,13 @@ protocol SettingsSubscriber: Sendable {
 /// It runs after every change of any setting, so it must do nothing if its own value is the same. When it returns, the
 /// value is in force, or is in the node thread's mailbox. Settings that need a restart always have the values that the
 /// daemon started with.
-struct SettingsSubscription: Sendable {
+package struct SettingsSubscription: Sendable {
     /// Whether the handler runs before all others.
-    let isUrgent: Bool
+    package let isUrgent: Bool
     /// Calls the handler with its part of the configuration.
-    let apply: @Sendable (Configuration) async -> Void
+    package let apply: @Sendable (Configuration) async -> Void
 
-    init<Value>(
+    package init<Value>(
         to property: any KeyPath<Configuration, Value> & Sendable, isUrgent: Bool = false,
         handler: @escaping @Sendable (Value) async -> Void
     ) {

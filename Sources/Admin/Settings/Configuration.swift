@@ -1,5 +1,6 @@
 public import ClusterState
 public import NodeCore
+internal import Registry
 public import Wire
 
 /// The settings of one node: the contents of `bramble.toml`, with defaults for everything it omits.
@@ -192,8 +193,6 @@ public struct Configuration: Hashable, Sendable {
     public var services: [Service] = []
     /// Each `[[tunnel]]`
     public var tunnels: [Tunnel] = []
-    /// Each `[[mirror]]`
-    public var mirrors: [Mirror] = []
     /// Each `[[source]]`
     public var sources: [Source] = []
     /// `[git]`
@@ -218,7 +217,15 @@ public struct Configuration: Hashable, Sendable {
     @Boxed public var lights = Lights()
     /// `[log]`
     public var log = Log()
+    /// The features' values that differ from their defaults, by name.
+    private var featureValues: [String: AnyValue] = [:]
 
     /// Creates the default configuration for a node with the given name.
     public init(nodeName: String) { node = NodeSettings(name: nodeName) }
+
+    /// A feature's value. The feature wraps this in a property, whose key path its settings use.
+    public subscript<Value: Hashable & Sendable>(feature name: String, default defaultValue: Value) -> Value {
+        get { featureValues[name]?.base as? Value ?? defaultValue }
+        set { featureValues[name] = newValue == defaultValue ? nil : AnyValue(newValue) }
+    }
 }

@@ -34,7 +34,7 @@ extension Configuration {
             } else if old == new,
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
                     || setting.path == "tunnel" && tunnels != newer.tunnels
-                    || setting.path == "mirror" && mirrors != newer.mirrors
+                    || setting.entries != nil && setting.differs(self, newer)
                     || setting.path == "source" && sources != newer.sources
                     || setting.path == "alert" && alerts.targets != newer.alerts.targets
             {

@@ -1,12 +1,13 @@
 internal import Alerting
 internal import ClusterState
+internal import FeatureKit
 internal import Homes
 internal import NodeCore
 internal import Settings
 
 extension AlertInventory {
     /// Lists the subjects that the cluster has now.
-    init(_ configuration: Configuration, _ node: NodeSnapshot, homes: LinkedHomes?) {
+    init(_ configuration: Configuration, _ node: NodeSnapshot, homes: LinkedHomes?, jobs: [any Job]) {
         self.init()
         let records = node.records
         let isWorkElsewhere = JobHomes.otherWorkingHome(homes, records) != nil
@@ -15,7 +16,11 @@ extension AlertInventory {
         add(.tunnel, configuration.tunnels.map(\.name))
         add(.alertTarget, configuration.alerts.targets.map(\.name))
         add(.source, configuration.sources.map(\.name), isReportedElsewhere: isWorkElsewhere)
-        add(.mirror, configuration.mirrors.map(\.name), isReportedElsewhere: isWorkElsewhere)
+        for job in jobs {
+            for (kind, names) in job.alertSubjects(in: configuration) {
+                add(kind, names, isReportedElsewhere: job.scope == .allHomes && isWorkElsewhere)
+            }
+        }
         add(.backup, configuration.backup.destination != .off ? [""] : [])
         add(.updateFeed, configuration.update.feedURL.isEmpty ? [] : [""])
         guard let homes, !homes.own.isRemoved else { return }

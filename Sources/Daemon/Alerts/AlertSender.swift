@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -82,7 +83,7 @@ struct AlertSender {
             return []
         }
         let conditions = ConditionCollector(snapshot, node, at: now).list
-        let inventory = AlertInventory(snapshot.configuration, node, homes: homes)
+        let inventory = AlertInventory(snapshot.configuration, node, homes: homes, jobs: snapshot.jobs)
         let input = AlertScheduler.Input(
             conditions: inventory.observations(of: conditions, earlier: scheduler.subjects(ledger)),
             targets: AlertTargets(snapshot).used,

@@ -1,4 +1,5 @@
 internal import Balancing
+internal import FeatureKit
 internal import NodeCore
 internal import ReverseProxy
 internal import Wire

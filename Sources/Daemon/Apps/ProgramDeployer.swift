@@ -1,4 +1,5 @@
 internal import Balancing
+internal import FeatureKit
 internal import Glibc
 internal import Homes
 internal import LinuxPlatform

@@ -2,6 +2,7 @@ internal import Alerting
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import Membership
@@ -100,7 +101,7 @@ final class StateDeletionJob: Job {
         }
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ snapshot: NodeView, at now: Instant) -> [Condition] {
         let apps = failed.withLock { $0.sorted() }
         guard !apps.isEmpty, let node = snapshot.node else { return [] }
         let pending = node.records[StateDeletion.key(node.session.node)]?.apps ?? [:]

@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Exchange
+internal import FeatureKit
 
 /// Executes `bramble backup key` and `bramble backup create`, and gives other nodes the apps' state for their backups.
 final class BackupJob: Job {

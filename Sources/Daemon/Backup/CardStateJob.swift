@@ -2,6 +2,7 @@ internal import Alerting
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -64,7 +65,7 @@ final class CardStateJob: Job {
         return .success("The apps go on without the old state of \(names). Its backups now expire like any other.")
     }
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+    func addStatus(_ snapshot: NodeView, at now: Instant, to report: inout StatusReport) {
         guard let node = snapshot.node else { return }
         var warnings: [String: String] = [:]
         for member in node.knownMembers {
@@ -73,7 +74,7 @@ final class CardStateJob: Job {
         report.cardWarnings = warnings.isEmpty ? nil : warnings
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ snapshot: NodeView, at now: Instant) -> [Condition] {
         let hasNightlyBackup = snapshot.configuration.backup.place != nil
         return snapshot.node.map { CardStateReport(node: $0).conditions(hasNightlyBackup: hasNightlyBackup) } ?? []
     }

@@ -1,6 +1,7 @@
 internal import Certificates
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Logging
@@ -235,6 +236,3 @@ struct ACMEWorker: Sendable {
         return false
     }
 }
-
-/// Sleeps for `duration`. Returns false if the task was cancelled.
-func sleepUnlessCancelled(_ duration: Duration) async -> Bool { (try? await Task.sleep(for: duration)) != nil }

@@ -1,6 +1,7 @@
 internal import Certificates
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Logging

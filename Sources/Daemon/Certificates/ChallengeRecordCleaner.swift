@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 internal import Logging
 internal import Membership
 internal import NodeCore

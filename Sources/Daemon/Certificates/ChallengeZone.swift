@@ -1,4 +1,5 @@
 internal import Certificates
+internal import FeatureKit
 internal import Outside
 internal import Settings
 

@@ -1,16 +1,14 @@
 internal import ClusterState
+internal import FeatureKit
 internal import NodeCore
 
 /// Changes the shared records from a task, and waits for the result.
-struct RecordWriter: Sendable {
+struct RecordWriter: NodeAccess {
     let daemonState: DaemonState
     let mailbox: Mailbox
 
-    /// The records as the node thread has last published them.
-    var records: SharedRecords { daemonState.snapshot.node?.records ?? SharedRecords() }
+    var view: NodeView { daemonState.snapshot.view }
 
-    /// Applies a change, and waits up to ten seconds until it is visible on this node. Returns false on timeout or
-    /// cancellation.
     @discardableResult
     func update(
         _ change: @escaping @Sendable (inout RecordReplica) -> Void, until isApplied: (SharedRecords) -> Bool

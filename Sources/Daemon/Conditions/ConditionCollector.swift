@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import Membership
 internal import NodeCore
@@ -41,7 +42,7 @@ struct ConditionCollector {
         all += HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).conditions
         all += HomeBackupRule(node.members)?.conditions(configuration.apps) ?? []
         all += AlertTargets(snapshot).conditions
-        return all + snapshot.jobs.flatMap { $0.conditions(snapshot, at: now) }
+        return all + snapshot.jobs.flatMap { $0.conditions(snapshot.view, at: now) }
     }
 }
 

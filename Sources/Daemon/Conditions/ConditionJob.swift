@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
@@ -45,7 +46,8 @@ final class ConditionJob: Job {
         return .success(isUndo ? "The advice is shown again." : "The advice is dismissed.")
     }
 
-    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
+    func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
+        let snapshot = context.daemonState.snapshot
         let conditions = shown(snapshot, at: now).filter { !$0.isDismissed }
         page.addFamily("bramble_conditions", "gauge", "How many problems `bramble status` lists.")
         for severity in Condition.Severity.allCases {

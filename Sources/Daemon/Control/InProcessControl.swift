@@ -1,8 +1,9 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Synchronization
 
 /// Lets code in the daemon send a request along the same path as a client of the control socket.
-final class InProcessControl: Sendable {
+final class InProcessControl: OperationClient {
     /// A request, with the callback for its reply.
     struct Call: Sendable {
         let request: any ControlOperation

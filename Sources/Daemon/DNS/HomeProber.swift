@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Homes
 internal import Outside
 internal import Settings

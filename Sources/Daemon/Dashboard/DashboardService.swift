@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Dashboard
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import ServiceLifecycle
@@ -54,6 +55,8 @@ struct DashboardService: Service {
     func run() async throws {
         var backend = backend
         backend.operations = daemonState.control.operations
+        backend.routes = daemonState.snapshot.jobs.flatMap(\.routes)
+        backend.pages = Features.all.reduce(into: [:]) { $0[$1.name] = $1.pages }
         await withDiscardingTaskGroup { [backend] group in
             group.addTask { await server.run(backend) }
             group.addTask { await access.run() }

@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Dashboard
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Wire
 

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Logging
 internal import Alerting
 internal import ClusterState
@@ -171,6 +172,9 @@ final class DaemonState: Sendable {
         var limitations: [String] = []
         /// The parts of the daemon that have failed until its next start.
         var faults: [String] = []
+
+        /// The part that features see.
+        var view: NodeView { NodeView(configuration: configuration, node: node) }
 
         /// The port on which the web server listens for HTTP, or else the configured one.
         var httpPort: UInt16 { if case .open(let port, _) = httpListener { port } else { configuration.http.port } }

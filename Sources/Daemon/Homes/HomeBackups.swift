@@ -1,4 +1,5 @@
 internal import Exchange
+internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import ReverseProxy

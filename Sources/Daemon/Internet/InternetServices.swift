@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import Logging
 internal import ServiceLifecycle

@@ -2,8 +2,10 @@ internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import HomeLink
 internal import Homes
+internal import JobCoordination
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -50,7 +52,7 @@ final class JobHomes: Job {
         }
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ snapshot: NodeView, at now: Instant) -> [Condition] {
         let status = daemonState.worker.value
         guard isNeeded.value, Self.needsElection(daemonState.homeLinks.homes), status.worker != status.jobWorker,
             let name = status.worker.flatMap({ snapshot.node?.memberNames[$0] })

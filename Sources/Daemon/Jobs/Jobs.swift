@@ -1,17 +1,18 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
+internal import JobCoordination
 internal import NodeCore
 internal import ServiceLifecycle
 internal import Settings
 
 /// Runs the jobs, and passes control requests to them. It is idle while no job is enabled.
 final class Jobs: Service, SettingsSubscriber {
-    /// Creates all jobs.
+    /// Creates the jobs that belong to no feature.
     private static func makeJobs(_ context: JobContext) -> [any Job] {
         [
             SourceJob(context),
-            MirrorJob(context),
             BackupJob(context),
             CardStateJob(context),
             StateDeletionJob(context),
@@ -32,6 +33,8 @@ final class Jobs: Service, SettingsSubscriber {
 
     /// All jobs.
     let all: [any Job]
+    /// The daemon's own jobs, and then each feature's, in the order of their dependencies.
+    private let groups: [(name: String, jobs: Range<Int>)]
     private let context: JobContext
     private let homes: JobHomes
     /// The indices of the enabled jobs.
@@ -40,9 +43,15 @@ final class Jobs: Service, SettingsSubscriber {
 
     init(_ context: JobContext) {
         let homes = JobHomes(context)
-        let all = Self.makeJobs(context) + [homes, context.webhooks]
-        (self.all, self.context, self.homes) = (all, context, homes)
-        context.daemonState.update { $0.jobs = all }
+        var all = Self.makeJobs(context) + [homes, context.webhooks]
+        var groups = [(name: "jobs", jobs: all.indices)]
+        for feature in Features.all {
+            let start = all.count
+            all += feature.makeJobs(context.forFeatures)
+            groups.append((feature.name, start..<all.count))
+        }
+        (self.all, self.groups, self.context, self.homes) = (all, groups, context, homes)
+        context.daemonState.update { [all] in $0.jobs = all }
         context.daemonState.control.register(all.flatMap(\.handlers).map(\.type))
         apply(context.daemonState.snapshot.configuration)
     }
@@ -57,18 +66,30 @@ final class Jobs: Service, SettingsSubscriber {
     }
 
     func run() async {
+        let tasks = groups.map { group in Task { await self.run(group.jobs, of: group.name) } }
         await cancelWhenGracefulShutdown {
             await withDiscardingTaskGroup { group in
-                for (index, job) in self.all.enumerated() {
-                    group.addTask { await job.run() }
-                    group.addTask {
-                        await self.enabled.run(forEach: { $0.contains(index) ? true : nil }) { _ in
-                            await self.work(on: job)
-                        }
-                    }
-                }
                 // The control socket and the dashboard limit the number of calls.
                 for await call in self.calls.stream { group.addTask { call.respond(await self.execute(call)) } }
+                for task in tasks.reversed() {
+                    task.cancel()
+                    await task.value
+                }
+            }
+        }
+    }
+
+    private func run(_ indices: Range<Int>, of feature: String) async {
+        await withDiscardingTaskGroup { [all, enabled, context] group in
+            for index in indices {
+                let supervisor = JobSupervisor(
+                    feature: feature, daemonState: context.daemonState, logger: context.logger)
+                group.addTask { await supervisor.run { try await all[index].run() } }
+                group.addTask {
+                    await enabled.run(forEach: { $0.contains(index) ? true : nil }) { _ in
+                        await self.work(on: all[index], under: supervisor)
+                    }
+                }
             }
         }
     }
@@ -87,11 +108,11 @@ final class Jobs: Service, SettingsSubscriber {
         return .failure("nothing on this node handles this request")
     }
 
-    private func work(on job: any Job) async {
+    private func work(on job: any Job, under supervisor: JobSupervisor) async {
         let role = WorkerRole(daemonState: context.daemonState, mailbox: context.mailbox)
         await role.whileWorker(\.runsJobs) { [homes] in
-            guard job.scope == .allHomes else { return await job.work() }
-            await homes.mayWork.run(forEach: { $0 ? true : nil }) { _ in await job.work() }
+            guard job.scope == .allHomes else { return await supervisor.run { try await job.work() } }
+            await homes.mayWork.run(forEach: { $0 ? true : nil }) { _ in await supervisor.run { try await job.work() } }
         }
     }
 

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import HTTPCore
 internal import LinuxPlatform
 internal import Logging

@@ -4,6 +4,8 @@ internal import ClusterState
 internal import ControlAPI
 internal import Deploying
 internal import Exchange
+internal import FeatureKit
+internal import JobCoordination
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
@@ -68,11 +70,13 @@ final class NightlyJob: Job {
         return reply
     }
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
+        let snapshot = context.daemonState.snapshot
         report.backup = self.report(snapshot)?.status
     }
 
-    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
+    func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
+        let snapshot = context.daemonState.snapshot
         guard let state = report(snapshot)?.state else { return }
         page.addGauge("bramble_backup_failures", "Nightly backups that have failed in a row.", Double(state.failures))
         page.addGauge(
@@ -82,8 +86,9 @@ final class NightlyJob: Job {
             "bramble_backup_last_good_bytes", "The size of the last good backup.", Double(state.lastGood?.bytes ?? 0))
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
-        report(snapshot)?.conditions ?? []
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        let snapshot = context.daemonState.snapshot
+        return report(snapshot)?.conditions ?? []
     }
 
     private func report(_ snapshot: DaemonState.Snapshot) -> NightlyReport? {
@@ -108,7 +113,7 @@ final class NightlyJob: Job {
         guard report.isKeySaved else { throw .failed(NightlyReport.keyAdvice) }
         // A backup that is running may lack the latest changes.
         let attempt = (report.state.running?.attempt ?? report.state.attempts) &+ 1
-        guard await context.setState(Array("\(attempt)".utf8), for: NightlyState.requestKey) else {
+        guard await context.records.setState(Array("\(attempt)".utf8), for: NightlyState.requestKey) else {
             throw .failed("This node couldn't store the request. Try again, or use another node.")
         }
         return attempt

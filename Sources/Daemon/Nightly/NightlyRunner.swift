@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Outside
 internal import Settings
@@ -81,7 +82,7 @@ final class NightlyRunner: Sendable {
         var unfreed = await delete(partial.filter { NightlyName($0)?.series == series }, true)
         let existing = sizes.keys.compactMap { NightlyName($0) }.filter { $0.series == series }
         // With two sticks that take turns, the last backup isn't on this one.
-        let state = NightlyState(context.state(NightlyState.key))
+        let state = NightlyState(context.records.state(NightlyState.key))
         let last = state.lastGood.flatMap { NightlyName($0.name) }.flatMap { $0.series == series ? $0.number : nil }
         let name = NightlyName(
             series: series, number: max(existing.map(\.number).max() ?? 0, last ?? 0) + 1,

@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -24,14 +25,16 @@ struct NightlyScheduler {
     /// How many polls in a row the node that makes the backup may miss.
     private static let maxMissedPolls = 10
 
-    init(_ context: JobContext) { (self.context, state) = (context, NightlyState(context.state(NightlyState.key))) }
+    init(_ context: JobContext) {
+        (self.context, state) = (context, NightlyState(context.records.state(NightlyState.key)))
+    }
 
     /// Runs until the task is cancelled.
     mutating func run() async {
         // A node that is often restarted must neither skip the backoff nor wait through all of it each time.
         delayRetry(by: min(NightlySchedule.backoff(afterFailures: state.failures), .seconds(900)))
         repeat {
-            let stored = NightlyState(context.state(NightlyState.key))
+            let stored = NightlyState(context.records.state(NightlyState.key))
             if stored.attempts > state.attempts { (state, lastGoodStart) = (stored, nil) }
             if stored.attempts < state.attempts { await save() }
             if let run = state.running { await follow(run, startedAt: nil) } else { await startIfDue() }
@@ -45,7 +48,7 @@ struct NightlyScheduler {
         let stored = StoredRecoveryKey(node.settings.values)
         guard let key = stored.key, stored.isSaved else { return }
         let target = NightlyState.target(of: settings, key: key)
-        let requested = NightlyState.requestedAttempt(context.state(NightlyState.requestKey))
+        let requested = NightlyState.requestedAttempt(context.records.state(NightlyState.requestKey))
         let isRequested = requested > state.attempts
         guard isRequested || isDue(settings, target: target) else { return }
 
@@ -140,5 +143,5 @@ struct NightlyScheduler {
         retry = (.now + delay, context.daemonState.snapshot.configuration.backup)
     }
 
-    private func save() async { await context.setState(state.bytes, for: NightlyState.key) }
+    private func save() async { await context.records.setState(state.bytes, for: NightlyState.key) }
 }

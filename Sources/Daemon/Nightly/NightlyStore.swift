@@ -1,5 +1,6 @@
 internal import Backups
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Outside
 internal import Settings

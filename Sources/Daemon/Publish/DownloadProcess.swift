@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings

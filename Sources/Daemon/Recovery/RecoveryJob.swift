@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import HomeLink
 internal import LinuxPlatform
 internal import Logging
@@ -156,7 +157,7 @@ final class RecoveryJob: Job {
         context.logger.warning("\(text)")
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ snapshot: NodeView, at now: Instant) -> [Condition] {
         let recent = notices.withLock { $0 }.filter { $0.value.duration(to: now) < Self.noticeLifetime }.keys.sorted()
         guard let node = snapshot.node, !recent.isEmpty, !node.hasLostState else { return [] }
         let sentences = recent + ["If this happens again, replace the card."]

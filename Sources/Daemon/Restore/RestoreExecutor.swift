@@ -2,8 +2,10 @@ internal import Backups
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import HomeLink
 internal import Homes
+internal import JobCoordination
 internal import LinuxPlatform
 internal import NodeCore
 internal import Publishing

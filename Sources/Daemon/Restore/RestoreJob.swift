@@ -1,5 +1,6 @@
 internal import Alerting
 internal import ControlAPI
+internal import FeatureKit
 internal import HomeLink
 internal import LinuxPlatform
 internal import Logging
@@ -49,11 +50,11 @@ final class RestoreJob: Job {
 
     var handlers: [OperationHandler] { [OperationHandler(RestoreRequest.self) { try await self.execute($0) }] }
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+    func addStatus(_ snapshot: NodeView, at now: Instant, to report: inout StatusReport) {
         report.restore = snapshot.node.flatMap(RestoreReporting.status)
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ snapshot: NodeView, at now: Instant) -> [Condition] {
         snapshot.node.flatMap(RestoreReporting.status).map(RestoreReporting.conditions) ?? []
     }
 

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 
 /// Undoes each provisional change when its time is up. A restart of the daemon starts that time again on this node.
 struct ProvisionalChangeTimers {

@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Outside
 internal import Publishing

@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import NodeCore
 internal import Settings
 internal import Wire
@@ -36,7 +37,8 @@ struct SourceCommands {
         if let rule = FollowerRule(context.daemonState) { return .failure(String(rule.publishRefusal.dropLast())) }
         let number = max(stored.request.number, stored.state.startedRequest) + 1
         let key = StoredSource.Part.request.key(of: stored.source.name)
-        guard await context.setState(DeployRequest(number: number, skipsChecks: skipsChecks).bytes, for: key) else {
+        guard await context.records.setState(DeployRequest(number: number, skipsChecks: skipsChecks).bytes, for: key)
+        else {
             return .failure("nothing was started, because this node can't store the request. Try another node")
         }
         return Self.reply(SourceReply(request: number), "deploying \(stored.source.name)")

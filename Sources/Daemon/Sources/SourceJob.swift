@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import Homes
 internal import NodeCore
 internal import Settings
@@ -52,12 +53,14 @@ final class SourceJob: Job {
 
     // MARK: - Reports
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
+        let snapshot = context.daemonState.snapshot
         let statuses = SourceStatusBuilder.statuses(snapshot)
         report.sources = statuses.isEmpty ? nil : statuses
     }
 
-    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
+    func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
+        let snapshot = context.daemonState.snapshot
         let statuses = SourceStatusBuilder.statuses(snapshot)
         guard !statuses.isEmpty else { return }
         page.addFamily("bramble_source_failing", "gauge", "Whether a source can't be read, or its last build failed.")
@@ -71,8 +74,9 @@ final class SourceJob: Job {
         }
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
-        SourceStatusBuilder.statuses(snapshot).compactMap { status in
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        let snapshot = context.daemonState.snapshot
+        return SourceStatusBuilder.statuses(snapshot).compactMap { status in
             status.problem.map { Condition(.source, status.name, message: $0) }
         }
     }

@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import Homes
 internal import LinuxPlatform
 internal import Logging
@@ -109,7 +110,7 @@ struct SourceWorker {
         }
         guard !Task.isCancelled else { return }
         if let part = Self.logPart(of: build, outcome) {
-            await context.setState(builder.log, for: part.key(of: source.name))
+            await context.records.setState(builder.log, for: part.key(of: source.name))
         }
         await update { scheduler, _ in scheduler.finish(build, outcome, time: worker.unixTime, at: MonotonicClock.now())
         }
@@ -140,11 +141,13 @@ struct SourceWorker {
         change(&scheduler, before)
         var isStored = true
         if scheduler.state != state {
-            isStored = await context.setState(scheduler.state.bytes, for: StoredSource.Part.state.key(of: source.name))
+            isStored = await context.records.setState(
+                scheduler.state.bytes, for: StoredSource.Part.state.key(of: source.name))
             SourceReporter(source: source, context: context).stateChanged(from: state, to: scheduler.state)
         }
         guard isStored, scheduler.previews != previews else { return isStored }
-        return await context.setState(scheduler.previews.bytes, for: StoredSource.Part.previews.key(of: source.name))
+        return await context.records.setState(
+            scheduler.previews.bytes, for: StoredSource.Part.previews.key(of: source.name))
     }
 }
 

@@ -1,5 +1,7 @@
 internal import ClusterState
 internal import Deploying
+internal import FeatureKit
+internal import JobCoordination
 internal import NodeCore
 internal import Publishing
 internal import Settings

@@ -1,11 +1,12 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
 internal import Telemetry
 internal import Wire
 
 /// The queue through which any thread adds events to the cluster's event log. `EventService` empties it.
-final class EventRecorder: Sendable {
+final class EventRecorder: EventSink {
     /// An event that hasn't been logged yet.
     enum Submission: Sendable {
         /// Only this node knows of it.

@@ -1,5 +1,6 @@
 internal import Balancing
 internal import ClusterState
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import Membership

@@ -1,7 +1,9 @@
 internal import ClusterState
 internal import Deploying
+internal import FeatureKit
 internal import HomeLink
 internal import Homes
+internal import JobCoordination
 internal import Updates
 internal import Wire
 
@@ -54,7 +56,7 @@ struct UpdateHomes: Sendable {
     /// Returns whether the report is stored.
     private func receive(_ bytes: [UInt8], from home: Home) async -> Bool {
         guard (try? HomeReport(decoding: bytes)) != nil else { return false }
-        return await context.setState(bytes, for: Self.key(home.id))
+        return await context.records.setState(bytes, for: Self.key(home.id))
     }
 
     /// Sends this home's report now and after each change, until the link ends.

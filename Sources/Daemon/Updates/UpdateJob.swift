@@ -2,6 +2,8 @@ internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
+internal import JobCoordination
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
@@ -148,7 +150,9 @@ final class UpdateJob: Job {
         guard let report, report.summary.state == .failed, !report.isDismissed, let plan = report.summary.plan else {
             return try await command { (commands) throws(UpdateRefusal) in try commands.cancel() }
         }
-        guard await context.setState(Array("\(plan.id)".utf8), for: Self.dismissedKey) else { throw Self.notStored }
+        guard await context.records.setState(Array("\(plan.id)".utf8), for: Self.dismissedKey) else {
+            throw Self.notStored
+        }
     }
 
     private static let notStored = Failure(
@@ -183,16 +187,19 @@ final class UpdateJob: Job {
 
     // MARK: - Reports
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
+        let snapshot = context.daemonState.snapshot
         guard let update = self.report(snapshot), update.hasCards else { return }
         report.update = status(of: update, snapshot)
     }
 
-    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
+    func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
+        let snapshot = context.daemonState.snapshot
         if let report = report(snapshot), report.hasCards { report.writeMetrics(to: &page) }
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        let snapshot = context.daemonState.snapshot
         let slots = driver.slots.value.problem.flatMap {
             snapshot.node?.condition(
                 .updateSlots, "This node can't be updated, because its card's slots can't be read: \($0)")

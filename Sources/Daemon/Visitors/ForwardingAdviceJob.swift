@@ -1,6 +1,8 @@
 internal import Alerting
 internal import ClusterState
 internal import Deploying
+internal import FeatureKit
+internal import JobCoordination
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
@@ -37,7 +39,7 @@ final class ForwardingAdviceJob: Job {
         configuration.internet.forwardsPorts ? Self.ports.map(Self.key) : []
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] { Self.advice(snapshot) }
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] { Self.advice(context.daemonState.snapshot) }
 
     static func advice(_ snapshot: DaemonState.Snapshot) -> [Condition] {
         guard let forwarding = snapshot.internet.forwarding else { return [] }
@@ -52,15 +54,15 @@ final class ForwardingAdviceJob: Job {
         var quietTimes = [MonotonicClock.now()]
         while await sleepUnlessCancelled(.seconds(2)) {
             let (snapshot, now) = (context.daemonState.snapshot, MonotonicClock.now())
-            let isOwn = !conditions(snapshot, at: now).isEmpty
+            let isOwn = !Self.advice(snapshot).isEmpty
             let isAdvised = isOwn || snapshot.peerConditions.contains { $0.code == .portForwarding }
             if !isAdvised { quietTimes = quietTimes.suffix(2) + [now] }
             let start = (isOwn ? quietTimes.last : quietTimes.first) ?? now
             for port in Self.ports where snapshot.configuration.internet.forwardsPorts {
                 if isAdvised, context.daemonState.arrivals.hasArrived(isSecure: port == 443, after: start) {
-                    await context.setState([1], for: Self.key(port))
-                } else if snapshot.internet.forwarding?.problems == [], context.state(Self.key(port)) == [1] {
-                    await context.setState([0], for: Self.key(port))
+                    await context.records.setState([1], for: Self.key(port))
+                } else if snapshot.internet.forwarding?.problems == [], context.records.state(Self.key(port)) == [1] {
+                    await context.records.setState([0], for: Self.key(port))
                 }
             }
         }

@@ -1,5 +1,6 @@
 internal import Alerting
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -122,7 +123,7 @@ final class LANChecker: Sendable {
         let address = visit.request.address
         if visit.isOptional, !workingPorts.withLock({ $0.contains(address.port) }) { return true }
         guard let node = daemonState.snapshot.node, !node.floatingAddresses.isEmpty else { return false }
-        return !node.isFloating(address.ip) && context.state(Self.firewallKey) == [1]
+        return !node.isFloating(address.ip) && context.records.state(Self.firewallKey) == [1]
     }
 
     /// Updates the state under `firewallKey`. The holder can't test its own firewall.
@@ -132,11 +133,11 @@ final class LANChecker: Sendable {
             let holder = LANVisitPlan(snapshot, node, at: MonotonicClock.now()).holderAddresses
         else { return }
         let isFiltered = await VisitRequest.connect(to: holder.own).isClosed
-        guard isFiltered != (context.state(Self.firewallKey) == [1]),
+        guard isFiltered != (context.records.state(Self.firewallKey) == [1]),
             await !VisitRequest.connect(to: holder.floating).isClosed,
             daemonState.snapshot.node?.floatingAddresses.map(\.holder) == node.floatingAddresses.map(\.holder)
         else { return }
-        await context.setState([isFiltered ? 1 : 0], for: Self.firewallKey)
+        await context.records.setState([isFiltered ? 1 : 0], for: Self.firewallKey)
     }
 
     /// Whether a peer's own settings have the address and the port.

@@ -1,5 +1,6 @@
 internal import Alerting
 internal import ClusterState
+internal import FeatureKit
 internal import Homes
 internal import LinuxPlatform
 internal import NodeCore
@@ -28,7 +29,8 @@ final class OfflineJob: Job {
 
     init(_ context: JobContext) { (daemonState, mailbox) = (context.daemonState, context.mailbox) }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        let snapshot = daemonState.snapshot
         guard isOffline.load(ordering: .relaxed), let node = snapshot.node else { return [] }
         guard daemonState.worker.value.runsJobs else {
             return [

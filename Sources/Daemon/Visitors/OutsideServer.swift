@@ -1,5 +1,6 @@
 internal import Alerting
 internal import Deploying
+internal import FeatureKit
 internal import Homes
 internal import Settings
 internal import Wire
@@ -28,9 +29,9 @@ struct OutsideServer: Hashable, Sendable {
         urls += [configuration.alerts.heartbeat, configuration.update.feedURL]
         urls += homes.flatMap(\.addresses).map(\.description)
         if !configuration.https.names.isEmpty { urls.append(configuration.https.acmeDirectoryURL) }
-        var buckets = configuration.mirrors.map(\.bucket) + configuration.sources.filter(\.isBucket).map(\.bucket)
+        var buckets = configuration.sources.filter(\.isBucket).map(\.bucket)
         if backup.destination == .bucket { buckets.append(backup.bucket) }
-        urls += buckets.map { $0.endpoint.isEmpty ? "s3.amazonaws.com" : $0.endpoint }
+        urls += Features.all.flatMap { $0.outsideServers(in: configuration) } + buckets.map(\.server)
         var servers = urls.map { Self($0) }
         servers += configuration.sources.compactMap { GitAddress($0.repository) }.map {
             Self($0.description.contains("://") ? $0.description : $0.host, defaultPort: $0.isSSH ? 22 : nil)

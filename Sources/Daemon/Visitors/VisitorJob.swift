@@ -2,6 +2,7 @@ internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import Homes
 internal import Membership
 internal import NodeCore
@@ -87,7 +88,8 @@ final class VisitorJob: Job {
         return pending.isEmpty
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        let snapshot = context.daemonState.snapshot
         let failures = lan.results(snapshot, at: now).compactMap(\.failure)
         let problems = publicProblems.withLock { $0 }
         guard !problems.isEmpty, let node = snapshot.node else { return failures }
@@ -97,11 +99,12 @@ final class VisitorJob: Job {
             }
     }
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
+        let snapshot = context.daemonState.snapshot
         guard let node = snapshot.node else { return }
         let answering = lan.results(snapshot, at: now).filter { $0.failure == nil }.map(\.visit.request.address.ip)
         // The report leaves out conditions that a cause hides.
-        let conditions = conditions(snapshot, at: now) + snapshot.peerConditions + (report.conditions ?? [])
+        let conditions = conditions(view, at: now) + snapshot.peerConditions + (report.conditions ?? [])
         let builder = VisitorAddressBuilder(snapshot: snapshot, node: node, conditions: conditions)
         report.addresses =
             builder.lan(answering: answering) + builder.publicNames(working: node.records.names(for: Self.stateKey))

@@ -2,6 +2,8 @@ internal import Deploying
 internal import Certificates
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
+internal import JobCoordination
 internal import NodeCore
 internal import Publishing
 internal import Settings
@@ -96,6 +98,6 @@ extension JobContext {
     /// Stores host names as a job state, unless it has them.
     func setNames(_ names: [HostName], for key: String) async {
         guard names != self.names(for: key) else { return }
-        await setState(Array(names.map(\.description).joined(separator: " ").utf8), for: key)
+        await records.setState(Array(names.map(\.description).joined(separator: " ").utf8), for: key)
     }
 }

@@ -1,6 +1,6 @@
 internal import Alerting
 internal import ControlAPI
-internal import Homes
+internal import FeatureKit
 internal import NodeCore
 internal import Settings
 internal import Wire
@@ -10,13 +10,13 @@ final class MirrorJob: Job {
     /// The delay factor of the alert about a mirror that hasn't failed, but doesn't get its release either.
     private static let stalledFactor = 30
 
-    private let context: JobContext
-    private let settings: LatestValue<[Configuration.Mirror]>
+    private let context: FeatureContext
+    private let settings: LatestValue<[MirrorSettings]>
     private let requests = LatestValue<[String: MirrorWorker.Requests]>([:])
 
-    init(_ context: JobContext) {
+    init(_ context: FeatureContext) {
         self.context = context
-        settings = LatestValue(context.daemonState.snapshot.configuration.mirrors)
+        settings = LatestValue(context.node.view.configuration.mirrors)
     }
 
     var scope: JobScope { .allHomes }
@@ -37,56 +37,61 @@ final class MirrorJob: Job {
 
     // MARK: - Commands
 
-    var handlers: [OperationHandler] { [OperationHandler(MirrorRequest.self) { await self.respond(to: $0) }] }
+    var handlers: [OperationHandler] {
+        [
+            OperationHandler(SyncMirrors.self) { try await self.wait(for: $0, startsSync: true) },
+            OperationHandler(AwaitMirrors.self) { try await self.wait(for: $0, startsSync: false) },
+        ]
+    }
 
-    private func respond(to request: MirrorRequest) async -> ControlReply {
+    private func wait<Request: MirrorOperation>(for request: Request, startsSync: Bool) async throws(Refusal)
+        -> [MirrorStatus]
+    {
         let mirrors = settings.value.filter { request.name == nil || $0.name == request.name }
         guard !mirrors.isEmpty else {
             let subject = request.name == nil ? "no mirror yet" : "no mirror with this name"
-            return .failure("there is \(subject). `bramble mirror add` makes one")
+            throw Refusal("there is \(subject). `bramble mirror add` makes one")
         }
-        if request.action == .sync { requestSync(of: mirrors) }
-        let deadline = ContinuousClock.now + MirrorRequest.maxWait
+        if startsSync { requestSync(of: mirrors) }
+        let deadline = ContinuousClock.now + Request.maxWait
         while mirrors.contains(where: isBusy), ContinuousClock.now < deadline {
             guard await sleepUnlessCancelled(.milliseconds(20)) else { break }
         }
         guard mirrors.allSatisfy({ !isBusy($0) || MirrorTarget(of: $0, in: context) != nil }) else {
-            return .failure("the node that does this work can't serve the site now. `bramble status` says why")
+            throw Refusal("the node that does this work can't serve the site now. `bramble status` says why")
         }
-        var reply = ControlReply.success()
-        reply.mirrors = mirrors.map { mirror in
+        return mirrors.map { mirror in
             let isBusy = isBusy(mirror)
-            var status = status(of: mirror, context.daemonState.snapshot)
+            var status = status(of: mirror, context.node.view)
             if isBusy { status.state = .syncing }
             return status
         }
-        return reply
     }
 
-    private func apply(_ mirrors: [Configuration.Mirror]) {
+    private func apply(_ mirrors: [MirrorSettings]) {
         let changed = mirrors.filter { !settings.value.contains($0) }
         settings.publish(mirrors)
         requestSync(of: changed)
     }
 
-    private func requestSync(of mirrors: [Configuration.Mirror]) {
+    private func requestSync(of mirrors: [MirrorSettings]) {
         requests.update { for mirror in mirrors { $0[mirror.name, default: .init()].asked += 1 } }
     }
 
-    private func isBusy(_ mirror: Configuration.Mirror) -> Bool {
+    private func isBusy(_ mirror: MirrorSettings) -> Bool {
         requests.value[mirror.name].map { $0.asked > $0.answered } != false
-            || status(of: mirror, context.daemonState.snapshot).state == .syncing
+            || status(of: mirror, context.node.view).state == .syncing
     }
 
     // MARK: - Reports
 
-    func addStatus(_ snapshot: DaemonState.Snapshot, at now: Instant, to report: inout StatusReport) {
-        let mirrors = statuses(snapshot)
-        report.mirrors = mirrors.isEmpty ? nil : mirrors
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
+        let mirrors = statuses(view)
+        report[.mirrors] = mirrors.isEmpty ? nil : mirrors
     }
 
-    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
-        let mirrors = statuses(snapshot)
+    func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
+        let mirrors = statuses(view)
         guard !mirrors.isEmpty else { return }
         let gauges: [(name: String, help: String, value: (MirrorStatus) -> Double)] = [
             ("current", "Whether the bucket has the current release.", { $0.state == .current ? 1 : 0 }),
@@ -100,8 +105,12 @@ final class MirrorJob: Job {
         }
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
-        statuses(snapshot).flatMap { mirror in
+    func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] {
+        [.mirror: configuration.mirrors.map(\.name)]
+    }
+
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        statuses(view).flatMap { mirror in
             let exposed = mirror.warning.map {
                 Condition(.mirrorExposed, mirror.name, message: $0)
                     .with(\.warnings, ["The mirror \(mirror.name) needs you. \($0)"])
@@ -120,11 +129,11 @@ final class MirrorJob: Job {
         return condition
     }
 
-    private func statuses(_ snapshot: DaemonState.Snapshot) -> [MirrorStatus] {
-        snapshot.configuration.mirrors.map { status(of: $0, snapshot) }
+    private func statuses(_ view: NodeView) -> [MirrorStatus] {
+        view.configuration.mirrors.map { status(of: $0, view) }
     }
 
-    private func status(of mirror: Configuration.Mirror, _ snapshot: DaemonState.Snapshot) -> MirrorStatus {
-        MirrorRecord(of: mirror, in: snapshot.node?.records).status(of: mirror, in: context)
+    private func status(of mirror: MirrorSettings, _ view: NodeView) -> MirrorStatus {
+        MirrorRecord(of: mirror, in: view.node?.records).status(of: mirror, in: context)
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import OperatorTools
 import Settings
 
 struct Key: ParsableCommand {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ControlAPI
+import FeatureKit
 import Glibc
 import OperatorTools
 
@@ -46,7 +47,9 @@ struct Status: ParsableCommand {
             throw Output.report(error, code: 2)
         }
         Output.write(
-            json ? statusJSON + "\n" : StatusRenderer(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
+            json
+                ? statusJSON + "\n"
+                : StatusRenderer(withFeatures: report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         if report.exitStatus != 0 { throw ExitCode(report.exitStatus) }
     }
 
@@ -57,5 +60,13 @@ struct Status: ParsableCommand {
         }
         if json { return Output.writeLine(try JSONCoding.string(report)) }
         Output.write(VisitTable(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
+    }
+}
+
+extension StatusRenderer {
+    /// Creates a renderer that also shows the features' tables, the last feature's first.
+    init(withFeatures report: StatusReport, terminal: TerminalInfo) {
+        let blocks = Features.all.reversed().compactMap { $0.statusLines(of: report, terminal: terminal) }
+        self.init(report, terminal: terminal, featureBlocks: blocks)
     }
 }

@@ -25,7 +25,7 @@ struct StatusMonitor {
         do throws(ControlClient.Failure) {
             let (report, json) = try client.statusWithJSON()
             if isJSON { return Output.writeLine(json) }
-            draw(StatusRenderer(report, terminal: terminal).lines, terminal, isFullScreen: isFullScreen)
+            draw(StatusRenderer(withFeatures: report, terminal: terminal).lines, terminal, isFullScreen: isFullScreen)
         } catch {
             // The daemon may be restarting, so keep polling.
             if isJSON { return Output.writeDiagnostic("bramble: \(error)") }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BrambleDaemon
+import OperatorTools
 
 struct Tidy: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -167,7 +167,7 @@ extension Config {
 
         func run() throws {
             if !yes, !options.json, ConfirmationPrompt.isInteractive,
-                try options.daemon.client.requireStatus().ownCondition(.settingsDamaged) != nil,
+                try options.daemon.client.requireStatus().core.ownCondition(.settingsDamaged) != nil,
                 !ConfirmationPrompt.confirm(Self.warning, "Make them public?")
             {
                 Output.writeDiagnostic("Nothing was changed.")

@@ -1,4 +1,5 @@
 import ArgumentParser
+import OperatorTools
 import Settings
 
 /// The hidden `git-settings` command, which prints the git settings for the hook `/usr/lib/bramble/publish-push`.

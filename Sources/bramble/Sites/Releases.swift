@@ -183,7 +183,7 @@ extension ChangeMonitor {
             if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
-        let result = try poll { ($0.isLive(release: number), $0.unconfirmedNodeNames(release: number)) }
+        let result = try poll { ($0.core.isLive(release: number), $0.core.unconfirmedNodeNames(release: number)) }
         guard result.isDone else { throw reportTimeout() }
         if waitOptions.json {
             Output.writeLine(try JSONCoding.string(reply))

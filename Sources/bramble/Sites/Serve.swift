@@ -1,5 +1,6 @@
 import ArgumentParser
 import BrambleDaemon
+import OperatorTools
 
 struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -100,7 +100,9 @@ struct ConditionTests {
 
     @Test("reports of one problem are merged and dated, and an expected one shows when its alert is due")
     mutating func age() {
-        let own = [make(.accessLog, "", "One."), make(.accessLog, "", "Two."), make(.mirror).with(\.isExpected, true)]
+        let own = [
+            make(.accessLog, "", "One."), make(.accessLog, "", "Two."), make(.tunnelDown).with(\.isExpected, true),
+        ]
         let (first, later) = (update(own, peers: [make(.accessLog)], at: 5), update(own, at: 65))
         #expect(first.shown.map(\.details) == ["One. Two."] && first.warnings == ["One.", "Two."])
         #expect(later.shown.map(\.sinceSeconds) == [60, 60])

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Deploying
+@testable import Mirrors
 
 @Suite("What a mirror sends and deletes")
 struct MirrorPlanTests {

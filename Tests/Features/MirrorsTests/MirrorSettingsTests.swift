@@ -1,5 +1,6 @@
 import Testing
 
+@testable import Mirrors
 @testable import Settings
 
 @Suite("The settings of mirrors")

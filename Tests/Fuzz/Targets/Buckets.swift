@@ -2,6 +2,8 @@ import Deploying
 import Outside
 import Releases
 
+@testable import Mirrors
+
 extension FuzzTarget {
     /// A status and a body from S3. Keys keep their limit, and errors are short and printable and hide the secret.
     static let bucketResponse = FuzzTarget("bucket-response", maxLength: 2000) {

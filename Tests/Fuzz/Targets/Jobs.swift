@@ -1,4 +1,5 @@
 import Homes
+import JobCoordination
 import Wire
 
 @testable import Deploying

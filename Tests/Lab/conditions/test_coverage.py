@@ -10,13 +10,14 @@ from node import PROJECT
 pytestmark = pytest.mark.short
 
 
-def cases(source: str) -> dict[str, str]:
-    """The name of each case of a Swift enum, by its raw value."""
-    lists = ",".join(re.findall(r"^\s*case ((?:.*,\n)*[^/\n]*)", source, re.MULTILINE))
-    return {raw or name: name for name, raw in re.findall(r'(\w+)(?: = "(\w+)")?', lists)}
+def declared_codes() -> dict[str, str]:
+    """The Swift name of each condition's code, by its raw value."""
+    source = "".join(path.read_text() for path in Path(PROJECT, "Sources").rglob("*.swift"))
+    found = re.findall(r'static let (\w+) = Self\(\s*"(\w+)",\s*\.(?:outage|risk|advice),', source)
+    return {raw: name for name, raw in found}
 
 
-CODES = cases(Path(PROJECT, "Sources/Admin/Alerting/Conditions/ConditionCode.swift").read_text())
+CODES = declared_codes()
 WITH_ROW = {row.code for row in FAULTS.values()} | {row.advice for row in WORKING.values() if row.advice}
 UNIT_TESTS = ("Daemon/BrambleDaemonTests/Conditions", "Features/DNSSimulationTests")
 

@@ -1,13 +1,23 @@
 /// What all conditions with one code have in common.
 public struct ConditionDefinition: Sendable {
     /// A kind of subject that the owner can remove. Its alerts then end without a message.
-    public enum SubjectKind: Sendable {
+    public struct SubjectKind: Hashable, Sendable {
+        private let name: String
+
+        /// Declares a kind.
+        public init(_ name: String) { self.name = name }
+
         /// Identified by its ID.
-        case node, home
+        package static let node = Self("node")
+        package static let home = Self("home")
         /// Identified by its name.
-        case app, source, mirror, tunnel, alertTarget
+        package static let app = Self("app")
+        package static let tunnel = Self("tunnel")
+        package static let alertTarget = Self("alert")
+        package static let source = Self("source")
         /// There is at most one, with an empty ID.
-        case backup, updateFeed
+        package static let backup = Self("backup")
+        package static let updateFeed = Self("update feed")
     }
 
     /// How a condition differs from most.
@@ -48,18 +58,8 @@ public struct ConditionDefinition: Sendable {
     /// The conditions that hide this one if they have the same subject.
     let ownCauses: [Condition.Code]
     /// In these templates, % stands for the subject's name.
-    private let title: String
-    private let recovery: String?
-
-    init(
-        _ severity: Condition.Severity, _ page: Fix.Page, _ title: String, of subjectKind: SubjectKind? = nil,
-        fix: Fix.Action = .open, delay: Int = 1, traits: Traits = [], causes: [Condition.Code] = [],
-        ownCauses: [Condition.Code] = [], recovery: String? = nil
-    ) {
-        (self.severity, self.page, self.title, self.subjectKind) = (severity, page, title, subjectKind)
-        (action, delayFactor, self.traits) = (fix, delay, traits)
-        (self.causes, self.ownCauses, self.recovery) = (causes, ownCauses, recovery)
-    }
+    let title: String
+    let recovery: String?
 
     /// Returns the title for a subject's name.
     public func title(for name: String) -> String { title.replacing("%", with: name) }

@@ -21,17 +21,6 @@ public struct Fix: Codable, Hashable, Sendable {
         public static let fallback = open
     }
 
-    /// A page of the dashboard.
-    public enum Page: String, ExtensibleEnum {
-        /// The pages about the cluster and what it serves.
-        case nodes, sites, apps, sources, mirrors, backups, restore, updates
-        /// The pages of the settings.
-        case settings, `private`, history, certificates, homes, dns, tunnels, outside, alerts, passwords
-
-        /// The value for a page of a newer version.
-        public static let fallback = nodes
-    }
-
     /// What the button does.
     public let action: Action
     /// What it acts on.
@@ -49,7 +38,7 @@ public struct Fix: Codable, Hashable, Sendable {
             switch action {
             case .open where page == .apps && name == subject && Self.isShellSafe(name):
                 ("Show the app", "logs --app \(name)")
-            case .open: Self.opening(page)
+            case .open: (page.label, page.arguments)
             case .logs: ("Read the logs", "logs")
             case .admit:
                 (
@@ -71,28 +60,5 @@ public struct Fix: Codable, Hashable, Sendable {
     private static func isShellSafe(_ word: String) -> Bool {
         !word.isEmpty && word.first != "-"
             && word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
-    }
-
-    private static func opening(_ page: Page) -> (label: String, arguments: String) {
-        switch page {
-        case .nodes: ("Show the nodes", "vitals")
-        case .sites: ("Show the sites", "releases")
-        case .private: ("Show the private pages", "config show")
-        case .apps: ("Show the apps", "logs")
-        case .sources: ("Show the source", "source list")
-        case .mirrors: ("Show the mirror", "mirror list")
-        case .backups: ("Show the backups", "backup list")
-        case .restore: ("Show the restore", "restore status")
-        case .updates: ("Show the update", "update status")
-        case .settings: ("Open the settings", "config show")
-        case .history: ("Show the history", "config history")
-        case .certificates: ("Show the certificates", "certificate")
-        case .homes: ("Show the homes", "home list")
-        case .dns: ("Show DNS", "dns")
-        case .tunnels: ("Show the tunnels", "tunnel list")
-        case .outside: ("Check from outside", "check --outside")
-        case .passwords: ("Set the password", "password --admin")
-        case .alerts: ("Show the alerts", "alert list")
-        }
     }
 }

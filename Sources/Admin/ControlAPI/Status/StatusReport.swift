@@ -1,141 +1,70 @@
-public import Alerting
-public import Wire
+package import Registry
 
 /// A node's complete status, as returned by `bramble status` and `/.bramble/api/status`.
 ///
-/// JSON field names are stable: within one `version`, fields are added but never renamed or removed.
+/// It has the members of ``CoreStatus``, and the features' fields. In JSON, they all stand side by side. Their names
+/// are stable: within one `version`, fields are added but never renamed or removed.
+@dynamicMemberLookup
 public struct StatusReport: Codable, Hashable, Sendable {
-    /// The schema version that this build writes.
-    public static let currentVersion = 1
+    /// The fields that the features declare.
+    package static let featureFields = FeatureRegistry<any AnyStatusField>()
 
-    /// The schema version of this report.
-    public var version = StatusReport.currentVersion
-    /// The reporting node.
-    @Boxed public var node: NodeStatus
-    /// The cluster as the node sees it.
-    @Boxed public var cluster: ClusterStatus
-    /// The floating addresses, in the order of the configuration.
-    public var floating: [FloatingStatus]
-    /// The addresses that people use, and whether they work; nil from an older version.
-    public var addresses: [VisitorAddress]?
-    /// The load sharing state; nil if there is no node to share with, or from an older version.
-    @Boxed public var sharing: SharingStatus?
-    /// The cluster's DHCP lease; nil if it has only static addresses.
-    @Boxed public var lease: LeaseReport?
-    /// The state of the cluster's mDNS name; nil if none is published.
-    @Boxed public var mdns: MDNSReport?
-    /// The ports that the router forwards at this node's request; nil unless this node holds the floating address.
-    @Boxed public var forwarding: ForwardingStatus?
-    /// The problems between this node and others, most severe first; nil from an older version.
-    public var problems: [ClusterProblemStatus]?
-    /// The pairing state; nil if pairing is disabled.
-    @Boxed public var pairing: PairingReport?
-    /// The site that the node serves.
-    @Boxed public var site: SiteStatus
-    /// The apps behind the reverse proxy; nil if there are none.
-    public var apps: [AppStatus]?
-    /// The TCP services at the floating addresses; nil if there are none.
-    public var services: [ServiceStatus]?
-    /// This home and the linked ones; nil until a command has named this home.
-    public var homes: [HomeStatus]?
-    /// The tunnels and their connectors; nil if there are none.
-    public var tunnels: [TunnelStatus]?
-    /// The buckets that have a copy of a site; nil if there are none.
-    public var mirrors: [MirrorStatus]?
-    /// Where the names in `[dns]` point; nil without a DNS provider.
-    @Boxed public var dns: DNSReport?
-    /// The repositories and buckets that the cluster follows; nil if there are none.
-    public var sources: [SourceStatus]?
-    /// The services that get alerts, and the heartbeat; nil if there are none.
-    public var alerts: [AlertTargetStatus]?
-    /// What is left to do after a restore; nil if nothing is.
-    @Boxed public var restore: RestoreStatus?
-    /// The nightly backup; nil if there is none.
-    @Boxed public var backup: NightlyStatus?
-    /// What a new card would erase, in full sentences, by node ID; nil if no app has state.
-    public var cardWarnings: [String: String]?
-    /// The cards' systems and their update; nil if no member has slots.
-    @Boxed public var update: UpdateStatus?
-    /// Whether the node is able to serve.
-    public var health: HealthStatus
-    /// The counts of dropped datagrams.
-    public var drops: DroppedDatagramStatus
-    /// The web server's status.
-    @Boxed public var http: WebServerStatus
-    /// Where this node serves the dashboard; nil if it doesn't.
-    @Boxed public var dashboard: DashboardStatus?
-    /// The status of the lights.
-    @Boxed public var lights: LightStatus
-    /// One entry per configured hook; nil if there are none.
-    public var hooks: [HookStatus]?
-    /// Whether the node thread runs at real-time priority with its memory kept resident.
-    public var realTime: Bool
-    /// The idle connections that detect a peer's crash; nil from an older version.
-    public var lifelines: LifelineStatus?
-    /// What is wrong, worst first; nil from an older version.
-    public var conditions: [Condition]?
-    /// The conditions and their consequences in full sentences, except what `health` and `site` say.
-    public var warnings: [String]
+    /// The fields that belong to no feature.
+    public var core: CoreStatus
+    private var features: [String: AnyValue] = [:]
 
-    /// Creates a report with the current schema version.
-    public init(
-        node: NodeStatus, cluster: ClusterStatus, floating: [FloatingStatus], site: SiteStatus, health: HealthStatus,
-        drops: DroppedDatagramStatus, http: WebServerStatus, lights: LightStatus, hooks: [HookStatus]? = nil,
-        realTime: Bool,
-        lifelines: LifelineStatus? = nil,
-        warnings: [String]
-    ) {
-        self.node = node
-        self.cluster = cluster
-        self.floating = floating
-        self.site = site
-        self.health = health
-        self.drops = drops
-        self.http = http
-        self.lights = lights
-        self.hooks = hooks
-        self.realTime = realTime
-        self.lifelines = lifelines
-        self.warnings = warnings
+    /// Creates a report without the features' fields.
+    public init(_ core: CoreStatus) { self.core = core }
+
+    /// A member of ``core``.
+    public subscript<Value>(dynamicMember member: WritableKeyPath<CoreStatus, Value>) -> Value {
+        get { core[keyPath: member] }
+        set { core[keyPath: member] = newValue }
     }
 
-    enum CodingKeys: String, CodingKey {
-        case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
-        case drops, http, lights, hooks, lifelines, warnings, homes
-        case forwarding, backup, mirrors, update
-        case tunnels, sources, addresses
-        case problems = "troubles"
-        case dns, dashboard, alerts, restore, conditions
-        case cardWarnings = "card_warnings"
-        case realTime = "real_time"
+    /// A computed member of ``core``.
+    public subscript<Value>(dynamicMember member: KeyPath<CoreStatus, Value>) -> Value { core[keyPath: member] }
+
+    /// A feature's field; nil if the report lacks it.
+    public subscript<Value>(field: StatusField<Value>) -> Value? {
+        get { features[field.name]?.base as? Value }
+        set { features[field.name] = newValue.map { AnyValue($0) } }
     }
 
-    /// The conditions that the owner hasn't dismissed. Those of an older daemon are made from its other fields.
-    public var problemList: [Condition] {
-        if let conditions { return conditions.filter { !$0.isDismissed } }
-        let unheld = floating.filter { !$0.isHeld }.map { Condition(.addressDown, $0.address, message: "") }
-        return unheld
-            + (health.reasons + [site.problem].compactMap { $0 } + warnings).map {
-                Condition(
-                    site.replicationProblems?.contains($0) == true ? .releaseBehind : .unknown, name: "A Pi",
-                    message: $0)
-            }
+    /// Decodes the core's fields and those of the registered features.
+    public init(from decoder: any Decoder) throws {
+        core = try CoreStatus(from: decoder)
+        let container = try decoder.container(keyedBy: JSONKey.self)
+        func decode<Field: AnyStatusField>(_ field: Field) throws -> AnyValue? {
+            try container.decodeIfPresent(Field.Value.self, forKey: JSONKey(field.name)).map { AnyValue($0) }
+        }
+        for field in Self.featureFields.elements { features[field.name] = try decode(field) }
     }
 
-    /// Whether there is at most advice, and this node is in service.
-    public var isHealthy: Bool { exitStatus == 0 }
-
-    /// Returns the condition with this code about the node that made the report.
-    public func ownCondition(_ code: Condition.Code) -> Condition? {
-        conditions?.first { $0.code == code && $0.subject == node.id }
+    /// Encodes all fields into one object.
+    public func encode(to encoder: any Encoder) throws {
+        try core.encode(to: encoder)
+        var container = encoder.container(keyedBy: JSONKey.self)
+        for (name, value) in features {
+            if let value = value.base as? any Encodable { try container.encode(value, forKey: JSONKey(name)) }
+        }
     }
+}
 
-    /// The exit code of `bramble status`: 0 if healthy, 3 if nodes are only behind the others, otherwise 1.
-    public var exitStatus: Int32 {
-        // A drain is intended, so it is only advice. But scripts ask a node whether it is in service.
-        guard !node.isDraining else { return 1 }
-        let serious = problemList.filter { $0.severity != .advice }
-        if serious.isEmpty { return 0 }
-        return serious.allSatisfy { $0.severity == .risk && $0.code.definition.traits.contains(.replication) } ? 3 : 1
-    }
+/// A ``StatusField`` of any type.
+public protocol AnyStatusField: Sendable {
+    /// The type of the field's value.
+    associatedtype Value: Codable & Hashable & Sendable
+
+    /// The field's name in JSON.
+    var name: String { get }
+}
+
+/// A field that a feature adds to the status report.
+public struct StatusField<Value: Codable & Hashable & Sendable>: AnyStatusField {
+    /// The field's name in JSON.
+    public let name: String
+
+    /// Declares a field.
+    public init(_ name: String) { self.name = name }
 }

@@ -9,6 +9,10 @@ public struct Backend: Sendable {
     public var control: @Sendable (any ControlOperation, Principal?) async -> ControlReply
     /// The daemon's operations, whose endpoints are routes.
     public var operations: [any ControlOperation.Type] = []
+    /// The features' routes that follow from no endpoint.
+    package var routes: [Route] = []
+    /// The features' pages: by the feature's name, and then by file name.
+    public var pages: [String: [String: [UInt8]]] = [:]
     /// Checks bearer tokens.
     public var authenticator: any Authenticator
     /// Takes uploads, and reads the files of releases.

@@ -1,31 +1,31 @@
-internal import ControlAPI
+package import ControlAPI
 internal import HTTPTypes
 internal import HummingbirdCore
 internal import NIOCore
-internal import Wire
+package import Wire
 
 /// A request that has passed the guards and the check of its scope, as a handler sees it.
-struct Call: Sendable {
-    let backend: Backend
+package struct Call: Sendable {
+    package let backend: Backend
     /// The client's address; never that of a proxy.
-    let clientAddress: IPAddress
+    package let clientAddress: IPAddress
     /// Whether the connection uses TLS.
-    let isSecure: Bool
+    package let isSecure: Bool
     /// The owner of the bearer token; nil on a `public` route.
-    let principal: Principal?
+    package let principal: Principal?
     /// The decoded path parameters and declared query parameters.
-    let parameters: [String: String]
+    package let parameters: [String: String]
     let request: Request
     let router: Router
     /// Whether a stream must end, because the connection is to be closed or its client is no longer trusted.
-    let isClosing: @Sendable () -> Bool
+    package let isClosing: @Sendable () -> Bool
 
     /// How long a client may take to send a JSON body.
     private static let bodyTimeout = Duration.seconds(30)
     private static let noAnswer = APIError.unavailable("The node has no answer yet. Try again in a moment.")
 
     /// The site or app for which the scope `publish` was checked.
-    var publishTarget: PublishTarget {
+    package var publishTarget: PublishTarget {
         get throws(APIError) {
             switch (parameters["app"], parameters["site"]) {
             case (nil, nil): return .site(nil)
@@ -41,7 +41,7 @@ struct Call: Sendable {
     }
 
     /// Whether the principal has a scope; for `publish`, on the `publishTarget`.
-    func isAllowed(_ scope: Scope) throws(APIError) -> Bool {
+    package func isAllowed(_ scope: Scope) throws(APIError) -> Bool {
         switch scope {
         case .public: return true
         case .read: return principal?.mayRead == true
@@ -55,16 +55,16 @@ struct Call: Sendable {
     }
 
     /// Returns a path parameter, or a query parameter that must be there.
-    func required(_ name: String) throws(APIError) -> String {
+    package func required(_ name: String) throws(APIError) -> String {
         guard let value = parameters[name] else { throw .invalid("The parameter \"\(name)\" is missing.") }
         return value
     }
 
     /// Returns a query parameter.
-    func string(_ name: String) -> String? { parameters[name] }
+    package func string(_ name: String) -> String? { parameters[name] }
 
     /// Returns a parameter that must be a whole number in `range`, if it is there.
-    func integer(_ name: String, in range: ClosedRange<Int> = 0...Int.max) throws(APIError) -> Int? {
+    package func integer(_ name: String, in range: ClosedRange<Int> = 0...Int.max) throws(APIError) -> Int? {
         guard let text = parameters[name] else { return nil }
         guard let value = Int(text), range.contains(value) else {
             throw .invalid("\"\(name)\" must be a whole number from \(range.lowerBound) to \(range.upperBound).")
@@ -73,14 +73,14 @@ struct Call: Sendable {
     }
 
     /// Returns whether a boolean query parameter is `true`.
-    func flag(_ name: String) -> Bool { parameters[name] == "true" }
+    package func flag(_ name: String) -> Bool { parameters[name] == "true" }
 
     /// Returns the first header with this name.
-    func header(_ name: String) -> String? { request.head.header(name) }
+    package func header(_ name: String) -> String? { request.head.header(name) }
 
     /// Validates a request as the control socket does (400), executes it, and throws if the daemon refuses it (409).
     @discardableResult
-    func send<Request: ControlOperation>(_ request: Request) async throws(APIError) -> Request.Output {
+    package func send<Request: ControlOperation>(_ request: Request) async throws(APIError) -> Request.Output {
         let validated: Request
         do { validated = try request.validated() } catch { throw .invalid(error.description) }
         let reply = await backend.control(validated, principal)
@@ -90,7 +90,7 @@ struct Call: Sendable {
     }
 
     /// Sends a request, and returns one part of its output.
-    func send<Request: ControlOperation, Part>(_ request: Request, for part: KeyPath<Request.Output, Part?>)
+    package func send<Request: ControlOperation, Part>(_ request: Request, for part: KeyPath<Request.Output, Part?>)
         async throws(APIError) -> Part
     {
         guard let value = try await send(request)[keyPath: part] else { throw Self.noAnswer }
@@ -98,7 +98,9 @@ struct Call: Sendable {
     }
 
     /// Makes a value whose fields are the parameters. The router has checked their types.
-    func decodeParameters<Value: Decodable>(_ type: Value.Type, query: [QueryParameter]) throws(APIError) -> Value {
+    package func decodeParameters<Value: Decodable>(_ type: Value.Type, query: [QueryParameter]) throws(APIError)
+        -> Value
+    {
         var fields = parameters.mapValues(JSONValue.string)
         for parameter in query {
             switch parameter.kind {
@@ -113,7 +115,7 @@ struct Call: Sendable {
     }
 
     /// Passes the body to `consume` chunk by chunk. Nothing more is read while `consume` is suspended.
-    func readBody(limit: Int, _ consume: ([UInt8]) async throws -> Void) async throws {
+    package func readBody(limit: Int, _ consume: ([UInt8]) async throws -> Void) async throws {
         if let length = request.headers[.contentLength].flatMap({ Int($0) }), length > limit {
             throw APIError.tooLarge(limit: limit)
         }
@@ -126,7 +128,7 @@ struct Call: Sendable {
     }
 
     /// Decodes a JSON body. An error names the field, but never repeats its value.
-    func decodeBody<Value: Codable>(_ type: Value.Type, limit: Int) async throws -> Value {
+    package func decodeBody<Value: Codable>(_ type: Value.Type, limit: Int) async throws -> Value {
         // Without a preflight, which always fails here, a browser doesn't send this type to another origin.
         guard header("Content-Type")?.prefix(while: { $0 != ";" }).lowercased() == "application/json" else {
             throw APIError(

@@ -1,4 +1,4 @@
-internal import ControlAPI
+package import ControlAPI
 
 /// One path of the API. The router and `/api/openapi.json` are both made from these declarations.
 ///
@@ -6,30 +6,30 @@ internal import ControlAPI
 ///
 /// A path names its parameters in braces: `/api/nodes/{node}/drain`. Bodies are `Codable`, because their schemas are
 /// derived by decoding. An enum with raw values in them should be `CaseIterable`, so that the schema lists its cases.
-struct Route: Sendable {
+package struct Route: Sendable {
     /// The type of a request or response body.
-    enum Content: Sendable {
+    package enum Content: Sendable {
         case json(any (Codable & Sendable).Type)
         case bytes(mediaType: String)
     }
 
     /// The default limit of a JSON body, in bytes.
-    static let defaultMaxBodySize = 16 << 10
+    package static let defaultMaxBodySize = 16 << 10
 
-    let method: APIMethod
-    let path: String
-    let scope: Scope
-    let summary: String
-    let query: [QueryParameter]
-    let request: Content?
-    let response: Content
+    package let method: APIMethod
+    package let path: String
+    package let scope: Scope
+    package let summary: String
+    package let query: [QueryParameter]
+    package let request: Content?
+    package let response: Content
     /// Runs after the guards and the scope have been checked.
-    let handler: @Sendable (Call) async throws -> Reply
+    package let handler: @Sendable (Call) async throws -> Reply
 }
 
 extension Route {
     /// Declares a route without a request body that returns JSON.
-    init<Output: Codable & Sendable>(
+    package init<Output: Codable & Sendable>(
         _ method: APIMethod, _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [],
         returns: Output.Type, handler: @escaping @Sendable (Call) async throws -> Output
     ) {
@@ -39,7 +39,7 @@ extension Route {
     }
 
     /// Declares a route that takes and returns JSON.
-    init<Input: Codable & Sendable, Output: Codable & Sendable>(
+    package init<Input: Codable & Sendable, Output: Codable & Sendable>(
         _ method: APIMethod, _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [],
         body: Input.Type, maxBodySize: Int = Route.defaultMaxBodySize, returns: Output.Type,
         handler: @escaping @Sendable (Call, Input) async throws -> Output
@@ -51,7 +51,7 @@ extension Route {
     }
 
     /// Declares a route that takes bytes, which the handler reads with `Call.readBody`, and returns JSON.
-    static func upload<Output: Codable & Sendable>(
+    package static func upload<Output: Codable & Sendable>(
         _ method: APIMethod, _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [],
         accepts mediaType: String = "application/octet-stream", returns: Output.Type,
         handler: @escaping @Sendable (Call) async throws -> Output
@@ -63,7 +63,7 @@ extension Route {
     }
 
     /// Declares a `GET` route that returns bytes. The handler throws its errors before it returns `Reply.stream`.
-    static func download(
+    package static func download(
         _ path: String, scope: Scope, summary: String, query: [QueryParameter] = [], produces mediaType: String,
         handler: @escaping @Sendable (Call) async throws -> Reply
     ) -> Route {

@@ -9,7 +9,7 @@ extension Route {
     private static let areas: [[Route]] = [
         SiteRoutes.all, AppRoutes.all, SourceRoutes.all, WebhookRoutes.all,
         StatusRoutes.all,
-        NightlyRoutes.all, MirrorRoutes.all,
+        NightlyRoutes.all,
         NodeRoutes.all, LogRoutes.all, DrillRoutes.all,
         SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
         TelemetryRoutes.all,

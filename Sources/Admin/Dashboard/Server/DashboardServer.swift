@@ -61,7 +61,8 @@ public final class DashboardServer: Sendable {
                 let router =
                     shared
                     ?? Router(
-                        routes: Route.all(for: backend.operations), backend: backend, requestGuard: requestGuard,
+                        routes: Route.all(for: backend.operations) + backend.routes, backend: backend,
+                        requestGuard: requestGuard,
                         logger: logger)
                 shared = router
                 group.addTask { await connection.serve(router, certificates: self.certificates, logger: self.logger) }

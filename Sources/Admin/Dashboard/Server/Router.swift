@@ -12,13 +12,14 @@ final class Router: Sendable {
     private let backend: Backend
     private let routes: [Route]
     private let requestGuard: RequestGuard
-    private let files = StaticFiles()
+    private let files: StaticFiles
     private let logger: Logger
     private let cachedDescription = Mutex<Reply?>(nil)
 
     init(routes: [Route], backend: Backend, requestGuard: RequestGuard, logger: Logger) {
         (self.routes, self.backend, self.requestGuard, self.logger) = (routes, backend, requestGuard, logger)
         streams = StreamHub(backend.topics)
+        files = StaticFiles(features: backend.pages)
     }
 
     /// The response to `GET /api/openapi.json`, which is made on first use.

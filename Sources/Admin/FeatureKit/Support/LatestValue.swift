@@ -1,7 +1,7 @@
 internal import Synchronization
 
 /// A value that tasks can observe. A slow observer skips values, and never delays the publisher.
-final class LatestValue<Value: Equatable & Sendable>: Sendable {
+package final class LatestValue<Value: Equatable & Sendable>: Sendable {
     private struct State {
         var value: Value
         var observers: [(continuation: AsyncStream<Value>.Continuation, termination: Flag)] = []
@@ -13,16 +13,16 @@ final class LatestValue<Value: Equatable & Sendable>: Sendable {
 
     private let state: Mutex<State>
 
-    init(_ value: Value) { state = Mutex(State(value: value)) }
+    package init(_ value: Value) { state = Mutex(State(value: value)) }
 
     /// The current value.
-    var value: Value { state.withLock { $0.value } }
+    package var value: Value { state.withLock { $0.value } }
 
     /// Sets the value, and notifies the observers if it has changed. Doesn't block.
-    func publish(_ value: Value) { update { $0 = value } }
+    package func publish(_ value: Value) { update { $0 = value } }
 
     /// Changes the value in place, and notifies the observers if it has changed.
-    func update(_ change: (inout Value) -> Void) {
+    package func update(_ change: (inout Value) -> Void) {
         state.withLock { state in
             let old = state.value
             change(&state.value)
@@ -32,7 +32,7 @@ final class LatestValue<Value: Equatable & Sendable>: Sendable {
     }
 
     /// Returns the current value and then each change, until the iterating task is cancelled.
-    func values() -> AsyncStream<Value> {
+    package func values() -> AsyncStream<Value> {
         let (stream, continuation) = AsyncStream.makeStream(of: Value.self, bufferingPolicy: .bufferingNewest(1))
         // A cancellation handler must not take the lock, because a publisher resumes tasks while it holds it.
         let termination = Flag()
@@ -47,7 +47,7 @@ final class LatestValue<Value: Equatable & Sendable>: Sendable {
 
     /// Runs `body` for each key of the value, until the task is cancelled. When the key changes, the body is cancelled
     /// and awaited before the next one starts. Nothing runs for a nil key.
-    func run<Key: Equatable & Sendable>(
+    package func run<Key: Equatable & Sendable>(
         forEach key: (Value) -> Key?, _ body: @escaping @Sendable (Key) async -> Void
     ) async {
         var running: (key: Key, task: Task<Void, Never>)?
@@ -62,7 +62,7 @@ final class LatestValue<Value: Equatable & Sendable>: Sendable {
 
     /// Runs `body` for all keys of the value concurrently, until the task is cancelled. The bodies of removed keys are
     /// cancelled and awaited before new ones start.
-    func run<Key: Hashable & Sendable>(
+    package func run<Key: Hashable & Sendable>(
         forAll keys: (Value) -> [Key], _ body: @escaping @Sendable (Key) async -> Void
     ) async {
         var running: [Key: Task<Void, Never>] = [:]

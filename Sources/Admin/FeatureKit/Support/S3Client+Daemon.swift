@@ -1,9 +1,9 @@
 internal import Outside
-internal import Settings
+package import Settings
 
 extension S3Client {
     /// Creates a client for a bucket of the settings. Its connections stay open between calls, and end with it.
-    init(settings bucket: Configuration.Bucket) {
+    package init(settings bucket: Configuration.Bucket) {
         let location = S3Bucket(
             name: bucket.name, prefix: bucket.prefix, endpoint: bucket.endpoint, region: bucket.region,
             keyID: bucket.keyID, secret: bucket.secret,

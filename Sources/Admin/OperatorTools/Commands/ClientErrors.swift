@@ -1,17 +1,16 @@
-import ArgumentParser
-import ControlAPI
-import OperatorTools
+package import ArgumentParser
+package import ControlAPI
 
 extension ControlClient {
     /// Fetches the status report. If that fails, prints the error and throws exit code 2.
-    func requireStatus() throws -> StatusReport {
+    package func requireStatus() throws -> StatusReport {
         do throws(ControlClient.Failure) { return try status() } catch { throw Output.report(error, code: 2) }
     }
 }
 
 extension ControlClient.Failure {
     /// Prints the error and returns the exit code: 1 if the daemon rejected the request, 2 otherwise.
-    func report() -> ExitCode {
+    package func report() -> ExitCode {
         if case .rejected = self { return Output.report(self) }
         return Output.report(self, code: 2)
     }
@@ -19,7 +18,7 @@ extension ControlClient.Failure {
 
 extension PublishClient.Failure {
     /// Prints the error and returns the exit code: 2 if the daemon can't be reached, 1 otherwise.
-    func report() -> ExitCode {
+    package func report() -> ExitCode {
         if case .unreachable = self { return Output.report(self, code: 2) }
         return Output.report(self)
     }

@@ -1,23 +1,23 @@
-import Wire
-import Glibc
-import Settings
+internal import Wire
+internal import Glibc
+internal import Settings
 
 /// A yes/no prompt on the terminal.
-enum ConfirmationPrompt {
+package enum ConfirmationPrompt {
     /// Whether standard input and standard error are terminals, and this process is in the foreground.
-    static var isInteractive: Bool {
+    package static var isInteractive: Bool {
         isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 && tcgetpgrp(STDIN_FILENO) == getpgrp()
     }
 
     /// Prints `warning` and asks `question`. Any response other than yes counts as no.
-    static func confirm(_ warning: String, _ question: String) -> Bool {
+    package static func confirm(_ warning: String, _ question: String) -> Bool {
         Output.writeDiagnostic(warning)
         Output.write("\(question) [y/N] ", to: STDERR_FILENO)
         return ["y", "yes"].contains(readLine()?.lowercased().trimmed ?? "")
     }
 
     /// Asks a question whose safe answer is yes. Any response other than no counts as yes.
-    static func offer(_ question: String) -> Bool {
+    package static func offer(_ question: String) -> Bool {
         Output.write("\n\(question) [Y/n] ", to: STDERR_FILENO)
         return !["n", "no"].contains(readLine()?.lowercased().trimmed ?? "")
     }

@@ -1,34 +1,37 @@
-import ArgumentParser
-import ControlAPI
-import OperatorTools
-import Settings
-import Wire
+package import ArgumentParser
+package import ControlAPI
+package import Settings
+package import Wire
 
 /// The `--config` option: the path of the configuration file.
-struct ConfigurationOption: ParsableArguments {
+package struct ConfigurationOption: ParsableArguments {
     @Option(
         name: .long,
         help: .init(
             "The settings file. Default: \(ConfigurationFile.defaultPaths.joined(separator: ", else ")).",
             valueName: "file"))
-    var config: String?
+    package var config: String?
 
-    var file: ConfigurationFile { ConfigurationFile(config) }
+    package init() {}
+
+    package var file: ConfigurationFile { ConfigurationFile(config) }
 }
 
 /// The `--site` option: the host whose site a command applies to.
-struct SiteOption: ParsableArguments {
+package struct SiteOption: ParsableArguments {
     @Option(
         name: .long,
         help: .init(
             "The host whose own site is meant, such as blog.example.org. Default: the main site.", valueName: "host"),
         transform: HostName.parse)
-    var site: HostName?
+    package var site: HostName?
+
+    package init() {}
 }
 
 extension HostName {
     /// Parses a host name from the command line.
-    static func parse(_ text: String) throws -> HostName {
+    package static func parse(_ text: String) throws -> HostName {
         guard let host = HostName(Pasted.host(text)) else {
             throw ValidationError(
                 "Write the name of a host, such as blog.example.org, without a path or a port.")
@@ -38,19 +41,21 @@ extension HostName {
 }
 
 /// The options that locate the daemon's control socket.
-struct DaemonOptions: ParsableArguments {
-    @OptionGroup var configuration: ConfigurationOption
+package struct DaemonOptions: ParsableArguments {
+    @OptionGroup package var configuration: ConfigurationOption
 
     @Option(
         name: .long, help: .init("The daemon's control socket, if it isn't the one in the settings.", valueName: "path")
     )
-    var socket: String?
+    package var socket: String?
+
+    package init() {}
 
     /// A client for the socket at ``controlPath``.
-    var client: ControlClient { ControlClient(path: controlPath) }
+    package var client: ControlClient { ControlClient(path: controlPath) }
 
     /// The control socket's path: from `--socket`, else from the configuration (even an invalid one), else the default.
-    var controlPath: String {
+    package var controlPath: String {
         if let socket { return socket }
         let loadResult = configuration.file.read()
         if loadResult.isControlSocketUnknown, configuration.file.path != nil {
@@ -63,7 +68,7 @@ struct DaemonOptions: ParsableArguments {
     }
 
     /// Sends a request and prints the reply, or `defaultMessage` if the reply has no message. `isQuiet` prints nothing.
-    func execute(
+    package func execute(
         _ request: some ControlOperation<ControlReply>, json: Bool, defaultMessage: String, isQuiet: Bool = false,
         timeout: Duration? = nil
     ) throws {
@@ -73,7 +78,8 @@ struct DaemonOptions: ParsableArguments {
     }
 
     /// Sends a request. The command exits with 1 if it is rejected, and with 2 if the daemon can't be reached.
-    func send<Request: ControlOperation>(_ request: Request, timeout: Duration? = nil) throws -> Request.Output {
+    package func send<Request: ControlOperation>(_ request: Request, timeout: Duration? = nil) throws -> Request.Output
+    {
         do throws(ControlClient.Failure) {
             return try (timeout.map { ControlClient(path: controlPath, timeout: $0) } ?? client).send(request)
         } catch {
@@ -87,7 +93,7 @@ struct DaemonOptions: ParsableArguments {
     }
 
     /// The node's configured site folder.
-    func siteFolder() throws -> String {
+    package func siteFolder() throws -> String {
         let file = configuration.file.read()
         guard let own = file.configuration else {
             throw Self.report(file, advice: " Write the path of your site's folder.")
@@ -96,7 +102,7 @@ struct DaemonOptions: ParsableArguments {
     }
 
     /// The cluster's settings for sites that are pushed with git.
-    func gitSettings() throws -> Configuration.Git {
+    package func gitSettings() throws -> Configuration.Git {
         let file = configuration.file.read()
         guard let settings = EffectiveSettings(file, name: configuration.file.path, socket: socket) else {
             throw Self.report(file)
@@ -110,7 +116,7 @@ struct DaemonOptions: ParsableArguments {
         return ValidationError("The settings can't be read.\(advice)")
     }
 
-    func validate() throws {
+    package func validate() throws {
         if socket != nil && configuration.config != nil {
             throw ValidationError("Use --config or --socket, not both.")
         }

@@ -1,10 +1,10 @@
-import Glibc
-import Settings
+internal import Glibc
+package import Settings
 
 /// Reads a secret from the terminal without echoing it.
-enum PassphrasePrompt {
+package enum PassphrasePrompt {
     /// Prompts for the passphrase of a Wi-Fi network.
-    static func readWiFiPassphrase(for network: String) throws(FileEditError) -> String {
+    package static func readWiFiPassphrase(for network: String) throws(FileEditError) -> String {
         try readConfirmed(
             "Passphrase for \(network): ", minBytes: 8, mismatchMessage: "the two passphrases are different.",
             noTerminalMessage:
@@ -13,7 +13,7 @@ enum PassphrasePrompt {
 
     /// Prompts twice and requires both entries to match. An entry of fewer than `minBytes` is returned at once, for the
     /// caller to reject.
-    static func readConfirmed(
+    package static func readConfirmed(
         _ prompt: String, minBytes: Int = 1, mismatchMessage: String, noTerminalMessage: String
     ) throws(FileEditError) -> String {
         let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
@@ -26,7 +26,7 @@ enum PassphrasePrompt {
     }
 
     /// Prompts once, for a secret that is pasted rather than typed. Standard input must be a terminal.
-    static func readPasted(_ prompt: String) throws(FileEditError) -> String {
+    package static func readPasted(_ prompt: String) throws(FileEditError) -> String {
         let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
         guard terminal >= 0 else { throw FileEditError("there is no terminal to ask on. Use a pipe instead.") }
         defer { close(terminal) }

@@ -1,8 +1,7 @@
-import Glibc
-import OperatorTools
+internal import Glibc
 
 /// A progress line on standard error that is overwritten in place. Shows nothing unless standard error is a terminal.
-final class ProgressLine {
+package final class ProgressLine {
     private let isTerminal = isatty(STDERR_FILENO) == 1
     private var currentText = ""
     private var nextUpdate = ContinuousClock.now
@@ -10,8 +9,10 @@ final class ProgressLine {
     /// The minimum time between updates; faster ones would be unreadable.
     private static let updateInterval = Duration.milliseconds(100)
 
+    package init() {}
+
     /// Replaces the line, unless the last update was less than `updateInterval` ago.
-    func show(_ text: @autoclosure () -> String) {
+    package func show(_ text: @autoclosure () -> String) {
         guard isTerminal, ContinuousClock.now >= nextUpdate else { return }
         nextUpdate = ContinuousClock.now + Self.updateInterval
         let text = String(text().prefix(TerminalInfo.detect(descriptor: STDERR_FILENO).width - 1))
@@ -20,7 +21,7 @@ final class ProgressLine {
         currentText = text
     }
 
-    func clear() {
+    package func clear() {
         if !currentText.isEmpty { Output.write("\r\u{1B}[K", to: STDERR_FILENO) }
         currentText = ""
     }

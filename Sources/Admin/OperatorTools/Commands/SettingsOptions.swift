@@ -1,17 +1,18 @@
-import ArgumentParser
-import ControlAPI
-import OperatorTools
-import Settings
+package import ArgumentParser
+package import ControlAPI
+internal import Settings
 
 /// The options of the commands that read or change the cluster's settings, with helpers that send and print.
-struct SettingsOptions: ParsableArguments {
+package struct SettingsOptions: ParsableArguments {
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
-    var json = false
+    package var json = false
 
-    @OptionGroup var daemon: DaemonOptions
+    @OptionGroup package var daemon: DaemonOptions
+
+    package init() {}
 
     /// Sends a request, and returns the part of the reply that answers it.
-    func fetch<Value>(_ part: KeyPath<ControlReply, Value?>, _ request: SettingsRequest) throws -> Value {
+    package func fetch<Value>(_ part: KeyPath<ControlReply, Value?>, _ request: SettingsRequest) throws -> Value {
         guard let value = try daemon.send(request, timeout: request.timeout)[keyPath: part] else {
             throw ControlClient.Failure.malformedResponse(path: daemon.controlPath).report()
         }
@@ -19,25 +20,29 @@ struct SettingsOptions: ParsableArguments {
     }
 
     /// Prints a result as JSON if that was asked for, and else as text.
-    func print<Value: Encodable>(_ value: Value, as text: (Value) -> String) throws {
+    package func print<Value: Encodable>(_ value: Value, as text: (Value) -> String) throws {
         Output.write(json ? try JSONCoding.string(value) + "\n" : text(value))
     }
 
     /// Makes a change, and prints where it is in force.
-    func change(_ request: SettingsRequest) throws { try print(try fetch(\.change, request), as: SettingsText.change) }
+    package func change(_ request: SettingsRequest) throws {
+        try print(try fetch(\.change, request), as: SettingsText.change)
+    }
 }
 
 /// The `--undo-after` option, which makes a change provisional.
-struct UndoAfterOption: ParsableArguments {
+package struct UndoAfterOption: ParsableArguments {
     @Option(
         name: .long,
         help: .init(
             "Undo the change after this time, from 1s to 60min, unless you run `bramble config keep`.",
             valueName: "time"), transform: Self.parse)
-    var undoAfter: UInt16?
+    package var undoAfter: UInt16?
+
+    package init() {}
 
     /// Returns the request, as a provisional change if the option is given.
-    func applied(to request: SettingsRequest) -> SettingsRequest {
+    package func applied(to request: SettingsRequest) -> SettingsRequest {
         undoAfter.flatMap { SettingsUpdate(request, undoAfter: $0) }.map(SettingsRequest.update) ?? request
     }
 
@@ -52,7 +57,7 @@ struct UndoAfterOption: ParsableArguments {
 
 extension SettingsRequest.Document {
     /// Reads the file at `path`, or standard input for `-`. If that fails, prints why and throws exit code 1.
-    static func read(_ path: String) throws -> Self {
+    package static func read(_ path: String) throws -> Self {
         do throws(FileEditError) {
             return Self(try InputFile.readSettings(path), name: path == "-" ? "standard input" : path)
         } catch {

@@ -40,7 +40,7 @@ public struct ReleaseTable: Sendable {
     }
 }
 
-extension StatusReport {
+extension CoreStatus {
     /// Whether this node and every alive member that reports a release number serve this release of the main site.
     public func isLive(release number: UInt64) -> Bool {
         site.number == number

@@ -7,10 +7,13 @@ internal import Settings
 public struct StatusRenderer: Sendable {
     private let report: StatusReport
     private let terminal: TerminalInfo
+    /// The features' tables, each as its lines.
+    private let featureBlocks: [[String]]
 
     /// Creates a renderer whose output fits `terminal`.
-    public init(_ report: StatusReport, terminal: TerminalInfo) {
+    public init(_ report: StatusReport, terminal: TerminalInfo, featureBlocks: [[String]] = []) {
         self.report = report
+        self.featureBlocks = featureBlocks
         self.terminal = terminal
     }
 
@@ -23,7 +26,7 @@ public struct StatusRenderer: Sendable {
         if !report.cluster.members.isEmpty { blocks.append(memberTable) }
         if !report.floating.isEmpty { blocks.append(floatingAddressTable) }
         if let apps = report.apps { blocks.append(AppStatusTable(apps: apps, terminal: terminal).lines) }
-        if let mirrors = report.mirrors { blocks.append(MirrorTable(mirrors, terminal: terminal).lines) }
+        blocks += featureBlocks
         if let sources = report.sources { blocks.append(SourceTable(sources, terminal: terminal).lines) }
         if let homes = report.homes { blocks.append(HomeTable(HomesReport(homes: homes), terminal: terminal).lines) }
         if let tunnels = report.tunnels { blocks.append(TunnelTable(tunnels, terminal: terminal).lines) }

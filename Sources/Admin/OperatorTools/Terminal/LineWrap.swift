@@ -1,7 +1,7 @@
 /// Word-wraps text.
-enum LineWrap {
+package enum LineWrap {
     /// Wraps `text` to `width` columns, indenting all lines but the first. A word that is too long is truncated.
-    static func lines(of text: String, width: Int, indent: Int) -> [String] {
+    package static func lines(of text: String, width: Int, indent: Int) -> [String] {
         var lines: [String] = []
         var line = ""
         var isAtStart = true

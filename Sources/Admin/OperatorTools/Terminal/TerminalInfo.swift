@@ -2,9 +2,9 @@ internal import Glibc
 internal import Settings
 
 /// Text with a style that is applied if the terminal supports colours.
-struct StyledText: Hashable, Sendable {
+package struct StyledText: Hashable, Sendable {
     /// The text styles. The raw values are ANSI SGR codes.
-    enum Style: String, Sendable {
+    package enum Style: String, Sendable {
         case plain = ""
         case success = "32"
         case warning = "33"
@@ -13,19 +13,19 @@ struct StyledText: Hashable, Sendable {
         case faint = "2"
     }
 
-    var text: String
-    var style: Style
+    package var text: String
+    package var style: Style
 
-    init(_ text: String, _ style: Style = .plain) {
+    package init(_ text: String, _ style: Style = .plain) {
         self.text = TerminalText.escape(text)
         self.style = style
     }
 
     /// The width in columns.
-    var width: Int { text.count }
+    package var width: Int { text.count }
 
     /// The text shortened to at most `width` columns, with an ellipsis.
-    func truncated(to width: Int) -> StyledText {
+    package func truncated(to width: Int) -> StyledText {
         guard text.count > width else { return self }
         var result = self
         result.text = width > 0 ? text.prefix(width - 1) + "…" : ""
@@ -33,7 +33,7 @@ struct StyledText: Hashable, Sendable {
     }
 
     /// The text, wrapped in SGR escape sequences if `useColour` is set (ECMA-48 §8.3.117).
-    func rendered(useColour: Bool) -> String {
+    package func rendered(useColour: Bool) -> String {
         useColour && style != .plain ? "\u{1B}[\(style.rawValue)m\(text)\u{1B}[0m" : text
     }
 }
@@ -78,7 +78,7 @@ public struct TerminalInfo: Hashable, Sendable {
     }
 
     /// Whether the environment variables allow colours.
-    static func wantsColour(_ environment: (String) -> String?) -> Bool {
+    package static func wantsColour(_ environment: (String) -> String?) -> Bool {
         (environment("NO_COLOR") ?? "").isEmpty && environment("TERM") != "dumb"
     }
 

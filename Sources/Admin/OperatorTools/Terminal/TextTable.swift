@@ -1,16 +1,16 @@
 /// Rows of cells, aligned in columns.
-struct TextTable {
+package struct TextTable {
     private var rows: [[StyledText]] = []
 
-    init(header: [String]) { rows.append(header.map { StyledText($0, .faint) }) }
+    package init(header: [String]) { rows.append(header.map { StyledText($0, .faint) }) }
 
-    mutating func add(_ cells: [StyledText]) { rows.append(cells) }
+    package mutating func add(_ cells: [StyledText]) { rows.append(cells) }
 
     /// Renders the rows, none wider than `width`.
     ///
     /// The leftmost columns matter most. To fit, the last column is truncated, then columns are dropped from the right,
     /// and only then is the widest one shrunk.
-    func lines(width: Int, useColour: Bool) -> [String] {
+    package func lines(width: Int, useColour: Bool) -> [String] {
         let widths = columnWidths(fitting: width)
         return rows.map {
             Self.renderRow(Array($0.prefix(widths.count)), widths: widths, maxWidth: width, useColour: useColour)

@@ -1,5 +1,11 @@
 internal import Settings
 
+/// A command that asks for a secret, so that any of its arguments may be that secret, typed in the wrong place.
+public protocol SecretPromptingCommand {
+    /// Says where the secret goes. A usage error has this instead of the arguments.
+    static var secretAdvice: String { get }
+}
+
 /// Keeps a secret that was typed on the command line out of usage errors.
 public enum MisplacedSecret {
     /// The length from which any argument may be a token, a code or a key.
@@ -10,8 +16,6 @@ public enum MisplacedSecret {
     private static let alertAdvice =
         "A URL or a token doesn't go on the command line: `bramble alert add NAME` asks for it. See `bramble alert "
         + "--help`."
-    private static let mirrorAdvice =
-        "A secret doesn't go on the command line: `bramble mirror add NAME` asks for it. See `bramble mirror --help`."
     private static let sourceAdvice =
         "A token or a secret doesn't go on the command line: `bramble source add` asks for it, with --token or "
         + "--key-id. See `bramble source add --help`."
@@ -33,9 +37,10 @@ public enum MisplacedSecret {
     }
 
     /// Returns the argument parser's message without the quoted arguments that may be secrets; nil if it has none.
-    public static func masking(_ message: String, arguments: [String]) -> String? {
+    /// - Parameter commandAdvice: The ``SecretPromptingCommand/secretAdvice`` of the command, if it has one.
+    public static func masking(_ message: String, arguments: [String], commandAdvice: String? = nil) -> String? {
         // Any word can be the token of a tunnel or of an alert.
-        var wordAdvice = ["tunnel": tunnelAdvice, "alert": alertAdvice, "mirror": mirrorAdvice][arguments.first ?? ""]
+        var wordAdvice = ["tunnel": tunnelAdvice, "alert": alertAdvice][arguments.first ?? ""] ?? commandAdvice
         // `--token` takes no value, and some hosts' tokens are short.
         if arguments.first == "source", arguments.contains(where: { $0.hasPrefix("--token") }) {
             wordAdvice = sourceAdvice

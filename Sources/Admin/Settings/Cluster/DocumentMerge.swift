@@ -7,10 +7,13 @@ enum DocumentMerge {
     private static let repeated: [String: (identity: String, secrets: Table)] = [
         "app": ("name", ["env": .table([:])]), "service": ("port", [:]), "protect": ("path", ["users": .table([:])]),
         "tunnel": ("name", ["token": .string(""), "files": .table([:])]),
-        "mirror": ("name", ["secret": .string("")]),
         "source": ("name", ["token": .string(""), "webhook_secret": .string(""), "secret": .string("")]),
         "alert": ("name", ["url": .string(""), "token": .string("")]),
-    ]
+    ].merging(EntryKind.features.map { ($0.rawValue, ("name", emptySecrets(of: $0))) }) { builtIn, _ in builtIn }
+
+    private static func emptySecrets(of kind: EntryKind) -> Table {
+        kind.fields.filter(\.isSecret).reduce(into: [:]) { $0[$1.key] = $1.type == .table ? .table([:]) : .string("") }
+    }
 
     /// Applies the difference between `original` and `edited` to `current`.
     static func merge(from original: Table, to edited: Table, into current: Table) -> Table {

@@ -3,8 +3,29 @@ internal import ClusterState
 internal import Wire
 
 /// A repeated section whose entries are one cluster setting each, with an inline table as the value.
-enum EntryKind: String, CaseIterable {
-    case sites, app, service, tunnel, alert, mirror, source
+struct EntryKind: Hashable {
+    /// The section's name.
+    let rawValue: String
+
+    static let sites = Self("sites")
+    static let app = Self("app")
+    static let service = Self("service")
+    static let tunnel = Self("tunnel")
+    static let alert = Self("alert")
+    static let source = Self("source")
+    /// The features' sections.
+    static let features = SettingDefinition.all.filter { $0.entries != nil }.map { Self($0.path) }
+    static let allCases = [sites, app, service, tunnel, alert, source] + features
+
+    private init(_ rawValue: String) { self.rawValue = rawValue }
+
+    init?(rawValue: String) {
+        self.init(rawValue)
+        guard Self.allCases.contains(self) else { return nil }
+    }
+
+    /// The rules of a feature's section; nil for the others.
+    var rules: SettingDefinition.EntryRules? { SettingDefinition.all.first { $0.path == rawValue }?.entries }
 
     /// What messages call one entry.
     var noun: String { self == .sites ? "site" : rawValue }
@@ -13,8 +34,8 @@ enum EntryKind: String, CaseIterable {
     var identityField: String? {
         switch self {
         case .sites: nil
-        case .app, .tunnel, .mirror, .source, .alert: "name"
         case .service: "port"
+        default: "name"
         }
     }
 
@@ -32,8 +53,8 @@ enum EntryKind: String, CaseIterable {
             switch self {
             // The reader requires a dot, so a host with one label keeps its trailing dot.
             case .sites: name.contains(".") ? HostName(name).map { "\($0)".contains(".") ? "\($0)" : "\($0)." } : nil
-            case .app, .tunnel, .mirror, .source, .alert: name
             case .service: UInt16(name).map { String($0) }
+            default: name
             }
         return canonical.map { SettingKey([rawValue, $0]) }
     }
@@ -60,7 +81,6 @@ enum EntryKind: String, CaseIterable {
             defaults.targetPort = UInt16(key.parts[1]) ?? 0
             return Self.canonical(table, SectionField.service, defaults: defaults)
         case .tunnel: return Self.canonical(table, SectionField.tunnel, defaults: Configuration.Tunnel())
-        case .mirror: return Self.canonical(table, SectionField.mirror, defaults: Configuration.Mirror())
         case .source:
             let fields = SourceRules.movingCredential(in: StrayBlanks.removing(from: table))
             return Self.canonical(fields, SectionField.source, defaults: Configuration.Source())
@@ -73,10 +93,11 @@ enum EntryKind: String, CaseIterable {
                 result["names"] = .array([])
             }
             return result
+        default: return rules?.canonical(table) ?? table
         }
     }
 
-    private static func canonical<Element>(
+    static func canonical<Element>(
         _ table: [String: TOMLNode], _ bindings: [SectionField<Element>], defaults: Element
     ) -> [String: TOMLNode] {
         var result = table

@@ -86,13 +86,13 @@ extension Configuration {
         services = Self.ordered(services, like: file.services) { $0.port }
         tunnels = Self.ordered(tunnels, like: file.tunnels) { $0.name }
         alerts.targets = Self.ordered(alerts.targets, like: file.alerts.targets) { $0.name }
-        mirrors = Self.ordered(mirrors, like: file.mirrors) { $0.name }
+        for kind in EntryKind.features { kind.rules?.order(&self, file) }
         sources = Self.ordered(sources, like: file.sources) { $0.name }
         hosts = Self.ordered(hosts, like: file.hosts) { $0.host }
         protect = Self.ordered(protect, like: file.protect) { $0.path.lowercased() }
     }
 
-    private static func ordered<Entry, Name: Hashable & Comparable>(
+    static func ordered<Entry, Name: Hashable & Comparable>(
         _ entries: [Entry], like model: [Entry], name: (Entry) -> Name
     ) -> [Entry] {
         let ranks = Dictionary(zip(model.map(name), model.indices)) { first, _ in first }

@@ -40,8 +40,8 @@ extension SettingKey {
         (definition ?? SettingDefinition.all.first { $0.section == parts.first })?.rootOnlyReason
     }
 
-    /// Whether the value is an `[[alert]]`.
-    public var isAlertTarget: Bool { parts.first == EntryKind.alert.rawValue }
+    /// Whether the value is one entry of a repeated section, such as an `[[alert]]`.
+    public var isEntry: Bool { if case .entry = kind { true } else { false } }
 
     /// Whether the value may contain a secret, so that only ``SettingsEditor/display(_:of:)`` may show it. That
     /// includes every app, because of its `env`, all files, and keys that this version doesn't know.

@@ -94,9 +94,11 @@ public struct SettingsRestore: Sendable {
         case ("internet", "forward_ports"): return "port forwarding"
         case ("https", "names"): return "orders of certificates"
         case ("alert", _), ("alerts", "heartbeat"): return "alerts"
-        case ("mirror", _): return "mirrors"
         case ("backup", _): return "nightly backups"
         default:
+            if let name = SettingDefinition.all.first(where: { $0.section == key.parts.first })?.heldName {
+                return name
+            }
             guard case .foreign = key.kind, !key.isFile else { return nil }
             return "settings of a newer version"
         }

@@ -30,7 +30,9 @@ struct StatedSetting {
         }
         settings += sections("app", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.app.key) }
         settings += sections("tunnel", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.tunnel.key) }
-        settings += sections("mirror", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.mirror.key) }
+        for kind in EntryKind.features {
+            settings += sections(kind.rawValue, in: root, identifiedBy: "name") { $0.text.flatMap(kind.key) }
+        }
         settings += sections("source", in: SourceRules.completing(root), identifiedBy: "name") {
             $0.text.flatMap(EntryKind.source.key)
         }

@@ -2,8 +2,8 @@ internal import Wire
 
 /// Converts the pasted names and addresses in settings. Files, commands and forms all pass through here. Stored values
 /// don't, so all versions read them alike.
-enum PastedSettings {
-    typealias Table = [String: TOMLNode]
+package enum PastedSettings {
+    package typealias Table = [String: TOMLNode]
 
     /// Converts all sections of a document.
     static func converting(_ root: Table) -> Table {
@@ -33,14 +33,15 @@ enum PastedSettings {
             // With a build, `folder` is its output.
             if !pasted.folder.isEmpty, isEmpty(table["build"]) { fill("folder", pasted.folder, &table) }
         }
-        if ["source", "mirror", "backup"].contains(section) { convertBucket(&table) }
+        if ["source", "backup"].contains(section) { convertBucket(&table) }
+        for setting in SettingDefinition.all where setting.section == section { setting.convertPasted?(&table) }
         return table
     }
 
     private static func conversion(of path: String, among fields: Table) -> ((String) -> String)? {
         switch path {
-        case "app.name", "alert.name", "tunnel.name", "mirror.name", "source.name", "source.app": return Pasted.name
-        case "sites.names", "app.names", "app.check_host", "source.site", "mirror.site", "http.status_names":
+        case "app.name", "alert.name", "tunnel.name", "source.name", "source.app": return Pasted.name
+        case "sites.names", "app.names", "app.check_host", "source.site", "http.status_names":
             return Pasted.host
         case "dns.names", "https.names": return Pasted.domain
         case "app.routes": return Pasted.route
@@ -58,7 +59,13 @@ enum PastedSettings {
         }
     }
 
-    private static func convertBucket(_ table: inout Table) {
+    /// Converts one field, if the table has it.
+    package static func convert(_ field: String, in table: inout Table, with conversion: (String) -> String) {
+        table[field] = table[field].map { map($0, conversion) }
+    }
+
+    /// Converts a bucket's URL into the fields that it names.
+    package static func convertBucket(_ table: inout Table) {
         func adopt(_ pasted: PastedBucket) {
             table["bucket"] = .string(pasted.name)
             if !pasted.prefix.isEmpty { fill("prefix", pasted.prefix, &table) }

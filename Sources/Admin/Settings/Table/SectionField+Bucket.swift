@@ -1,11 +1,11 @@
 /// A repeated section that names a bucket.
-protocol BucketSection: Sendable {
+package protocol BucketSection: Sendable {
     var bucket: Configuration.Bucket { get set }
 }
 
 extension SectionField where Element: BucketSection {
     /// The keys of a bucket. With `isRequired`, the shipped file shows them.
-    static func bucketFields(isRequired: Bool) -> [Self] {
+    package static func bucketFields(isRequired: Bool) -> [Self] {
         typealias Bucket = Configuration.Bucket
         return [
             Self(

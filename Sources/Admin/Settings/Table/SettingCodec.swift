@@ -23,55 +23,56 @@ public enum SettingType: Hashable, Sendable {
 }
 
 /// Reads and formats the values of one type of setting.
-struct SettingCodec<Value>: Sendable {
-    typealias Parser<Result> = @Sendable (TOMLNode) throws(SettingProblem) -> Result
+package struct SettingCodec<Value>: Sendable {
+    package typealias Parser<Result> = @Sendable (TOMLNode) throws(SettingProblem) -> Result
 
-    let type: SettingType
+    package let type: SettingType
     /// Reads a key; nil if it is missing or invalid.
-    let read: @Sendable (inout SettingReader, _ section: String, _ key: String, _ isSecret: Bool) -> Value?
+    package let read: @Sendable (inout SettingReader, _ section: String, _ key: String, _ isSecret: Bool) -> Value?
     /// Returns the value in TOML syntax; nil to omit it from listings.
-    let format: @Sendable (Value) -> String?
+    package let format: @Sendable (Value) -> String?
 
     /// A value that is parsed as a whole. `format` returns TOML syntax.
-    static func value(
+    package static func value(
         _ type: SettingType, _ parse: @escaping Parser<Value>, format: @escaping @Sendable (Value) -> String?
     ) -> Self {
         Self(type: type, read: { $0.read($1, $2, isSecret: $3, parse) }, format: format)
     }
 
     /// A value that is written as a string. `text` returns it without quotes.
-    static func string(
+    package static func string(
         _ parse: @escaping Parser<Value>, as type: SettingType = .string, text: @escaping @Sendable (Value) -> String?
     ) -> Self {
         value(type, parse) { text($0).map { TOMLNode.string($0).line } }
     }
 
     /// A list of strings without duplicates, whose elements are parsed separately.
-    static func list<Element: Hashable & Sendable & CustomStringConvertible>(_ parse: @escaping Parser<Element>) -> Self
+    package static func list<Element: Hashable & Sendable & CustomStringConvertible>(_ parse: @escaping Parser<Element>)
+        -> Self
     where Value == [Element] {
         Self(type: .list, read: { $0.readList($1, $2, isSecret: $3, parse) }, format: { TOMLNode.list($0) })
     }
 
     /// A value that is nil unless the file sets it.
-    static func optional<Wrapped>(_ codec: SettingCodec<Wrapped>) -> Self where Value == Wrapped? {
+    package static func optional<Wrapped>(_ codec: SettingCodec<Wrapped>) -> Self where Value == Wrapped? {
         Self(type: codec.type, read: { codec.read(&$0, $1, $2, $3).map(Value.some) }) { $0.flatMap(codec.format) }
     }
 }
 
 extension SettingCodec where Value == Bool {
-    static var boolean: Self { value(.boolean, SettingParser.boolean) { "\($0)" } }
+    package static var boolean: Self { value(.boolean, SettingParser.boolean) { "\($0)" } }
 }
 
 extension SettingCodec where Value == String {
-    static func string(_ parse: @escaping Parser<String>) -> Self { string(parse) { $0 } }
+    package static func string(_ parse: @escaping Parser<String>) -> Self { string(parse) { $0 } }
 }
 
 extension SettingCodec where Value == [String] {
-    static var command: Self { value(.list, SettingParser.command) { TOMLNode.list($0) } }
+    package static var command: Self { value(.list, SettingParser.command) { TOMLNode.list($0) } }
 }
 
 extension SettingCodec where Value: FixedWidthInteger & Sendable {
-    static func integer(_ range: ClosedRange<Value>) -> Self {
+    package static func integer(_ range: ClosedRange<Value>) -> Self {
         value(
             .integer(Int(range.lowerBound)...Int(range.upperBound)),
             { node throws(SettingProblem) in try SettingParser.integer(node, in: range) }, format: { "\($0)" })
@@ -79,10 +80,10 @@ extension SettingCodec where Value: FixedWidthInteger & Sendable {
 }
 
 extension SettingCodec where Value == UInt16 {
-    static var port: Self { integer(1...65535) }
+    package static var port: Self { integer(1...65535) }
 
     /// A VRRP advertisement interval, stored in centiseconds.
-    static var centiseconds: Self {
+    package static var centiseconds: Self {
         string(SettingParser.advertisementInterval, as: .duration(.milliseconds(10) ... .milliseconds(40950))) {
             DurationFormat.format(centiseconds: $0)
         }
@@ -90,7 +91,7 @@ extension SettingCodec where Value == UInt16 {
 }
 
 extension SettingCodec where Value == Int {
-    static func size(_ range: ClosedRange<Int>) -> Self {
+    package static func size(_ range: ClosedRange<Int>) -> Self {
         string(
             { node throws(SettingProblem) in try SizeFormat.parse(node, in: range) }, as: .size(range),
             text: { SizeFormat.format($0) })
@@ -98,18 +99,18 @@ extension SettingCodec where Value == Int {
 }
 
 extension SettingCodec where Value == Duration {
-    static func duration(from min: Duration, to max: Duration) -> Self {
+    package static func duration(from min: Duration, to max: Duration) -> Self {
         string(
             { node throws(SettingProblem) in try SettingParser.duration(node, in: min...max) },
             as: .duration(min...max), text: { DurationFormat.formatExactly($0) })
     }
 
     /// A timeout for web clients.
-    static var timeout: Self { duration(from: .seconds(1), to: .seconds(3600)) }
+    package static var timeout: Self { duration(from: .seconds(1), to: .seconds(3600)) }
 }
 
 extension SettingCodec where Value: RawRepresentable & CaseIterable & Sendable, Value.RawValue == String {
-    static var choice: Self {
+    package static var choice: Self {
         string(
             { node throws(SettingProblem) in try SettingParser.enumCase(node, Value.self) },
             as: .choice(Value.allCases.map(\.rawValue)), text: { $0.rawValue })
@@ -118,10 +119,10 @@ extension SettingCodec where Value: RawRepresentable & CaseIterable & Sendable, 
 
 extension TOMLNode {
     /// Returns a value in TOML syntax, or nil if it is an empty string, list or table.
-    static func nonEmpty(_ text: String) -> String? { ["\"\"", "[]", "{}"].contains(text) ? nil : text }
+    package static func nonEmpty(_ text: String) -> String? { ["\"\"", "[]", "{}"].contains(text) ? nil : text }
 
     /// Formats values as a list of strings in TOML syntax.
-    static func list(_ values: [some CustomStringConvertible]) -> String {
+    package static func list(_ values: [some CustomStringConvertible]) -> String {
         array(values.map { .string($0.description) }).line
     }
 }

@@ -1,3 +1,5 @@
+package import Registry
+
 /// One row of the settings table: what a setting is, how it is read and listed, and how it is documented.
 public struct SettingDefinition: Sendable {
     /// Whether a setting applies to one node or to the whole cluster.
@@ -23,7 +25,7 @@ public struct SettingDefinition: Sendable {
     /// `crosses` and `credential` select a ``Crossing``. A linked home can set such a setting, so it must not name a
     /// file, or a command that runs outside the apps' sandbox.
     /// `locksOut` marks a setting whose wrong value can make the dashboard unreachable.
-    enum Trait { case node, mustMatch, secret, reloadable, crosses, credential, locksOut }
+    package enum Trait { case node, mustMatch, secret, reloadable, crosses, credential, locksOut }
 
     /// The section and key, such as `floating.interval`; only the name for repeated sections, such as `app`.
     public let path: String
@@ -61,8 +63,14 @@ public struct SettingDefinition: Sendable {
     let copy: Copy?
     /// Why only root may change it, as a sentence; nil if the group `bramble` may.
     private(set) var rootOnlyReason: String?
+    /// What it is called while it waits for the confirmation after a restore; nil if it needn't wait.
+    private(set) var heldName: String?
+    /// Converts the names and addresses that people paste into the fields of its section.
+    private(set) var convertPasted: (@Sendable (inout [String: TOMLNode]) -> Void)?
+    /// For a feature's repeated section: how its entries are stored and ordered.
+    var entries: EntryRules?
 
-    typealias Copy = @Sendable (inout Configuration, Configuration) -> Void
+    package typealias Copy = @Sendable (inout Configuration, Configuration) -> Void
 
     /// The name of the section, such as `floating`.
     public var section: String { String(path.prefix { $0 != "." }) }
@@ -77,14 +85,29 @@ public struct SettingDefinition: Sendable {
     public var defaultValue: String? { format(Configuration(nodeName: "")).flatMap(TOMLNode.nonEmpty) }
 
     /// Returns the setting, which only root may change. `reason` is a sentence that says so, and why.
-    func onlyForRoot(_ reason: String) -> Self {
+    package func onlyForRoot(_ reason: String) -> Self {
         var setting = self
         setting.rootOnlyReason = reason
         return setting
     }
 
+    /// Returns the setting, whose section waits for a confirmation after a restore, because a second cluster with it
+    /// would disturb the first. `name` stands for the section in a list of what waits.
+    package func heldAfterRestore(as name: String) -> Self {
+        var setting = self
+        setting.heldName = name
+        return setting
+    }
+
+    /// Returns the setting, with a conversion of what people paste into its section. It may get only some fields.
+    package func convertingPasted(_ convert: @escaping @Sendable (inout [String: TOMLNode]) -> Void) -> Self {
+        var setting = self
+        setting.convertPasted = convert
+        return setting
+    }
+
     /// Defines a setting that is stored in one property. `validate` runs directly after it is read.
-    init<Value>(
+    package init<Value>(
         _ path: String, _ property: any WritableKeyPath<Configuration, Value> & Sendable, _ codec: SettingCodec<Value>,
         _ traits: Set<Trait> = [], validate: (@Sendable (Configuration, inout SettingReader) -> Void)? = nil,
         defaultDescription: String? = nil, example: String? = nil, help: String, comment: String? = nil
@@ -103,7 +126,7 @@ public struct SettingDefinition: Sendable {
     }
 
     /// Defines a setting that has several keys or properties, or whose meaning depends on another setting.
-    init(
+    package init(
         _ path: String, _ type: SettingType, _ traits: Set<Trait> = [], alternativeKey: String? = nil,
         listedAs listedPath: String? = nil,
         read: @escaping @Sendable (inout Configuration, inout SettingReader) -> Void,
@@ -122,13 +145,16 @@ public struct SettingDefinition: Sendable {
 }
 
 extension SettingDefinition {
+    /// The rows that the features declare.
+    package static let features = FeatureRegistry<Self>()
+
     /// The settings table. Settings are read in this order, and messages name them in this order.
     public static let all: [SettingDefinition] = Array(
         [
             cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, alerts, backup,
             update,
             sources,
-            mirror,
+            features.elements,
             lights,
             log,
         ]

@@ -19,13 +19,13 @@ public struct SettingField: Hashable, Sendable {
 }
 
 /// Binds a `SettingField` to a property of `Element`, the type that stores one section.
-struct SectionField<Element>: Sendable {
-    let field: SettingField
+package struct SectionField<Element>: Sendable {
+    package let field: SettingField
     /// Reads the key from `section` into the element, which keeps its default if the key is missing or invalid.
     let read: @Sendable (inout Element, inout SettingReader, _ section: String) -> Void
     let format: @Sendable (Element) -> String?
 
-    init<Value>(
+    package init<Value>(
         _ key: String, _ property: any WritableKeyPath<Element, Value> & Sendable, _ codec: SettingCodec<Value>,
         isRequired: Bool = false, isSecret: Bool = false, defaultDescription: String? = nil, example: String? = nil,
         help: String
@@ -51,7 +51,9 @@ extension SettingType {
 
 extension SettingReader {
     /// Reads the keys of one repeated section on top of `defaults`, then reports the required keys that are missing.
-    mutating func read<Element>(_ bindings: [SectionField<Element>], in section: String, defaults: Element) -> Element {
+    package mutating func read<Element>(_ bindings: [SectionField<Element>], in section: String, defaults: Element)
+        -> Element
+    {
         var element = defaults
         for binding in bindings { binding.read(&element, &self, section) }
         for field in bindings.map(\.field) where field.isRequired && !hasKey(section, field.key) {

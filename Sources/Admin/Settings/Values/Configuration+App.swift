@@ -136,7 +136,7 @@ extension Configuration.App: CustomStringConvertible {
 }
 
 extension Configuration.App {
-    static func parseName(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try SettingParser.string(node)
         let hasValidCharacters = name.utf8.allSatisfy { byte in
             (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte) || byte == UInt8(ascii: "-")

@@ -37,13 +37,16 @@ extension Configuration {
         /// The bucket and prefix for messages, such as `s3://my-site/blog/`.
         public var displayName: String { "s3://\(name)/\(prefix)" }
 
+        /// The URL or the host of its provider.
+        public var server: String { endpoint.isEmpty ? "s3.amazonaws.com" : endpoint }
+
         /// Whether both name the same prefix of the same bucket.
         public func isSameLocation(as other: Self) -> Bool {
             (endpoint, name, prefix) == (other.endpoint, other.name, other.prefix)
         }
 
         /// Whether all keys of `other` are below this prefix of this bucket.
-        func contains(_ other: Self) -> Bool {
+        package func contains(_ other: Self) -> Bool {
             (endpoint, name) == (other.endpoint, other.name) && other.prefix.utf8.starts(with: prefix.utf8)
         }
     }
@@ -51,7 +54,7 @@ extension Configuration {
 
 /// Parsing and validation. No message includes a secret, or a URL that may have one.
 extension Configuration.Bucket {
-    static func parseName(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try SettingParser.string(node)
         guard name.isEmpty || name.count >= 3 && NodeName.isValid(name) else {
             throw SettingProblem(
@@ -61,7 +64,7 @@ extension Configuration.Bucket {
         return name
     }
 
-    static func parsePrefix(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parsePrefix(_ node: TOMLNode) throws(SettingProblem) -> String {
         let parts = try SettingParser.string(node).utf8.split(separator: UInt8(ascii: "/"))
             .map { String(decoding: $0, as: UTF8.self) }
         let prefix = parts.map { $0 + "/" }.joined()
@@ -73,14 +76,14 @@ extension Configuration.Bucket {
         return prefix
     }
 
-    static func parseEndpoint(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseEndpoint(_ node: TOMLNode) throws(SettingProblem) -> String {
         guard let url = try? Configuration.DNS.parseServer(node), url.isEmpty || url.contains("://") else {
             throw SettingProblem("must be the provider's URL for S3, such as \"https://s3.example.org\"")
         }
         return String(url.reversed().drop { $0 == "/" }.reversed())
     }
 
-    static func parseRegion(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseRegion(_ node: TOMLNode) throws(SettingProblem) -> String {
         let region = try SettingParser.string(node)
         guard region.isEmpty || region.utf8.count <= 64 && TOMLNode.isBareKey(region) else {
             throw SettingProblem("must be a region, such as \"eu-central-1\": at most 64 letters, digits and hyphens")
@@ -89,13 +92,13 @@ extension Configuration.Bucket {
     }
 
     /// Parses a key ID or a secret.
-    static func parseCredential(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseCredential(_ node: TOMLNode) throws(SettingProblem) -> String {
         try Configuration.DNS.parseCredential(node)
     }
 
     /// The problems with combinations of valid fields, each with its key.
     /// - Parameter needsKey: Whether Bramble writes there. A public bucket can be read without a key.
-    func problems(needsKey: Bool) -> [(String, SettingProblem)] {
+    package func problems(needsKey: Bool) -> [(String, SettingProblem)] {
         var problems: [(String, SettingProblem)] = []
         if name.isEmpty { problems.append(("bucket", SettingProblem("is missing", advice: "Add the bucket's name."))) }
         if keyID.isEmpty, needsKey || !secret.isEmpty {

@@ -1,16 +1,16 @@
-internal import Wire
+package import Wire
 
 /// Parsers for the value types of settings. Each converts a `TOMLNode` or throws a problem that names the allowed
 /// values.
-enum SettingParser {
-    static func hostName(_ node: TOMLNode) throws(SettingProblem) -> HostName {
+package enum SettingParser {
+    package static func hostName(_ node: TOMLNode) throws(SettingProblem) -> HostName {
         guard let host = HostName(try string(node)) else {
             throw SettingProblem("must be the name of a host, such as \"book.example.org\"")
         }
         return host
     }
 
-    static func string(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func string(_ node: TOMLNode) throws(SettingProblem) -> String {
         guard case .string(let text) = node else {
             let advice = node.displayText.map { "Write it in quotes: \(TOMLNode.quoted($0))." }
             throw SettingProblem("must be text in quotes; this is \(node.typeDescription)", advice: advice)
@@ -18,14 +18,14 @@ enum SettingParser {
         return text
     }
 
-    static func boolean(_ node: TOMLNode) throws(SettingProblem) -> Bool {
+    package static func boolean(_ node: TOMLNode) throws(SettingProblem) -> Bool {
         guard case .boolean(let flag) = node else {
             throw SettingProblem("must be true or false, without quotes; this is \(node.typeDescription)")
         }
         return flag
     }
 
-    static func integer<Value: FixedWidthInteger>(
+    package static func integer<Value: FixedWidthInteger>(
         _ node: TOMLNode, in range: ClosedRange<Value>
     ) throws(SettingProblem) -> Value {
         let requirement = "must be a whole number from \(range.lowerBound) to \(range.upperBound)"
@@ -36,7 +36,7 @@ enum SettingParser {
         return value
     }
 
-    static func enumCase<Value: RawRepresentable & CaseIterable>(
+    package static func enumCase<Value: RawRepresentable & CaseIterable>(
         _ node: TOMLNode, _ enumType: Value.Type
     ) throws(SettingProblem) -> Value where Value.RawValue == String {
         let names = Value.allCases.map(\.rawValue)
@@ -50,7 +50,7 @@ enum SettingParser {
     }
 
     /// Parses a VRRP advertisement interval into centiseconds (RFC 9568 §5.2.7).
-    static func advertisementInterval(_ node: TOMLNode) throws(SettingProblem) -> UInt16 {
+    package static func advertisementInterval(_ node: TOMLNode) throws(SettingProblem) -> UInt16 {
         let requirement = "must be 10 ms to 40.95 s in steps of 10 ms, such as \"20ms\" or \"1s\""
         guard case .string(let text) = node else {
             let advice =
@@ -69,7 +69,7 @@ enum SettingParser {
     }
 
     /// Parses a duration within `range`.
-    static func duration(_ node: TOMLNode, in range: ClosedRange<Duration>) throws(SettingProblem) -> Duration {
+    package static func duration(_ node: TOMLNode, in range: ClosedRange<Duration>) throws(SettingProblem) -> Duration {
         let bounds = [range.lowerBound, range.upperBound].map(DurationFormat.format)
         let requirement = "must be a time from \(bounds[0]) to \(bounds[1]), such as \"500ms\" or \"30s\""
         guard case .string(let text) = node else {
@@ -83,7 +83,7 @@ enum SettingParser {
     }
 
     /// Parses a program path and its arguments from a list of strings; an empty list means none.
-    static func command(_ node: TOMLNode) throws(SettingProblem) -> [String] {
+    package static func command(_ node: TOMLNode) throws(SettingProblem) -> [String] {
         let requirement =
             "must be a list with a program's path and its arguments, such as [\"/usr/local/bin/notify\", \"up\"]"
         guard case .array(let elements) = node else {
@@ -102,7 +102,7 @@ enum SettingParser {
     }
 
     /// Parses a cluster key. Error messages never include the key.
-    static func clusterKey(_ node: TOMLNode) throws(SettingProblem) -> ClusterKey {
+    package static func clusterKey(_ node: TOMLNode) throws(SettingProblem) -> ClusterKey {
         guard case .string(let text) = node else {
             throw SettingProblem(
                 "must be a key in quotes; this is \(node.typeDescription)", advice: "`bramble key new` makes one.")
@@ -116,7 +116,7 @@ enum SettingParser {
     }
 
     /// Parses an absolute path.
-    static func absolutePath(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func absolutePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try string(node)
         guard path.hasPrefix("/") else { throw SettingProblem("must be a full path that starts with /") }
         guard path.utf8.count < 4096, !path.utf8.contains(0) else {
@@ -126,7 +126,7 @@ enum SettingParser {
     }
 
     /// Parses the destination of the access log: "off", "journal" or an absolute path.
-    static func logDestination(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func logDestination(_ node: TOMLNode) throws(SettingProblem) -> String {
         if case .string(let destination) = node {
             if ["off", "journal"].contains(destination) { return destination }
             if destination.hasPrefix("/") { return try absolutePath(node) }
@@ -135,7 +135,7 @@ enum SettingParser {
     }
 
     /// Parses the path of a page in the site and removes any leading slash; empty means none.
-    static func sitePath(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func sitePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try string(node)
         let parts = path.split(separator: "/")
         guard !parts.contains(".."), !path.hasSuffix("/"), path.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
@@ -145,7 +145,7 @@ enum SettingParser {
     }
 
     /// Parses a Unix socket path, which must fit in the kernel's 108 bytes including the NUL terminator.
-    static func socketPath(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func socketPath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try absolutePath(node)
         guard path.utf8.count <= 107 else {
             throw SettingProblem(
@@ -155,7 +155,7 @@ enum SettingParser {
     }
 
     /// Parses a node name, which must be safe to use in HTTP headers and gossip.
-    static func nodeName(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func nodeName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try string(node)
         guard NodeName.isValid(name) else {
             throw SettingProblem(
@@ -166,7 +166,7 @@ enum SettingParser {
 
     /// Parses and lowercases the first label of a `.local` name; nil for none. Users type this name, so it must be a
     /// host name label (RFC 1123 §2.1), which is stricter than RFC 6763.
-    static func mdnsLabel(_ node: TOMLNode) throws(SettingProblem) -> String? {
+    package static func mdnsLabel(_ node: TOMLNode) throws(SettingProblem) -> String? {
         let requirement = "must be \"off\", or 1 to 63 letters, digits and hyphens, with no hyphen at either end"
         guard case .string(let text) = node else {
             throw SettingProblem("\(requirement), in quotes; this is \(node.typeDescription)")
@@ -180,7 +180,7 @@ enum SettingParser {
         return name
     }
 
-    static func interfaceName(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func interfaceName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try string(node)
         guard (1...15).contains(name.utf8.count), name.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && $0 != 0x2F }) else {
             throw SettingProblem(
@@ -191,14 +191,14 @@ enum SettingParser {
 }
 
 /// Validates and derives the display names of nodes.
-enum NodeName {
-    static func isValid(_ name: String) -> Bool {
+package enum NodeName {
+    package static func isValid(_ name: String) -> Bool {
         guard (1...63).contains(name.utf8.count), let first = name.utf8.first else { return false }
         return isAlphanumeric(first) && name.utf8.allSatisfy { isAlphanumeric($0) || "-._".utf8.contains($0) }
     }
 
     /// Derives a node name from a host name by dropping the characters that aren't allowed.
-    static func from(hostName: String) -> String {
+    package static func from(hostName: String) -> String {
         let validBytes = hostName.utf8.filter { isAlphanumeric($0) || "-._".utf8.contains($0) }.drop {
             !isAlphanumeric($0)
         }

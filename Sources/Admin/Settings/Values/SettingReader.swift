@@ -1,15 +1,15 @@
 /// A problem with a setting's value, before its file and line are attached.
-struct SettingProblem: Error {
-    let message: String
-    let advice: String?
+package struct SettingProblem: Error {
+    package let message: String
+    package let advice: String?
 
-    init(_ message: String, advice: String? = nil) {
+    package init(_ message: String, advice: String? = nil) {
         self.message = message
         self.advice = advice
     }
 
     /// Returns the problem with advice about curly quotes if the value contains any, or else unchanged.
-    func withCurlyQuoteAdvice(for node: TOMLNode) -> SettingProblem {
+    package func withCurlyQuoteAdvice(for node: TOMLNode) -> SettingProblem {
         guard case .string(let text) = node, let quote = CurlyQuote(around: text) else { return self }
         return SettingProblem(self.message, advice: quote.advice)
     }
@@ -18,7 +18,7 @@ struct SettingProblem: Error {
 /// Reads typed settings from a TOML document and collects all problems instead of stopping at the first.
 ///
 /// The reader records every key that is requested, so that it can report all other keys as unknown.
-struct SettingReader {
+package struct SettingReader {
     private let file: String
     private let document: TOMLDocument
     private var knownSections: [Section] = []
@@ -34,7 +34,7 @@ struct SettingReader {
         var header: String { isRepeated ? "[[\(name)]]" : hasNamedSubtables ? "[\(name).\"…\"]" : "[\(name)]" }
     }
 
-    private(set) var problems: [ConfigurationProblem] = []
+    package private(set) var problems: [ConfigurationProblem] = []
 
     init(_ document: TOMLDocument, file: String) {
         self.document = document.trimmed
@@ -42,7 +42,7 @@ struct SettingReader {
     }
 
     /// Reads one value; nil if the key is missing or invalid.
-    mutating func read<Value>(
+    package mutating func read<Value>(
         _ table: String, _ key: String, isSecret: Bool = false, _ convert: (TOMLNode) throws(SettingProblem) -> Value
     ) -> Value? {
         guard let node = lookUp(table, key) else { return nil }
@@ -55,7 +55,7 @@ struct SettingReader {
     }
 
     /// Reads a list and reports each invalid or duplicate element separately; nil if the key is missing or no list.
-    mutating func readList<Value: Hashable>(
+    package mutating func readList<Value: Hashable>(
         _ table: String, _ key: String, isSecret: Bool = false, _ convert: (TOMLNode) throws(SettingProblem) -> Value
     ) -> [Value]? {
         guard let node = lookUp(table, key) else { return nil }
@@ -84,7 +84,7 @@ struct SettingReader {
 
     /// Calls `read` for each `[[name]]` section, passing the table path to use with the other methods, such as
     /// `protect[0]`.
-    mutating func forEachArrayTable(
+    package mutating func forEachArrayTable(
         _ name: String, keys: [String], _ read: (inout SettingReader, _ section: String) -> Void
     ) {
         knownSections.append(Section(name: name, keys: keys, isRepeated: true))
@@ -109,7 +109,7 @@ struct SettingReader {
 
     /// Calls `read` for each named subtable, such as `[sites."blog.example.org"]`, passing its name and the table path
     /// to use with the other methods.
-    mutating func forEachNamedTable(
+    package mutating func forEachNamedTable(
         _ group: String, keys: [String], _ read: (inout SettingReader, _ name: String, _ section: String) -> Void
     ) {
         knownSections.append(Section(name: group, keys: keys, hasNamedSubtables: true))
@@ -127,7 +127,7 @@ struct SettingReader {
     }
 
     /// Whether the file has this key.
-    func hasKey(_ table: String, _ key: String) -> Bool { values(of: table)?[key] != nil }
+    package func hasKey(_ table: String, _ key: String) -> Bool { values(of: table)?[key] != nil }
 
     /// Returns the settings of a section, given as a plain, named or indexed table path.
     private func values(of section: String) -> [String: TOMLNode]? {
@@ -146,12 +146,12 @@ struct SettingReader {
     }
 
     /// Whether an error was reported for any key whose path starts with `prefix`.
-    func hasErrors(in prefix: String) -> Bool {
+    package func hasErrors(in prefix: String) -> Bool {
         problems.contains { $0.severity == .error && $0.path?.hasPrefix(prefix) == true }
     }
 
     /// Reports a problem with the setting at `path`. `node` is the value to show; pass nil for a secret or for none.
-    mutating func report(
+    package mutating func report(
         _ path: String, _ node: TOMLNode?, _ problem: SettingProblem, severity: ConfigurationProblem.Severity = .error
     ) {
         // A URL may have a password.
@@ -163,7 +163,7 @@ struct SettingReader {
     }
 
     /// Reports every table and key that was never requested.
-    mutating func reportUnknown() {
+    package mutating func reportUnknown() {
         for (name, node) in document.root.sorted(by: { $0.key < $1.key }) {
             guard let section = knownSections.first(where: { $0.name == name }) else {
                 reportUnknownTopLevelKey(name, node)

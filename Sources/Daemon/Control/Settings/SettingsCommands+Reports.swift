@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Settings
 
 /// The replies to requests that change nothing.

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 
 /// Advances the session clock once an hour, while a session can be valid. Otherwise it has no timer and writes nothing.
 struct SessionClock: Sendable {

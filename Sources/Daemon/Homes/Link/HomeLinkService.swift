@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Exchange
+internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import LinuxPlatform

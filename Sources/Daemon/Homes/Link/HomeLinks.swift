@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import LinuxPlatform
@@ -9,7 +10,7 @@ internal import Wire
 /// The linked homes and the links to them, for the other services. Only the worker has links.
 ///
 /// Register handlers before the services start.
-final class HomeLinks: Sendable {
+final class HomeLinks: HomeAccess {
     /// Uses a link. It runs in a task of its own, which is cancelled when the link ends.
     typealias SessionHandler = @Sendable (_ home: Home, _ session: any LinkSession) async -> Void
     /// Returns the response to a request. The home may be follow-only.
@@ -56,6 +57,10 @@ final class HomeLinks: Sendable {
 
     /// This home and the others; nil until a command has named this home.
     var homes: LinkedHomes? { stored.value.linked }
+
+    var isBehindOtherHome: Bool {
+        connected.value.subtracting(caughtUp.value).contains { homes?.other($0)?.followsOnly == false }
+    }
 
     /// Reads the homes from the settings that are now in force.
     /// - Parameter isRecent: Whether the change was just made, as opposed to loaded or caught up with.

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import Logging

@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import Exchange
+internal import FeatureKit
 internal import Homes
 internal import Membership
 internal import NodeCore

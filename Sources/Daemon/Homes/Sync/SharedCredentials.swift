@@ -32,7 +32,7 @@ struct SharedCredentials {
             let section = keys.filter { $0.parts.first == secret.parts.first }
             return Credential(
                 secret: secret,
-                keys: ["tunnel", "mirror", "source", "files"].contains(secret.parts[0]) || secret.isAlertTarget
+                keys: secret.isEntry || secret.parts[0] == "files"
                     ? [secret] : section,
                 author: registers.author(of: secret) ?? own)
         }

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -62,7 +63,7 @@ enum Metrics {
         HardwareReporting.writeMetrics(snapshot, to: &page)
         writeHooks(snapshot.hooks, to: &page)
         page.write(snapshot.apps, of: node)
-        for job in snapshot.jobs { job.writeMetrics(snapshot, at: now, to: &page) }
+        for job in snapshot.jobs { job.writeMetrics(snapshot.view, at: now, to: &page) }
         if let lease = node.lease { LeaseReporting.writeMetrics(lease, to: &page, at: now) }
         page.addFamily("bramble_dropped_datagrams_total", "counter", "Datagrams that were dropped, by reason.")
         for drop in node.drops {
@@ -109,51 +110,4 @@ enum Metrics {
             "bramble_hooks_superseded_total", "counter", "Hooks that were replaced by a later one before they ran.")
         page.addSample("bramble_hooks_superseded_total", [:], Double(hooks.supersededCount))
     }
-}
-
-/// A builder for a page in the Prometheus text format.
-struct MetricsPage {
-    private(set) var text = ""
-
-    /// Starts a metric family.
-    mutating func addFamily(_ name: String, _ type: String, _ help: String) {
-        text += "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n"
-    }
-
-    /// Adds a sample to the current family.
-    mutating func addSample(_ name: String, _ labels: KeyValuePairs<String, String>, _ value: Double) {
-        addSample(name, Array(labels), value)
-    }
-
-    /// Adds a sample whose labels are built at run time.
-    mutating func addSample(_ name: String, _ labels: [(key: String, value: String)], _ value: Double) {
-        let list = labels.map { "\($0.key)=\"\(Self.escape($0.value))\"" }.joined(separator: ",")
-        text += "\(name)\(list.isEmpty ? "" : "{\(list)}") \(Self.format(value))\n"
-    }
-
-    /// Adds a family with a single unlabelled gauge.
-    mutating func addGauge(_ name: String, _ help: String, _ value: Double) {
-        addFamily(name, "gauge", help)
-        addSample(name, [:], value)
-    }
-
-    private static func escape(_ text: String) -> String {
-        text.reduce(into: "") { result, character in
-            switch character {
-            case "\\": result += "\\\\"
-            case "\"": result += "\\\""
-            case "\n": result += "\\n"
-            default: result.append(character)
-            }
-        }
-    }
-
-    private static func format(_ value: Double) -> String {
-        value == value.rounded() && abs(value) < 1e15 ? "\(Int64(value))" : "\(value)"
-    }
-}
-
-extension Duration {
-    /// The duration in seconds.
-    var seconds: Double { Double(wholeNanoseconds) / 1e9 }
 }

@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import Alerting
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import LinuxPlatform
 internal import Membership
@@ -26,20 +27,21 @@ enum StatusBuilder {
             + [node.siteAccess.isBlocked ? node.siteAccess.unavailableReason : nil].compactMap { $0 }
         site.replicationProblems = differences.isEmpty ? nil : differences
         var report = StatusReport(
-            node: NodeStatus(
-                id: "\(node.session.node)", short: node.session.node.short, name: configuration.node.name,
-                version: Version.current, uptimeSeconds: node.startedAt.elapsedSeconds(to: now),
-                signal: LightsReport.name(of: node.signal), isDraining: node.isDraining),
-            cluster: ClusterStatus(
-                keyFingerprint: node.keyFingerprint,
-                members: node.members.map { memberStatus($0, of: node, at: now) } + missingMembers(node, at: now)),
-            floating: node.floatingAddresses.map { floatingStatus($0, configuration, names, at: now) },
-            site: site, health: healthStatus(node),
-            drops: drops(snapshot, node),
-            http: httpStatus(snapshot), lights: lightStatus(snapshot),
-            hooks: HookStatus.all(snapshot.hooks, configuration.hooks, at: now), realTime: snapshot.isRealTime,
-            lifelines: lifelineStatus(snapshot.lifelines, of: node, names),
-            warnings: conditions.warnings)
+            CoreStatus(
+                node: NodeStatus(
+                    id: "\(node.session.node)", short: node.session.node.short, name: configuration.node.name,
+                    version: Version.current, uptimeSeconds: node.startedAt.elapsedSeconds(to: now),
+                    signal: LightsReport.name(of: node.signal), isDraining: node.isDraining),
+                cluster: ClusterStatus(
+                    keyFingerprint: node.keyFingerprint,
+                    members: node.members.map { memberStatus($0, of: node, at: now) } + missingMembers(node, at: now)),
+                floating: node.floatingAddresses.map { floatingStatus($0, configuration, names, at: now) },
+                site: site, health: healthStatus(node),
+                drops: drops(snapshot, node),
+                http: httpStatus(snapshot), lights: lightStatus(snapshot),
+                hooks: HookStatus.all(snapshot.hooks, configuration.hooks, at: now), realTime: snapshot.isRealTime,
+                lifelines: lifelineStatus(snapshot.lifelines, of: node, names),
+                warnings: conditions.warnings))
         report.conditions = conditions.shown
         report.lease = LeaseReporting.report(node, names, at: now)
         report.apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
@@ -54,7 +56,7 @@ enum StatusBuilder {
         let homes = HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).homes
         let alerts = AlertTargets(snapshot).statuses
         (report.homes, report.alerts) = (homes.isEmpty ? nil : homes, alerts.isEmpty ? nil : alerts)
-        for job in snapshot.jobs { job.addStatus(snapshot, at: now, to: &report) }
+        for job in snapshot.jobs { job.addStatus(snapshot.view, at: now, to: &report) }
         report.dashboard = DashboardStatus(snapshot)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report
@@ -74,13 +76,14 @@ enum StatusBuilder {
     /// Returns the report of a daemon whose node isn't running.
     static func notRunningReport(_ problems: [String], _ configuration: Configuration) -> StatusReport {
         var report = StatusReport(
-            node: NodeStatus(
-                id: "", short: "", name: configuration.node.name, version: Version.current, uptimeSeconds: 0,
-                signal: LightsReport.name(of: .cannotServe), isDraining: false),
-            cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
-            health: HealthStatus(serving: false, reasons: problems), drops: DroppedDatagramStatus([:]),
-            http: WebServerStatus(port: configuration.http.port, requests: 0, openConnections: 0),
-            lights: LightStatus(output: configuration.lights.output.rawValue), realTime: false, warnings: [])
+            CoreStatus(
+                node: NodeStatus(
+                    id: "", short: "", name: configuration.node.name, version: Version.current, uptimeSeconds: 0,
+                    signal: LightsReport.name(of: .cannotServe), isDraining: false),
+                cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
+                health: HealthStatus(serving: false, reasons: problems), drops: DroppedDatagramStatus([:]),
+                http: WebServerStatus(port: configuration.http.port, requests: 0, openConnections: 0),
+                lights: LightStatus(output: configuration.lights.output.rawValue), realTime: false, warnings: []))
         let message = notServing(because: problems.joined(separator: "; "))
         report.conditions = [Condition(.notServing, name: configuration.node.name, message: message)]
         return report

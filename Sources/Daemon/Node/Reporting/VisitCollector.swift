@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Exchange
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore

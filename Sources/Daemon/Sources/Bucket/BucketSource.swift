@@ -1,4 +1,5 @@
 internal import Deploying
+internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
 internal import Outside

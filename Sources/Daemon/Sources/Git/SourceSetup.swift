@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import Outside
 internal import Settings
 
@@ -37,7 +38,8 @@ struct SourceSetup {
     /// Keeps the sources that these edits restore from counting as new. One with `hugo_version` is complete anyway.
     static func markRestored(_ edits: [SettingEdit], context: JobContext) async {
         for edit in edits where edit.key.parts.first == "source" && edit.value?.contains("hugo_version") == false {
-            await context.setState(restoredMarker, for: StoredSource.Part.setup.key(of: edit.key.parts.last ?? ""))
+            await context.records.setState(
+                restoredMarker, for: StoredSource.Part.setup.key(of: edit.key.parts.last ?? ""))
         }
     }
 
@@ -54,7 +56,7 @@ struct SourceSetup {
         var record = record
         record.branch = SourceScheduler.head(of: "", among: heads)?.branch ?? ""
         if !source.hugoVersion.isEmpty { record.hugoVersion = source.hugoVersion }
-        await context.setState(record.bytes, for: StoredSource.Part.setup.key(of: source.name))
+        await context.records.setState(record.bytes, for: StoredSource.Part.setup.key(of: source.name))
         guard source.branch.isEmpty, let defaultBranch, defaultBranch != record.branch,
             heads.contains(where: { $0.branch == defaultBranch })
         else { return false }

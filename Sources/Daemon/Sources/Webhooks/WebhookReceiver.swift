@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import Glibc
 internal import HTTPCore
 internal import LinuxPlatform
@@ -88,7 +89,7 @@ final class WebhookReceiver: Job {
             secret: source.webhookSecret.isEmpty ? nil : source.webhookSecret)
     }
 
-    func writeMetrics(_ snapshot: DaemonState.Snapshot, at now: Instant, to page: inout MetricsPage) {
+    func writeMetrics(_ snapshot: NodeView, at now: Instant, to page: inout MetricsPage) {
         guard snapshot.configuration.sources.contains(where: { !$0.webhookSecret.isEmpty }) else { return }
         let counts = state.withLock { $0.counts }
         page.addFamily("bramble_webhooks_total", "counter", "Webhooks that this node has checked, by result.")

@@ -1,5 +1,6 @@
 internal import Alerting
 internal import ControlAPI
+internal import FeatureKit
 internal import Settings
 internal import Wire
 
@@ -30,7 +31,8 @@ final class UpdateFeedJob: Job {
         }
     }
 
-    func conditions(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Condition] {
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        let snapshot = context.daemonState.snapshot
         guard let report = UpdateFeedReport(snapshot) else { return [] }
         guard !isCard, !report.hasCards else { return report.conditions }
         let message =

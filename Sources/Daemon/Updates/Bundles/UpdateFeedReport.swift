@@ -1,6 +1,8 @@
 internal import Alerting
 internal import ClusterState
 internal import Deploying
+internal import FeatureKit
+internal import JobCoordination
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings

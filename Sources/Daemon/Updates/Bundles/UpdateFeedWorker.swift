@@ -1,5 +1,6 @@
 internal import Backups
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
 internal import Outside
@@ -23,7 +24,7 @@ struct UpdateFeedWorker {
 
     init(_ context: JobContext, bundles: BundleService, settings: Configuration.Update) {
         (self.context, self.bundles, self.settings) = (context, bundles, settings)
-        state = UpdateFeedState(context.state(UpdateFeedState.key), url: settings.feedURL)
+        state = UpdateFeedState(context.records.state(UpdateFeedState.key), url: settings.feedURL)
     }
 
     /// Runs until the task is cancelled.
@@ -42,7 +43,7 @@ struct UpdateFeedWorker {
                 (state.failures, state.problem) = (min(state.failures, 999) + 1, problem)
             }
             retryAt = .now + NightlySchedule.backoff(afterFailures: state.failures)
-            await context.setState(state.bytes, for: UpdateFeedState.key)
+            await context.records.setState(state.bytes, for: UpdateFeedState.key)
         } while await sleepUnlessCancelled(Self.pollInterval)
     }
 
@@ -87,7 +88,7 @@ struct UpdateFeedWorker {
         guard let offer = installable(under: policy, at: minute),
             let bundle = listed.first(where: { $0.sha256 == offer.digest })
         else { return }
-        await context.setState(state.bytes, for: UpdateFeedState.key)
+        await context.records.setState(state.bytes, for: UpdateFeedState.key)
         let checked: CheckedBundle
         do throws(BundleError) {
             checked = try await bundles.obtain(bundle, version: offer.version)

@@ -1,11 +1,13 @@
-import Wire
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
+internal import Wire
 
-struct MirrorCommand: ParsableCommand {
+struct MirrorCommand: ParsableCommand, SecretPromptingCommand {
+    static let secretAdvice =
+        "A secret doesn't go on the command line: `bramble mirror add NAME` asks for it. See `bramble mirror --help`."
     static let configuration = CommandConfiguration(
         commandName: "mirror",
         abstract: "Keep a copy of a site in an S3 bucket.",
@@ -22,23 +24,22 @@ struct MirrorCommand: ParsableCommand {
 
     /// Validates a name, and returns the path of its setting. The error omits the name, which may be a misplaced secret.
     static func path(for name: String) throws -> String {
-        guard Configuration.Mirror.isValidName(name) else {
+        guard MirrorSettings.isValidName(name) else {
             throw ValidationError("Write a name, such as spare: small letters, digits and hyphens.")
         }
         return "mirror.\(name)"
     }
 
     /// Waits for a sync and prints the result. Throws exit code 1 if a bucket lacks the current release.
-    static func wait(after action: MirrorRequest.Action, for name: String?, _ options: SettingsOptions) throws {
-        func send(_ action: MirrorRequest.Action) throws -> [MirrorStatus] {
-            try options.daemon.send(MirrorRequest(action, name: name), timeout: MirrorRequest.timeout).mirrors
-                ?? []
+    static func wait(for name: String?, startsSync: Bool, _ options: SettingsOptions) throws {
+        func send<Request: MirrorOperation>(_ request: Request) throws -> [MirrorStatus] {
+            try options.daemon.send(request, timeout: Request.timeout)
         }
-        var mirrors = try send(action)
+        var mirrors = try startsSync ? send(SyncMirrors(name: name)) : send(AwaitMirrors(name: name))
         let progress = ProgressLine()
         while let busy = mirrors.first(where: { $0.state == .syncing }) {
             progress.show("\(TerminalText.escape(busy.name)) \(MirrorTable.state(of: busy))")
-            mirrors = try send(.wait)
+            mirrors = try send(AwaitMirrors(name: name))
         }
         progress.clear()
         let failure = MirrorTable.failure(in: mirrors)
@@ -111,7 +112,7 @@ struct MirrorCommand: ParsableCommand {
             let change = try options.fetch(\.change, request)
             if !options.json { Output.write(SettingsText.change(change)) }
             // A change of the settings starts a sync.
-            try MirrorCommand.wait(after: change.differences.isEmpty ? .sync : .wait, for: name, options)
+            try MirrorCommand.wait(for: name, startsSync: change.differences.isEmpty, options)
         }
 
         private func readSecret() throws(FileEditError) -> String {
@@ -138,8 +139,8 @@ struct MirrorCommand: ParsableCommand {
 
         func run() throws {
             let status = try options.daemon.client.requireStatus()
-            try options.print(status.mirrors ?? []) { mirrors in
-                guard mirrors.isEmpty, status.restore?.waiting.contains("mirrors") == true
+            try options.print(status[.mirrors] ?? []) { mirrors in
+                guard mirrors.isEmpty, status.restore?.waiting.contains(MirrorSettings.heldName) == true
                 else { return MirrorCommand.text(of: mirrors) }
                 return "The mirrors wait after a restore. `sudo bramble restore status` says what to do.\n"
             }
@@ -165,7 +166,7 @@ struct MirrorCommand: ParsableCommand {
 
         func validate() throws { _ = try name.map(MirrorCommand.path) }
 
-        func run() throws { try MirrorCommand.wait(after: .sync, for: name, options) }
+        func run() throws { try MirrorCommand.wait(for: name, startsSync: true, options) }
     }
 
     struct Remove: ParsableCommand {

@@ -1,18 +1,19 @@
-public import ControlAPI
+internal import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Renders mirrors, for `bramble status` and `bramble mirror`.
-public struct MirrorTable {
+struct MirrorTable {
     private let mirrors: [MirrorStatus]
     private let terminal: TerminalInfo
 
     /// Creates a table that fits `terminal`.
-    public init(_ mirrors: [MirrorStatus], terminal: TerminalInfo) {
+    init(_ mirrors: [MirrorStatus], terminal: TerminalInfo) {
         (self.mirrors, self.terminal) = (mirrors, terminal)
     }
 
     /// A row for each mirror.
-    public var lines: [String] {
+    var lines: [String] {
         var table = TextTable(header: ["  mirror", "site", "bucket", "state"])
         for mirror in mirrors {
             let style: StyledText.Style =
@@ -24,7 +25,7 @@ public struct MirrorTable {
     }
 
     /// The table, and below it each mirror's last change, problem and limitations. Every line ends with a newline.
-    public var text: String {
+    var text: String {
         guard !mirrors.isEmpty else { return "No bucket has a copy of a site. `bramble mirror add` changes that.\n" }
         let details = mirrors.flatMap { mirror -> [String] in
             let sentences = [mirror.problem, mirror.warning, mirror.lastChange.map(Self.describe)].compactMap { $0 }
@@ -37,7 +38,7 @@ public struct MirrorTable {
     }
 
     /// Returns a mirror's state in a few words.
-    public static func state(of mirror: MirrorStatus) -> String {
+    static func state(of mirror: MirrorStatus) -> String {
         switch (mirror.state, mirror.progress) {
         case (.current, _): "has \(TerminalText.escape(mirror.release ?? "")), \(describe(mirror.content ?? .init()))"
         case (.syncing, let progress?): "sends, \(progress.sent.files) of \(describe(progress.total))"
@@ -48,7 +49,7 @@ public struct MirrorTable {
     }
 
     /// Returns a sentence that names the mirrors that lack the current release; nil if there are none.
-    public static func failure(in mirrors: [MirrorStatus]) -> String? {
+    static func failure(in mirrors: [MirrorStatus]) -> String? {
         let names = mirrors.filter { $0.state != .current }.map { TerminalText.escape($0.name) }
         return names.isEmpty ? nil : "The current release hasn't arrived at \(HumanFormat.list(names))."
     }

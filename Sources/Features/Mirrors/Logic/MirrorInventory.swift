@@ -3,9 +3,9 @@ internal import Wire
 /// What a mirror knows about the objects in its bucket. It is a cache of their marks, and starts empty.
 ///
 /// A fact holds only while listings show the same entity tag and time. Keys are compared bytewise.
-public struct MirrorInventory: Sendable {
+struct MirrorInventory: Sendable {
     /// Who has written an object.
-    public enum Origin: Hashable, Sendable {
+    enum Origin: Hashable, Sendable {
         /// Its mark has to be read.
         case unknown
         /// Another program.
@@ -22,21 +22,21 @@ public struct MirrorInventory: Sendable {
     }
 
     /// The mirror's prefix in the bucket.
-    public let prefix: String
+    let prefix: String
     private var entries: [UInt64: Entry] = [:]
 
     /// Creates an inventory that knows nothing.
-    public init(prefix: String) { self.prefix = prefix }
+    init(prefix: String) { self.prefix = prefix }
 
     /// Returns who has written an object; nil if there is no such object.
-    public func origin(of key: String) -> Origin? { entries[id(of: key)]?.origin }
+    func origin(of key: String) -> Origin? { entries[id(of: key)]?.origin }
 
     /// Adopts a complete listing, and forgets the origin of each object that has changed.
     /// - Parameters:
     ///   - listing: All objects.
     ///   - isThorough: Whether to forget origins that only an entity tag supports. Another program may have written
     ///     the same bytes with other headers.
-    public mutating func update(
+    mutating func update(
         _ listing: some Sequence<(key: String, etag: String, modified: Int?)>, isThorough: Bool
     ) {
         var listed: [UInt64: Entry] = [:]
@@ -54,7 +54,7 @@ public struct MirrorInventory: Sendable {
     }
 
     /// Records the value of ``MirrorMark/header`` that an object has.
-    public mutating func didInspect(_ key: String, etag: String, mark: String?) {
+    mutating func didInspect(_ key: String, etag: String, mark: String?) {
         let (id, etag) = (id(of: key), FNV1a.hash64(etag.utf8))
         let own = mark.flatMap { MirrorMark($0) }.flatMap { $0.owner == id ? Origin.own(version: $0.version) : nil }
         let modified = entries[id].flatMap { $0.etag == etag ? $0.modified : nil }
@@ -62,18 +62,18 @@ public struct MirrorInventory: Sendable {
     }
 
     /// Forgets an object's origin. Call it before a write, which can take effect even if it seems to fail.
-    public mutating func forgetOrigin(of key: String) {
+    mutating func forgetOrigin(of key: String) {
         let id = id(of: key)
         entries[id]?.origin = .unknown
     }
 
     /// Records a successful write.
-    public mutating func didWrite(_ key: String, etag: String, version: UInt64) {
+    mutating func didWrite(_ key: String, etag: String, version: UInt64) {
         entries[id(of: key)] = Entry(etag: FNV1a.hash64(etag.utf8), modified: nil, origin: .own(version: version))
     }
 
     /// Records that an object is gone.
-    public mutating func didRemove(_ key: String) { entries[id(of: key)] = nil }
+    mutating func didRemove(_ key: String) { entries[id(of: key)] = nil }
 
     func id(of key: String) -> UInt64 { MirrorMark(prefix: prefix, key: key, version: 0).owner }
 }

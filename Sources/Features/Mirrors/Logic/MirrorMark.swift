@@ -4,22 +4,22 @@ internal import Crypto
 ///
 /// An object and its metadata appear in one step, so no crash or takeover can separate them. The mark names the prefix
 /// and the key, so that it is void on a copy, and for a mirror in a parent folder. Its format is stored data.
-public struct MirrorMark: Hashable, Sendable {
+struct MirrorMark: Hashable, Sendable {
     /// The header that carries the mark.
-    public static let header = "x-amz-meta-bramble"
+    static let header = "x-amz-meta-bramble"
 
     /// The hash of the prefix and the key.
-    public let owner: UInt64
+    let owner: UInt64
     /// The hash of the content and the headers.
-    public let version: UInt64
+    let version: UInt64
 
     /// Creates the mark for a version of an object.
-    public init(prefix: String, key: String, version: UInt64) {
+    init(prefix: String, key: String, version: UInt64) {
         (owner, self.version) = (Self.hash([prefix, key]), version)
     }
 
     /// Parses the header's value; nil if it isn't a mark.
-    public init?(_ text: String) {
+    init?(_ text: String) {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count == 3, let owner = UInt64(parts[1], radix: 16), let version = UInt64(parts[2], radix: 16)
         else { return nil }
@@ -28,10 +28,10 @@ public struct MirrorMark: Hashable, Sendable {
     }
 
     /// The header's value.
-    public var text: String { "1-\(String(owner, radix: 16))-\(String(version, radix: 16))" }
+    var text: String { "1-\(String(owner, radix: 16))-\(String(version, radix: 16))" }
 
     /// Returns the first 64 bits of the SHA-256 of the texts' bytes, each followed by a zero byte.
-    public static func hash(_ texts: [String]) -> UInt64 {
+    static func hash(_ texts: [String]) -> UInt64 {
         var bytes: [UInt8] = []
         for text in texts {
             bytes += text.utf8

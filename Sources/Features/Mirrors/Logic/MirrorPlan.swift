@@ -1,30 +1,30 @@
 /// A file that belongs into a mirror's bucket.
-public struct MirrorFile: Hashable, Sendable {
+struct MirrorFile: Hashable, Sendable {
     /// The key, without the mirror's prefix.
-    public let key: String
+    let key: String
     /// The file's index in its release.
-    public let position: Int
+    let position: Int
     /// The size in bytes.
-    public let size: UInt64
+    let size: UInt64
     /// The hash of the content and of all else that decides on the headers.
-    public let version: UInt64
+    let version: UInt64
     /// Whether it leads visitors to other files: a page, a feed or a sitemap.
-    public let isPage: Bool
+    let isPage: Bool
 
     /// Creates a file.
-    public init(key: String, position: Int, size: UInt64, version: UInt64, isPage: Bool) {
+    init(key: String, position: Int, size: UInt64, version: UInt64, isPage: Bool) {
         (self.key, self.position, self.size, self.version, self.isPage) = (key, position, size, version, isPage)
     }
 }
 
 /// The steps that make a bucket equal to a release, in the order of the properties.
-public struct MirrorPlan: Sendable {
+struct MirrorPlan: Sendable {
     /// The keys of objects that visitors must not get. Those that the mirror has written are deleted first.
-    public private(set) var withheld: [String] = []
+    private(set) var withheld: [String] = []
     /// The keys of files that are in the bucket, in an unknown version.
-    public private(set) var unverified: [String] = []
+    private(set) var unverified: [String] = []
     /// The keys of objects that the release lacks. Those that the mirror has written are deleted last.
-    public private(set) var obsolete: [String] = []
+    private(set) var obsolete: [String] = []
     private let files: [MirrorFile]
 
     /// Compares the files of a release with a listing, which `inventory` has adopted.
@@ -33,7 +33,7 @@ public struct MirrorPlan: Sendable {
     ///   - keys: The keys of the listing.
     ///   - inventory: What is known about the objects.
     ///   - isWithheld: Whether visitors must not get a key that `files` lacks.
-    public init(
+    init(
         files: [MirrorFile]?, keys: some Sequence<String>, inventory: MirrorInventory, isWithheld: (String) -> Bool
     ) {
         self.files = files ?? []
@@ -51,7 +51,7 @@ public struct MirrorPlan: Sendable {
 
     /// Returns the files to send, in stages of which each must end before the next begins: new assets, changed assets,
     /// new pages and changed pages. So what visitors know changes only after what it needs is there.
-    public func uploads(given inventory: MirrorInventory) -> [[MirrorFile]] {
+    func uploads(given inventory: MirrorInventory) -> [[MirrorFile]] {
         var stages = [[MirrorFile]](repeating: [], count: 4)
         for file in files {
             let origin = inventory.origin(of: file.key)

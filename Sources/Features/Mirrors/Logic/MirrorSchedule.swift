@@ -1,26 +1,27 @@
+internal import Wire
+
 /// Decides how long a mirror waits after a sync, if nothing is published meanwhile.
-public struct MirrorSchedule: Sendable {
-    private static let firstRetryDelay = Duration.seconds(2)
-    private static let maxRetryDelay = Duration.seconds(300)
+struct MirrorSchedule: Sendable {
     private static let followUpDelay = Duration.seconds(90)
 
     private let interval: Duration
-    private var retryDelay = firstRetryDelay
+    private var backoff = Backoff(from: .seconds(2), to: .seconds(300))
     /// Whether a write of a former worker, or one that has timed out, may still arrive at the bucket.
     private var mayHaveLateWrites = true
 
     /// Creates the schedule of a new worker.
-    public init(interval: Duration) { self.interval = interval }
+    init(interval: Duration) { self.interval = interval }
 
     /// Returns the delay after a sync that succeeded.
-    public mutating func delayAfterSuccess() -> Duration {
-        defer { (retryDelay, mayHaveLateWrites) = (Self.firstRetryDelay, false) }
+    mutating func delayAfterSuccess() -> Duration {
+        backoff.reset()
+        defer { mayHaveLateWrites = false }
         return mayHaveLateWrites ? min(interval, Self.followUpDelay) : interval
     }
 
     /// Returns the delay after a sync that failed. It doubles each time.
-    public mutating func delayAfterFailure() -> Duration {
-        defer { (retryDelay, mayHaveLateWrites) = (min(retryDelay * 2, Self.maxRetryDelay), true) }
-        return min(interval, retryDelay)
+    mutating func delayAfterFailure() -> Duration {
+        mayHaveLateWrites = true
+        return min(interval, backoff.next())
     }
 }

@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
-internal import Deploying
+internal import FeatureKit
+internal import JobCoordination
 internal import Settings
 internal import Wire
 
@@ -11,7 +12,7 @@ struct MirrorRecord: Codable, Hashable, Sendable {
     var status: MirrorStatus
 
     /// Reads the record of a mirror. One about another site or bucket counts as none.
-    init(of mirror: Configuration.Mirror, in records: SharedRecords?) {
+    init(of mirror: MirrorSettings, in records: SharedRecords?) {
         let empty = MirrorStatus(name: mirror.name, site: mirror.site?.description, bucket: mirror.bucket.displayName)
         let stored = records?.jobState(Self.key(of: mirror)).flatMap { try? JSONCoding.decode(Self.self, from: $0) }
         if let stored, stored.status.site == empty.site, stored.status.bucket == empty.bucket {
@@ -22,10 +23,10 @@ struct MirrorRecord: Codable, Hashable, Sendable {
     }
 
     /// The key of the job state.
-    static func key(of mirror: Configuration.Mirror) -> String { "mirror/" + mirror.name }
+    static func key(of mirror: MirrorSettings) -> String { "mirror/" + mirror.name }
 
     /// The status as of now: a bucket that had the last release isn't current once there is a new one.
-    func status(of mirror: Configuration.Mirror, in context: JobContext) -> MirrorStatus {
+    func status(of mirror: MirrorSettings, in context: FeatureContext) -> MirrorStatus {
         var status = status
         let current = MirrorTarget(of: mirror, in: context)?.fingerprint(in: mirror.bucket)
         if status.state != .failing, let current, current != target { (status.state, status.problem) = (.syncing, nil) }

@@ -1,5 +1,4 @@
 internal import ControlAPI
-internal import Deploying
 internal import Outside
 internal import Releases
 internal import Settings

@@ -1,5 +1,4 @@
-internal import Deploying
-internal import Homes
+internal import FeatureKit
 internal import Publishing
 internal import Releases
 internal import Settings
@@ -18,15 +17,12 @@ struct MirrorTarget: Hashable, Sendable {
     let isBehindOtherHome: Bool
 
     /// Takes the target from what this node serves; nil while it may lack the latest release or settings.
-    init?(of mirror: Configuration.Mirror, in context: JobContext) {
+    init?(of mirror: MirrorSettings, in context: FeatureContext) {
         let site = Self.site(of: mirror, in: context)
-        guard context.site.suspensionReason == nil, site?.notServingReason == nil else { return nil }
+        guard context.sites.served.suspensionReason == nil, site?.notServingReason == nil else { return nil }
         (release, options) = (site?.release, site?.options ?? SiteOptions())
         (privatePaths, appPaths) = Self.paths(of: mirror, release: release, in: context)
-        let links = context.daemonState.homeLinks
-        isBehindOtherHome = links.connected.value.subtracting(links.caughtUp.value).contains {
-            links.homes?.other($0)?.followsOnly == false
-        }
+        isBehindOtherHome = context.homes.isBehindOtherHome
     }
 
     /// A hash that is the same on all nodes while they have the same release and private pages.
@@ -35,33 +31,20 @@ struct MirrorTarget: Hashable, Sendable {
     }
 
     /// Returns the public part of the site that this node serves now; nil if there is none.
-    static func export(of mirror: Configuration.Mirror, in context: JobContext) -> SiteExport? {
+    static func export(of mirror: MirrorSettings, in context: FeatureContext) -> SiteExport? {
         site(of: mirror, in: context).flatMap { site in
             SiteExport(of: site, host: mirror.site) { paths(of: mirror, release: $0, in: context) }
         }
     }
 
-    private static func site(of mirror: Configuration.Mirror, in context: JobContext) -> ServedSite? {
-        guard let host = mirror.site else { return context.site }
-        return AppSite.app(of: host) == nil ? context.site.virtualHostSite(serving: host.description) : nil
+    private static func site(of mirror: MirrorSettings, in context: FeatureContext) -> ServedSite? {
+        guard let host = mirror.site else { return context.sites.served }
+        return AppSite.app(of: host) == nil ? context.sites.served.virtualHostSite(serving: host.description) : nil
     }
 
-    private static func paths(of mirror: Configuration.Mirror, release: ReleaseID?, in context: JobContext)
+    private static func paths(of mirror: MirrorSettings, release: ReleaseID?, in context: FeatureContext)
         -> (privatePaths: [String], appPaths: [String])
     {
-        context.daemonState.snapshot.configuration.pathsWithoutFiles(on: mirror.site, release: release)
-    }
-}
-
-extension Configuration {
-    /// Returns the paths of a host at which a visitor without a password gets no file; nil stands for the main site.
-    func pathsWithoutFiles(on host: HostName?, release: ReleaseID? = nil) -> (
-        privatePaths: [String], appPaths: [String]
-    ) {
-        let appPaths = apps.flatMap { app -> [String] in
-            (app.path.isEmpty ? [] : [app.path]) + app.allRoutes.filter { $0.host == host }.map(\.path)
-        }
-        let closed = release.flatMap { closedPaths[$0.prefix] } ?? []
-        return ((protect.map(\.path) + closed).sorted(), appPaths)
+        context.node.view.configuration.pathsWithoutFiles(on: mirror.site, release: release)
     }
 }

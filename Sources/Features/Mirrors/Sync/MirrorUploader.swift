@@ -1,4 +1,3 @@
-internal import Deploying
 internal import LinuxPlatform
 internal import Outside
 internal import Releases

@@ -1,5 +1,5 @@
 internal import ControlAPI
-internal import Deploying
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -24,20 +24,20 @@ struct MirrorWorker {
     /// When a sync first reports its progress, and how often after that. Each report is a write to every card.
     private static let progressDelays = (first: Duration.seconds(2), later: Duration.seconds(10))
 
-    private let mirror: Configuration.Mirror
-    private let context: JobContext
+    private let mirror: MirrorSettings
+    private let context: FeatureContext
     private let requests: LatestValue<[String: Requests]>
     private let sync: MirrorSync
     private var schedule: MirrorSchedule
     private var record: MirrorRecord
 
-    init(_ mirror: Configuration.Mirror, context: JobContext, requests: LatestValue<[String: Requests]>) {
+    init(_ mirror: MirrorSettings, context: FeatureContext, requests: LatestValue<[String: Requests]>) {
         (self.mirror, self.context, self.requests) = (mirror, context, requests)
         sync = MirrorSync(
-            client: S3Client(settings: mirror.bucket), prefix: mirror.bucket.prefix, store: context.releaseManager.store
+            client: S3Client(settings: mirror.bucket), prefix: mirror.bucket.prefix, store: context.sites.store
         )
         schedule = MirrorSchedule(interval: mirror.interval)
-        record = MirrorRecord(of: mirror, in: context.records.records)
+        record = MirrorRecord(of: mirror, in: context.node.records)
     }
 
     /// Runs until the task is cancelled.
@@ -81,7 +81,7 @@ struct MirrorWorker {
     }
 
     private static func run(
-        _ sync: MirrorSync, of mirror: Configuration.Mirror, _ target: MirrorTarget, _ context: JobContext,
+        _ sync: MirrorSync, of mirror: MirrorSettings, _ target: MirrorTarget, _ context: FeatureContext,
         isThorough: Bool, isCurrent: @escaping @Sendable () -> Bool
     ) async -> Result<(MirrorContent?, MirrorSync.Findings), MirrorFailure> {
         let export = MirrorTarget.export(of: mirror, in: context)
@@ -130,7 +130,7 @@ struct MirrorWorker {
         if progress.sent.files + progress.deleted > 0 {
             record.status.lastChange = MirrorStatus.Change(
                 sent: progress.sent, deleted: progress.deleted, milliseconds: Int(duration.seconds * 1000),
-                time: ACMEWorker.unixTime.map { UInt64(clamping: $0) })
+                time: WallClock.isSynchronized ? UInt64(clamping: WallClock.uncheckedMilliseconds / 1000) : nil)
         }
         guard let content else {
             let site = mirror.site.map { "for \($0)" } ?? "yet"
@@ -148,19 +148,19 @@ struct MirrorWorker {
         if status.state == .failing, previous.state != .failing {
             let text = "The mirror \(mirror.name) is out of date. \(status.problem ?? "")"
             context.logger.warning("\(text)")
-            context.daemonState.events.record(.mirror, text, level: .warning)
+            context.events.record(.mirror, text, level: .warning)
         } else if status.state == .current, previous.state != .current || status.lastChange != previous.lastChange {
             let change = status.lastChange.flatMap { $0 == previous.lastChange ? nil : $0 }
             let counts = change.map { " Files sent: \($0.sent.files), deleted: \($0.deleted)." }
             let text = "The mirror \(mirror.name) has release \(status.release ?? "").\(counts ?? "")"
             context.logger.info("\(text)")
-            context.daemonState.events.record(.mirror, text)
+            context.events.record(.mirror, text, level: .info)
         }
     }
 
     /// Stores the progress of a long sync that changes the bucket, until the task is cancelled.
     private static func reportProgress(
-        of sync: MirrorSync, _ record: MirrorRecord, _ mirror: Configuration.Mirror, _ context: JobContext
+        of sync: MirrorSync, _ record: MirrorRecord, _ mirror: MirrorSettings, _ context: FeatureContext
     ) async {
         var (record, delay) = (record, progressDelays.first)
         while await sleepUnlessCancelled(delay) {
@@ -175,9 +175,9 @@ struct MirrorWorker {
         }
     }
 
-    private static func store(_ record: MirrorRecord, of mirror: Configuration.Mirror, in context: JobContext) async {
+    private static func store(_ record: MirrorRecord, of mirror: MirrorSettings, in context: FeatureContext) async {
         guard let bytes = try? JSONCoding.encode(record) else { return }
-        await context.setState(bytes, for: MirrorRecord.key(of: mirror))
+        await context.node.setState(bytes, for: MirrorRecord.key(of: mirror))
     }
 
     private static func advice(_ kind: S3Error.Kind) -> String {

@@ -2,25 +2,24 @@
 import { advice } from "../../advice.js";
 import { api } from "../../api.js";
 import { isReported } from "../../conditions/state.js";
+import { liveBadge, message } from "../../pages/deploy/parts.js";
+import { editEntry, removeEntryButton } from "../../pages/settings/entries.js";
+import { releaseName } from "../../pages/sites/releases.js";
 import { session } from "../../session.js";
 import { button, card, details, facts, format, h, meter, toast } from "../../ui/index.js";
 import { releasesOf } from "../../upload/progress.js";
-import { editEntry, removeEntryButton } from "../settings/entries.js";
-import { entryForms } from "../settings/entry-forms.js";
-import { releaseName } from "../sites/releases.js";
-import { liveBadge, message } from "./parts.js";
+import { form } from "./settings.js";
 
 /** @typedef {{files: number, bytes: number}} Amount */
 /**
- * @typedef {import("./parts.js").Entry & {
+ * @typedef {import("../../pages/deploy/parts.js").Entry & {
  *   bucket: string, state: "current" | "syncing" | "waiting" | "failing", release?: string, content?: Amount, warning?: string, limitations: string[],
  *   progress?: {sent: Amount, total: Amount}, last_change?: {sent: Amount, deleted: number, time?: number},
  * }} Mirror
  */
 
-/** @type {Record<Mirror["state"], [string, import("./parts.js").Tone]>} */
+/** @type {Record<Mirror["state"], [string, import("../../pages/deploy/parts.js").Tone]>} */
 const states = { current: ["Up to date", "good"], syncing: ["Copying", "accent"], waiting: ["Waiting", "neutral"], failing: ["Failing", "bad"] };
-const entry = entryForms.mirror;
 
 /** @param {string} name */
 async function sync(name) {
@@ -41,7 +40,7 @@ function mirrorCard({ name, bucket, state, release, content, progress, last_chan
   const copied = release && releases.find((other) => !other.draft && other.release.startsWith(release));
   const actions = session.isAdmin && [
     button("Sync now", { small: true, icon: "refresh", label: `Sync now: ${name}`, onclick: () => sync(name) }),
-    button("Edit", { small: true, label: `Edit ${name}`, onclick: () => editEntry(entry, name) }),
+    button("Edit", { small: true, label: `Edit ${name}`, onclick: () => editEntry(form, name) }),
     removeEntryButton("mirror", name, "The bucket keeps what it has, and gets no more changes. A page that becomes private stays there."),
   ];
   return card(
@@ -58,19 +57,20 @@ function mirrorCard({ name, bucket, state, release, content, progress, last_chan
 }
 
 /**
- * The cards, and for the admin a way to add one.
+ * The cards, and for the admin a way to add one. They come before the releases if a mirror needs attention.
  * @param {import("../../types.js").Status} status @param {string} [site]
  */
-export function mirrorCards(status, site) {
+export function siteCards(status, site) {
   /** @type {Mirror[]} */
   const mirrors = (status.mirrors ?? []).filter((/** @type {Mirror} */ mirror) => mirror.site === site);
-  const onclick = () => editEntry({ ...entry, initial: { site } });
+  const onclick = () => editEntry({ ...form, initial: { site } });
   const text = "A last resort behind a CDN or DNS failover: an S3 bucket that always has the live release.";
-  return [
+  const cards = [
     mirrors.map((mirror) => mirrorCard(mirror, releasesOf(status, { site }))),
     session.isAdmin &&
       (mirrors.length > 0
         ? button("Add another mirror", { icon: "plus", onclick })
         : card({ key: "no mirror", icon: "bucket", title: "Keep a copy in a bucket", text, actions: button("Add a mirror", { onclick }) })),
   ];
+  return mirrors.some(({ state, warning }) => state === "failing" || warning) ? { above: cards } : { below: cards };
 }

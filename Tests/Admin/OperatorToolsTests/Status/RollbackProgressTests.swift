@@ -11,12 +11,12 @@ struct RollbackProgressTests {
         var report = SampleReports.healthy
         report.site.number = 5
         for index in report.cluster.members.indices { report.cluster.members[index].releaseNumber = 5 }
-        #expect(report.isLive(release: 5) && report.unconfirmedNodeNames(release: 5).isEmpty)
+        #expect(report.core.isLive(release: 5) && report.core.unconfirmedNodeNames(release: 5).isEmpty)
 
         report.cluster.members[0].state = .suspect
         report.cluster.members[0].releaseNumber = 4
         report.cluster.members[2].releaseNumber = nil
-        #expect(report.isLive(release: 5))
-        #expect(report.unconfirmedNodeNames(release: 5) == ["pi-oak", "pi-ash"])
+        #expect(report.core.isLive(release: 5))
+        #expect(report.core.unconfirmedNodeNames(release: 5) == ["pi-oak", "pi-ash"])
     }
 }

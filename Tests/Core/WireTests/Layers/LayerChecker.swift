@@ -53,7 +53,7 @@ struct LayerChecker {
 
     /// No clock, no task, no unseeded randomness in a pure target.
     private func purity() -> [Violation] {
-        guard Layer.isPure(target) else { return [] }
+        guard Layer.isPure(target) || file.contains("/Logic/") else { return [] }
         return tokens.indices.compactMap { index in
             let word = text(index)
             if Self.banned.contains(word) {

@@ -15,7 +15,9 @@ struct LayerCheckerTests {
             ("import NIOPosix", "Releases"), ("import LinuxPlatform", "WebServer"), ("import CLinux", "WebServer"),
             ("import CGpiod", "NodeCore"), ("import CSystemd", "BrambleDaemon"), ("import WebServer", "Wire"),
             ("import Membership", "VRRP"), ("import NodeCore", "Membership"), ("import BrambleDaemon", "WebServer"),
-            ("import Crypto", "VRRP"), ("import Glibc", "NodeCore"), ("import NodeCore", "NodeCore"),
+            ("import Mirrors", "BrambleDaemon"), ("import Mirrors", "Settings"), ("import Mirrors", "bramble"),
+            ("import BrambleDaemon", "Mirrors"), ("import Crypto", "VRRP"), ("import Glibc", "NodeCore"),
+            ("import NodeCore", "NodeCore"),
             ("public import Foundation", "Wire"), ("@testable import Foundation", "Wire"),
             ("@preconcurrency\ninternal import Foundation", "Wire"), ("import struct Foundation.Date", "Wire"),
             ("#if canImport(Foundation)\nimport Foundation\n#endif", "Wire"), ("let a = 1; import NIO", "Wire"),
@@ -35,6 +37,12 @@ struct LayerCheckerTests {
             ("import struct Wire.NodeID", "VRRP"),
         ])
     func goodImports(source: String, target: String) { #expect(Self.rules(source, target).isEmpty) }
+
+    @Test("a feature's logic is pure, and the rest of it needn't be", arguments: [("Logic", 1), ("Sync", 0)])
+    func featureLogic(folder: String, count: Int) {
+        let file = "Sources/Features/Mirrors/\(folder)/Sample.swift"
+        #expect(LayerChecker.check("let now = ContinuousClock.now", file: file).count == count)
+    }
 
     @Test("a target that is in no layer is found")
     func unknownTarget() { #expect(Self.rules("", "Elsewhere") == ["this file is in no layer"]) }

@@ -10,17 +10,39 @@ struct Layer: Sendable {
     var butNot: Set<String> = []
     /// Modules that are no layer of ours.
     var others: Set<String> = []
+    /// Whether it is a feature's target. Only `FeatureList` and other features may import that.
+    var isFeature = false
+
+    /// A feature's target. What is in its folder `Logic` must be pure.
+    static func feature(_ name: String, others: Set<String> = []) -> Layer {
+        Layer(
+            name: name, folder: "Features/" + name,
+            others: others.union(["ArgumentParser", "Crypto", "Glibc", "Logging", "Synchronization"]), isFeature: true)
+    }
+
+    /// The logic of features whose other parts are still in the daemon and in `Admin`.
+    static let unmovedFeatures: Set<String> = [
+        "Backups", "Certificates", "Deploying", "HomeLink", "Homes", "Imager", "Telemetry", "Updates",
+    ]
 
     static let table = [
         Layer(
             name: "bramble", folder: "bramble",
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization", "SystemPackage"]),
         Layer(
-            name: "BrambleDaemon", folder: "Daemon", butNot: ["OperatorTools"],
+            name: "BrambleDaemon", folder: "Daemon", butNot: ["OperatorTools", "FeatureList"],
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
+        Layer(name: "FeatureList", folder: "Features/List"),
+        .feature("Mirrors"),
+        Layer(
+            name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures,
+            others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),
         Layer(
             name: "OperatorTools", folder: "Admin/OperatorTools",
-            others: ["Crypto", "FoundationEssentials", "Glibc", "Subprocess", "Synchronization", "SystemPackage"]),
+            others: [
+                "ArgumentParser", "Crypto", "FoundationEssentials", "Glibc", "Subprocess", "Synchronization",
+                "SystemPackage",
+            ]),
         Layer(
             name: "Dashboard", folder: "Admin/Dashboard", butNot: ["NodeCore", "Exchange", "ReverseProxy"],
             others: [
@@ -89,6 +111,8 @@ struct Layer: Sendable {
             name: "Deploying", folder: "Features/Sources/Logic", isPure: true, butNot: ["NodeCore", "Archives"],
             others: ["Crypto"]),
         Layer(
+            name: "JobCoordination", folder: "Admin/JobCoordination", isPure: true, butNot: ["NodeCore", "Archives"]),
+        Layer(
             name: "Homes", folder: "Features/Homes/Logic", isPure: true, butNot: ["NodeCore", "Archives"],
             others: ["Crypto"]),
         Layer(name: "Alerting", folder: "Admin/Alerting", isPure: true, butNot: ["NodeCore", "Archives"]),
@@ -124,7 +148,8 @@ struct Layer: Sendable {
     /// What the layer of this name may import; nil if there is no such layer.
     static func allowedImports(of name: String) -> Set<String>? {
         guard let index = table.firstIndex(where: { $0.name == name }) else { return nil }
-        let below = Set(table[(index + 1)...].map(\.name))
+        let seesFeatures = table[index].isFeature || name == "FeatureList"
+        let below = Set(table[(index + 1)...].filter { seesFeatures || !$0.isFeature }.map(\.name))
         return below.subtracting(table[index].butNot).union(table[index].others)
     }
 

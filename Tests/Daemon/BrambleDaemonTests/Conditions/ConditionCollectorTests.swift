@@ -2,6 +2,7 @@ import Alerting
 import ClusterState
 import Deploying
 import Homes
+import JobCoordination
 import Membership
 import Publishing
 import Testing

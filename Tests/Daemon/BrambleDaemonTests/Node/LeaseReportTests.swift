@@ -1,4 +1,5 @@
 import DHCP
+import FeatureKit
 import NodeCore
 import Testing
 import Wire

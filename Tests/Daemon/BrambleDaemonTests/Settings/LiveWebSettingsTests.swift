@@ -1,6 +1,7 @@
 import Certificates
 import ClusterState
 import ControlAPI
+import FeatureKit
 import LinuxPlatform
 import Logging
 import ServiceLifecycle

@@ -1,3 +1,4 @@
+import JobCoordination
 import Publishing
 import Testing
 

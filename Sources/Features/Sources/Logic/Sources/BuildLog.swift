@@ -1,3 +1,5 @@
+internal import JobCoordination
+
 /// The end of a build's output, in bounded memory.
 public struct BuildLog: Sendable {
     /// The max size of the stored log, in bytes.

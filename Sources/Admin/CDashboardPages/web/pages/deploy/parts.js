@@ -1,4 +1,4 @@
-// What the cards of sources and mirrors share.
+// What the cards of several features share.
 import { advice } from "../../advice.js";
 import { href } from "../../router.js";
 import { h, notice } from "../../ui/index.js";

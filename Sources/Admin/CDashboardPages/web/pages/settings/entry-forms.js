@@ -1,5 +1,4 @@
 // For each repeated section: which fields its dialog asks for, and how the others are chosen.
-import { bucketKeys } from "../deploy/parts.js";
 import { lines } from "./control.js";
 import { settingAt } from "./store.js";
 
@@ -70,13 +69,6 @@ export const entryForms = {
     keys: ({ kind }) => [["kind", ...({ telegram: ["token", "chat"], gotify: ["url", "token"] }[kind] ?? ["url"])]],
     shows: (key, { kind }) => (key === "chat" ? kind === "telegram" : key !== "token" || !["slack", "discord"].includes(kind)),
     suggestName: ({ kind }) => kind,
-  },
-  mirror: {
-    section: "mirror",
-    noun: "mirror",
-    text: "Private pages never go there. Bramble deletes only what it has written itself.",
-    keys: [bucketKeys[0]],
-    suggestName: () => "spare",
   },
   tunnel: {
     section: "tunnel",

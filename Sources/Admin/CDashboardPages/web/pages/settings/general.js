@@ -19,7 +19,6 @@ const titles = () => ({
   app: "Apps",
   service: "Services",
   source: "Sources",
-  mirror: "Mirrors",
   ...Object.fromEntries(Object.entries(featureSections()).map(([section, { title }]) => [section, title])),
   floating: "Floating address",
   http: "Web server",

@@ -68,7 +68,6 @@ const sections = {
     delay: ["Time before an alert"],
   },
   source: { ...bucketQuestions, repository: ["Where is the repository?"] },
-  mirror: { ...bucketQuestions, site: ["Site to copy"], interval: ["Time between checks"] },
   backup: {
     ...bucketQuestions,
     to: ["Where should the backups go?", "A USB stick can be in any of the Pis"],

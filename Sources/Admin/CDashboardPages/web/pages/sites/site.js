@@ -9,7 +9,6 @@ import { latest, subscribe } from "../../stream.js";
 import { button, card, confirmDialog, emptyState, facts, format, h, keep, notice, row, toast, update } from "../../ui/index.js";
 import { nodeChips, previewURL, releasesOf } from "../../upload/progress.js";
 import { publisher } from "../../upload.js";
-import { mirrorCards } from "../deploy/mirror.js";
 import { sourceCard } from "../deploy/source.js";
 import { link } from "../guides/steps.js";
 import { saveSettings } from "../settings/save.js";
@@ -126,19 +125,16 @@ export function siteView(site, signal) {
     /** @param {import("../deploy/source.js").Preview} preview */
     const branchButtons = ({ branch, release }) => drafts.filter((draft) => draft.release === release).map((draft) => previewButton(draft, branch));
 
-    const isMirrorFailing = status.mirrors?.some((/** @type {import("../deploy/mirror.js").Mirror} */ mirror) => mirror.site === site && (mirror.state === "failing" || mirror.warning));
     const featureCards = extensions.map(({ siteCards }) => siteCards?.(status, site));
     update(
       element,
       h("div", { class: "pair", key: "top" }, liveCard(site, live, status.site), upload),
       sourceCard(status, { site }, branchButtons),
-      isMirrorFailing && mirrorCards(status, site),
       featureCards.map((cards) => cards?.above),
       drafts.length > 0 &&
         card({ key: "drafts", title: "Drafts", text: "Only those who have its address see a draft." }, releaseTable("Drafts", drafts, isAdmin && actions)),
       releases.length > 0 &&
         card({ key: "releases", title: "Releases", text: `The last ${site ? "four" : "ten"} stay on every Pi, so you can go back at once.` }, releaseTable("Releases", releases, isAdmin && actions)),
-      !isMirrorFailing && mirrorCards(status, site),
       featureCards.map((cards) => cards?.below),
       isAdmin && site && all.length > 0 && button("Remove this site", { icon: "trash", onclick: () => removeSite(site) }),
     );

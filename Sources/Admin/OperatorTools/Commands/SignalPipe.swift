@@ -1,10 +1,10 @@
-import Glibc
-import LinuxPlatform
+internal import Glibc
+internal import LinuxPlatform
 
 /// Turns termination and window-size signals into events that can be polled (the self-pipe trick).
 ///
 /// The handler only writes the signal's number to a pipe, which is async-signal-safe on whichever thread it runs.
-enum SignalPipe {
+package enum SignalPipe {
     private static let pipeEnds: (reading: Int32, writing: Int32) = {
         var ends: [Int32] = [-1, -1]
         guard pipe(&ends) == 0 else { return (-1, -1) }
@@ -14,7 +14,7 @@ enum SignalPipe {
     }()
 
     /// Installs the handler that forwards these signals to the pipe.
-    static func install(for signals: [Int32] = [SIGINT, SIGTERM, SIGHUP, SIGWINCH]) {
+    package static func install(for signals: [Int32] = [SIGINT, SIGTERM, SIGHUP, SIGWINCH]) {
         // This also creates the pipe before the first signal can arrive.
         guard pipeEnds.writing >= 0 else { return }
         for number in signals {
@@ -31,7 +31,7 @@ enum SignalPipe {
     }
 
     /// Waits for a signal and returns its number; nil on timeout.
-    static func wait(milliseconds: Int32) -> Int32? {
+    package static func wait(milliseconds: Int32) -> Int32? {
         var watched = pollfd(fd: pipeEnds.reading, events: Int16(POLLIN), revents: 0)
         guard poll(&watched, 1, milliseconds) > 0 else { return nil }
         var byte: UInt8 = 0
@@ -39,7 +39,7 @@ enum SignalPipe {
     }
 
     /// Waits until a signal arrives or `descriptor` is readable. Returns the signal, or nil for input.
-    static func waitForSignal(orInputOn descriptor: Int32) -> Int32? {
+    package static func waitForSignal(orInputOn descriptor: Int32) -> Int32? {
         let events = Int16(POLLIN)
         var watched = [pollfd(fd: pipeEnds.reading, events: events, revents: 0)]
         watched.append(pollfd(fd: descriptor, events: events, revents: 0))
@@ -48,7 +48,7 @@ enum SignalPipe {
     }
 
     /// Makes SIGINT, SIGTERM and SIGHUP run `cleanup` on a dedicated thread and then exit the process.
-    static func onTermination(_ cleanup: @escaping @Sendable () -> Void) {
+    package static func onTermination(_ cleanup: @escaping @Sendable () -> Void) {
         // Leave ignored signals ignored: under nohup, a hangup must not end the command.
         let signals = [SIGINT, SIGTERM, SIGHUP].filter { number in
             var action = sigaction()
@@ -67,7 +67,7 @@ enum SignalPipe {
     }
 
     /// Restores the default action of these signals.
-    static func restoreDefaults(_ signals: [Int32]) {
+    package static func restoreDefaults(_ signals: [Int32]) {
         for number in signals {
             var action = sigaction()
             action.__sigaction_handler.sa_handler = SIG_DFL

@@ -1,4 +1,4 @@
-import Deploying
+import JobCoordination
 import Testing
 import Wire
 

@@ -1,4 +1,4 @@
-import Deploying
+import JobCoordination
 import Homes
 import Testing
 import Wire

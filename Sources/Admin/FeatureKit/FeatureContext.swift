@@ -1,0 +1,19 @@
+package import Logging
+
+/// What the daemon offers a feature: a narrow interface for each topic. A job passes on only those that a part needs.
+package struct FeatureContext: Sendable {
+    package let node: any NodeAccess
+    package let operations: any OperationClient
+    package let sites: any SiteHosting
+    package let homes: any HomeAccess
+    package let events: any EventSink
+    package let logger: Logger
+
+    package init(
+        node: any NodeAccess, operations: any OperationClient, sites: any SiteHosting, homes: any HomeAccess,
+        events: any EventSink, logger: Logger
+    ) {
+        (self.node, self.operations, self.sites) = (node, operations, sites)
+        (self.homes, self.events, self.logger) = (homes, events, logger)
+    }
+}

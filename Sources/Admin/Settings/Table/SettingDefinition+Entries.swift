@@ -1,0 +1,51 @@
+/// One entry of a feature's repeated section. Each is a cluster setting of its own, which is identified by `name`.
+package protocol NamedEntry: Hashable, Sendable, CustomStringConvertible {
+    var name: String { get }
+
+    /// Creates an entry in which no key is set.
+    init()
+}
+
+extension SettingDefinition {
+    /// How the entries of a repeated section are stored and ordered.
+    struct EntryRules: Sendable {
+        /// Returns the fields in canonical form, without those at their default.
+        let canonical: @Sendable ([String: TOMLNode]) -> [String: TOMLNode]
+        /// Sorts the entries of the first configuration as in the second.
+        let order: Copy
+        /// Says what stops working when the entry with this name is removed.
+        let removal: @Sendable (String) -> String
+    }
+
+    /// Defines a feature's repeated section, `[[name]]`.
+    /// - Parameters:
+    ///   - read: Reads and validates all entries. The configuration has the settings of all earlier rows.
+    ///   - removal: Says in a sentence what stops working when the entry with this name is removed.
+    package static func entries<Entry: NamedEntry>(
+        _ name: String, _ property: any WritableKeyPath<Configuration, [Entry]> & Sendable,
+        fields: [SectionField<Entry>], _ traits: Set<Trait>,
+        read: @escaping @Sendable (Configuration, inout SettingReader) -> [Entry],
+        removal: @escaping @Sendable (String) -> String, help: String, comment: String
+    ) -> Self {
+        var setting = Self(
+            name, .sections("[[\(name)]]", fields, defaults: Entry()), traits,
+            read: { $0[keyPath: property] = read($0, &$1) }, format: { TOMLNode.list($0[keyPath: property]) },
+            copy: { $0[keyPath: property] = $1[keyPath: property] }, help: help, comment: comment)
+        setting.entries = EntryRules(
+            canonical: { EntryKind.canonical($0, fields, defaults: Entry()) },
+            order: {
+                $0[keyPath: property] = Configuration.ordered($0[keyPath: property], like: $1[keyPath: property]) {
+                    $0.name
+                }
+            },
+            removal: removal)
+        return setting
+    }
+
+    /// Whether the value differs, even if its listing hides that.
+    func differs(_ old: Configuration, _ new: Configuration) -> Bool {
+        var probe = old
+        copy?(&probe, new)
+        return probe != old
+    }
+}

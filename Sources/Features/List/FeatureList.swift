@@ -1,0 +1,9 @@
+internal import FeatureKit
+internal import Mirrors
+
+/// Registers the features of this program. Their settings and conditions are listed in this order.
+package func registerFeatures() {
+    Features.register([
+        MirrorsFeature.self
+    ])
+}

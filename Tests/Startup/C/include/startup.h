@@ -1,0 +1,1 @@
+void bramble_register_features(void);
