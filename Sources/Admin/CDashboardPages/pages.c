@@ -58,10 +58,6 @@ static const dashboard_file files[] = {
 #embed "web/pages/backups/waiting.js"
     NEXT("pages/deploy/parts.js")
 #embed "web/pages/deploy/parts.js"
-    NEXT("pages/deploy/source-dialogs.js")
-#embed "web/pages/deploy/source-dialogs.js"
-    NEXT("pages/deploy/source.js")
-#embed "web/pages/deploy/source.js"
     NEXT("pages/events.js")
 #embed "web/pages/events.js"
     NEXT("pages/events/list.js")
