@@ -3,11 +3,13 @@
 
 /** @typedef {import("./types.js").Status} Status */
 /** @typedef {import("./ui/dom.js").Child} Child */
+/** @typedef {(release: string | undefined, name: string) => Child} PreviewButtons the button that opens this draft, if the site has it */
 
 /**
  * A repeated section of the settings.
  * @typedef {object} Section
  * @property {string} title
+ * @property {string} [href] the page on which entries are added, if that isn't the list of all settings
  * @property {import("./pages/settings/entries.js").Options} form
  * @property {import("./pages/settings/questions.js").Questions} questions
  */
@@ -21,7 +23,9 @@
  * @property {string} [credentials] its name in the list of the credentials that a following home can get
  * @property {string} [statusList] the key of a list in the status whose entries belong to a site or an app. Conditions with this
  *   page are shown on the entry's page, and "#/sites/KEY/NAME" leads there
- * @property {(status: Status, site: string | undefined) => {above?: Child, below?: Child}} [siteCards] above and below a site's drafts and releases
+ * @property {(status: Status, site: string | undefined, previewButtons: PreviewButtons) => {above?: Child, below?: Child}} [siteCards]
+ *   above and below a site's drafts and releases
+ * @property {(status: Status, app: string, exists: boolean) => Child} [appCards] on an app's page, which may be that of a removed app
  */
 
 /** @type {Extension[]} */
@@ -38,6 +42,9 @@ export const featureSections = () => Object.assign({}, ...extensions.map(({ sect
 
 /** @param {string} kind */
 export const featureEvent = (kind) => extensions.find(({ events }) => events?.[kind])?.events?.[kind];
+
+/** @param {Status} status @param {string} app @param {boolean} exists */
+export const featureAppCards = (status, app, exists) => extensions.map(({ appCards }) => appCards?.(status, app, exists));
 
 /** The keys of the status's lists whose entries belong to a site or an app. */
 export const statusLists = () => extensions.flatMap(({ statusList }) => statusList ?? []);

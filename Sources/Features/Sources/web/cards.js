@@ -1,27 +1,27 @@
 // The card of the repository or bucket that a site or an app follows.
 import { api } from "../../api.js";
 import { isReported } from "../../conditions/state.js";
+import { bucketKeys, liveBadge, message } from "../../pages/deploy/parts.js";
+import { editEntry, removeEntryButton, unusedName } from "../../pages/settings/entries.js";
+import { commitLine } from "../../pages/sites/releases.js";
 import { session } from "../../session.js";
 import { latest } from "../../stream.js";
 import { button, card, facts, format, h, notice, row, toast } from "../../ui/index.js";
-import { editEntry, removeEntryButton, unusedName } from "../settings/entries.js";
-import { commitLine } from "../sites/releases.js";
-import { bucketKeys, liveBadge, message } from "./parts.js";
-import { pathOf, showKey, showLog, showWebhook, trustHost } from "./source-dialogs.js";
+import { pathOf, showKey, showLog, showWebhook, trustHost } from "./dialogs.js";
 
-/** @typedef {import("./parts.js").Target} Target */
+/** @typedef {import("../../pages/deploy/parts.js").Target} Target */
 /** @typedef {import("../../ui/dom.js").Child} Child */
 /** @typedef {"waiting" | "building" | "live" | "replaced" | "failed" | "unreachable"} State */
 /** @typedef {{id: string, subject: string, time?: number}} Commit */
 /** @typedef {{branch: string, state: State, commit: string, release?: string}} Preview */
 /**
- * @typedef {import("./parts.js").Entry & {
+ * @typedef {import("../../pages/deploy/parts.js").Entry & {
  *   address: string, branch?: string, hugo_version?: string, state: State, commit?: Commit, published?: Commit, webhook?: string, previews?: Preview[],
  *   remedy?: {action: "key" | "trust" | "force", address?: string}, warnings?: string[],
  * }} Source
  */
 
-/** @type {Record<State, [string, import("./parts.js").Tone]>} */
+/** @type {Record<State, [string, import("../../pages/deploy/parts.js").Tone]>} */
 const states = {
   waiting: ["Waiting", "neutral"],
   building: ["Building", "accent"],
@@ -32,7 +32,7 @@ const states = {
 };
 /** @type {Partial<typeof states>} */
 const previewStates = { live: ["Ready", "good"], replaced: ["No draft", "neutral"] };
-/** @type {import("../settings/questions.js").Questions} */
+/** @type {import("../../pages/settings/questions.js").Questions} */
 const questions = {
   repository: ["Where is the repository?", "Paste its address from your browser.", "github.com/you/blog"],
   token: ["Access token, if it is private", "Or give its SSH address above, and you get a deploy key."],
@@ -49,9 +49,9 @@ const questions = {
 const isSSH = (address) => /(^|\s)(ssh:\/\/|[^\s/]+@[^\s/]+:|[^\s/:]+:(?!\/\/|\d+\/))/.test(address);
 
 /** @param {import("../../types.js").Status} status @param {Target} target @returns {Source | undefined} */
-export const findSource = (status, { site, app }) => status.sources?.find((/** @type {Source} */ source) => source.site === site && source.app === app);
+const findSource = (status, { site, app }) => status.sources?.find((/** @type {Source} */ source) => source.site === site && source.app === app);
 
-/** @param {Target} target @param {boolean} isBucket @returns {import("../settings/entries.js").Options} */
+/** @param {Target} target @param {boolean} isBucket @returns {import("../../pages/settings/entries.js").Options} */
 function entry({ site, app }, isBucket) {
   const name = unusedName(app ?? site?.replace(/[^a-z0-9]+/g, "-").slice(0, 44) ?? "main-site", latest("status").sources);
   const common = { section: "source", noun: "source", questions, initial: { name, site, app } };
@@ -115,7 +115,7 @@ const previewItem = (name, { branch, state, commit }, actions) =>
  * The card, or for the admin an invitation to add a source.
  * @param {import("../../types.js").Status} status @param {Target} target @param {(preview: Preview) => Child} [previewActions]
  */
-export function sourceCard(status, target, previewActions) {
+function sourceCard(status, target, previewActions) {
   const source = findSource(status, target);
   if (!source) return session.isAdmin && invitation(target);
   const { name, address, branch, state, commit, published, problem, previews } = source;
@@ -152,3 +152,9 @@ export function sourceCard(status, target, previewActions) {
     previews && [h("h3", { key: "previews" }, "Previews of other branches"), h("ul", { class: "plain-list items" }, previews.map((preview) => previewItem(name, preview, previewActions?.(preview))))],
   );
 }
+
+/** @type {import("../../extensions.js").Extension["siteCards"]} */
+export const siteCards = (status, site, previewButtons) => ({ above: sourceCard(status, { site }, ({ release, branch }) => previewButtons(release, branch)) });
+
+/** @type {import("../../extensions.js").Extension["appCards"]} */
+export const appCards = (status, app, exists) => (exists || findSource(status, { app })) && sourceCard(status, { app });

@@ -4,7 +4,7 @@ import { APIError, api, every } from "../../api.js";
 import { latest } from "../../stream.js";
 import { button, codeBlock, confirmDialog, copyable, dialog, emptyState, format, h, keep, load, row, toast } from "../../ui/index.js";
 
-/** @typedef {import("./source.js").Source} Source */
+/** @typedef {import("./cards.js").Source} Source */
 
 /** @param {string} name a source, or the address of a repository */
 export const pathOf = (name) => `/api/sources/${encodeURIComponent(name)}`;

@@ -37,7 +37,7 @@ const pageFragment = ({ page }) => (allPlaces()[page] ?? places.nodes)[0];
 export function fragmentOf(condition, status) {
   const { page, subject } = condition;
   /** @type {import("../pages/deploy/parts.js").Entry[] | undefined} */
-  const entries = ["apps", "sources", ...statusLists()].includes(page) ? status[page] : [];
+  const entries = ["apps", ...statusLists()].includes(page) ? status[page] : [];
   const entry = entries?.find(({ name }) => name === subject);
   return !entry ? pageFragment(condition) : page === "apps" ? href("apps", subject) : placeOf(entry);
 }

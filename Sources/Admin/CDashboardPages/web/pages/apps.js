@@ -1,4 +1,5 @@
 // Apps and services: the list, or one app with its tabs.
+import { featureAppCards } from "../extensions.js";
 import { href, navigate } from "../router.js";
 import { session } from "../session.js";
 import { subscribe } from "../stream.js";
@@ -6,7 +7,6 @@ import { badge, button, card, emptyState, figures, format, grid, h, icon, loadin
 import { appView } from "./apps/app.js";
 import { currentFigures, stateBadge } from "./apps/state.js";
 import { statistics } from "./apps/statistics.js";
-import { findSource, sourceCard } from "./deploy/source.js";
 import { logViewer } from "./logs/viewer.js";
 import { editEntry } from "./settings/entries.js";
 import { entryForms } from "./settings/entry-forms.js";
@@ -93,8 +93,8 @@ export function show({ root, path: [name, tab], signal }) {
     /** @type {App | undefined} */
     const app = status.apps?.find((/** @type {App} */ item) => item.name === name);
     if (!app) {
-      const source = findSource(status, { app: name }) && sourceCard(status, { app: name });
-      return update(root, pageHeader(name, { back }), card({}, emptyState({ icon: "search", title: "The settings have no such app" })), source);
+      const featureCards = featureAppCards(status, name, false);
+      return update(root, pageHeader(name, { back }), card({}, emptyState({ icon: "search", title: "The settings have no such app" })), featureCards);
     }
     const limit = app.limit ? `. Each Pi sends a copy at most ${format.count(app.limit, "request")} at once` : "";
     const actions = [stateBadge(app), session.isAdmin && button("Edit", { small: true, onclick: () => editEntry(entry, name) }), session.isAdmin && button("Remove the app", { small: true, icon: "trash", onclick: () => removeApp(name) })];

@@ -37,7 +37,7 @@ function redirect(entries = [], name) {
 
 /** @param {import("../router.js").Page} page */
 export function show({ root, path, signal }) {
-  if (["sources", ...statusLists()].includes(path[0])) {
+  if (statusLists().includes(path[0])) {
     update(root, pageHeader("Sites"), loadingState());
     return subscribe("status", (status) => redirect(status[path[0]], path[1]), signal);
   }
@@ -54,7 +54,7 @@ export function show({ root, path, signal }) {
   function render(status) {
     /** @type {Set<string>} */
     const hosts = new Set(status.site.hosts?.map((/** @type {{name: string}} */ host) => host.name));
-    for (const entry of [{ site }, ...["sources", ...statusLists()].flatMap((key) => status[key] ?? [])]) if (entry.site) hosts.add(entry.site);
+    for (const entry of [{ site }, ...statusLists().flatMap((key) => status[key] ?? [])]) if (entry.site) hosts.add(entry.site);
     const items = [
       { label: "Main site", href: href("sites"), current: !isVisits && !site },
       ...[...hosts].sort().map((name) => ({ label: name, href: href("sites", "site", name), current: name === site })),

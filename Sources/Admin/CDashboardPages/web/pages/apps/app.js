@@ -1,11 +1,11 @@
 // An app's first tab: its copies, the rolling update, and its program's releases.
 import { api } from "../../api.js";
+import { featureAppCards } from "../../extensions.js";
 import { href } from "../../router.js";
 import { session } from "../../session.js";
 import { latest } from "../../stream.js";
 import { badge, button, card, confirmDialog, figures, format, h, keep, meter, notice, table, toast, update } from "../../ui/index.js";
 import { publisher } from "../../upload.js";
-import { sourceCard } from "../deploy/source.js";
 import { makeLiveButton, releaseName, releaseTable } from "../sites/releases.js";
 import { currentFigures, isChanging, isNew, orDash, visibleErrors } from "./state.js";
 
@@ -148,10 +148,10 @@ export function appView(name, signal) {
     const isEmpty = isAdmin && !app.release && app.copies.every((copy) => !copy.node || copy.state === "down");
     step = isEmpty && (step || nextStep(app, signal));
     const copies = card({ key: "copies", class: "app-copies" }, !isNew(app) && figures(currentFigures(app)), notices(app), copyTable(app, members));
-    const source = sourceCard(latest("status"), { app: name });
+    const featureCards = featureAppCards(latest("status"), name, true);
     return [
       step,
-      isNew(app) ? [upload, source, copies] : [copies, source, upload],
+      isNew(app) ? [upload, featureCards, copies] : [copies, featureCards, upload],
       app.releases && card({ key: "releases", title: "Releases", actions: remove }, releaseTable("Releases", app.releases, isAdmin && actions, true)),
       isAdmin && stateCard(name),
     ];

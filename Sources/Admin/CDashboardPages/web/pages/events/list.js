@@ -28,7 +28,7 @@ const pageSize = 100;
 const icons = {
   takeover: "swap", node_gone: "error", node_back: "good", start: "power", release: "upload", settings: "settings", drain: "pause",
   app: "box", certificate: "shield", home: "home", hardware: "thermometer", alert: "bell", sign_in: "key",
-  source: "branch", backup: "archive", update: "download",
+  backup: "archive", update: "download",
 };
 
 /** @type {Record<string, (event: ClusterEvent) => boolean>} */
@@ -36,7 +36,7 @@ const groups = {
   Everything: () => true,
   Problems: (event) => event.level === "warning",
   Nodes: (event) => ["takeover", "node_gone", "node_back", "start", "drain", "hardware", "update", "action"].includes(event.kind),
-  "Sites and apps": (event) => ["release", "app", "certificate", "source"].includes(event.kind),
+  "Sites and apps": (event) => ["release", "app", "certificate"].includes(event.kind),
   Backups: (event) => event.kind === "backup",
   "Settings and sign-ins": (event) => ["settings", "sign_in"].includes(event.kind),
   "Homes and alerts": (event) => ["home", "alert"].includes(event.kind),

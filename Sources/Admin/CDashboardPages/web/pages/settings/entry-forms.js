@@ -61,7 +61,6 @@ export const entryForms = {
   },
   service: { section: "service", noun: "service", keys: [["port"]], text: "A program that you run on your Pis yourself, such as a database." },
   sites: { section: "sites", noun: "site", keys: [["host"]] },
-  source: { section: "source", noun: "source", keys: [["name", "repository", "bucket"]] },
   alert: {
     section: "alert",
     noun: "alert",

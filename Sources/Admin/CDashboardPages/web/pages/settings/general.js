@@ -18,7 +18,6 @@ const titles = () => ({
   sites: "Other sites",
   app: "Apps",
   service: "Services",
-  source: "Sources",
   ...Object.fromEntries(Object.entries(featureSections()).map(([section, { title }]) => [section, title])),
   floating: "Floating address",
   http: "Web server",
@@ -91,7 +90,7 @@ export function show({ root, query, signal }) {
         if (settings[0]?.type !== "sections") return settings.length > 0 && card(options, controls(settings));
         const feature = featureSections()[section];
         const [page, entry] = [ownPages[section]?.[0], entryForms[section] ?? feature?.form];
-        const href = page ? `#/settings/${page}` : section === "source" && "#/sites";
+        const href = page ? `#/settings/${page}` : feature?.href;
         const actions = href ? button("Open", { href, label: `Open ${options.title}` }) : button(`Add ${entry.noun}`, { icon: "plus", onclick: () => editEntry(entry) });
         return card({ ...options, text: helpText(settings[0].help), actions }, !page && entryItems(table, entry));
       });

@@ -52,7 +52,7 @@ export async function inviteHome(own) {
     if (!values.follow_only || values.share_credentials) await refuseSharedNames(Object.values(addresses).flat());
     invitation = await api.post("/api/homes/invitations", { ...values, ...addresses, share_credentials: values.follow_only && values.share_credentials }, slow);
   }
-  const credentials = ["DNS", "tunnels", "sources", ...extensions.flatMap((extension) => extension.credentials ?? [])];
+  const credentials = ["DNS", "tunnels", ...extensions.flatMap((extension) => extension.credentials ?? [])];
   await formDialog(
     { title: "Invite a home", submit: "Create the code", onsubmit },
     field("What do you call the other home?", { name: "name", required: true, placeholder: "parents", hint: "Small letters, digits and hyphens." }),

@@ -67,7 +67,6 @@ const sections = {
     heartbeat_interval: ["Time between heartbeats"],
     delay: ["Time before an alert"],
   },
-  source: { ...bucketQuestions, repository: ["Where is the repository?"] },
   backup: {
     ...bucketQuestions,
     to: ["Where should the backups go?", "A USB stick can be in any of the Pis"],

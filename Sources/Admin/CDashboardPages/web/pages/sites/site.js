@@ -9,7 +9,6 @@ import { latest, subscribe } from "../../stream.js";
 import { button, card, confirmDialog, emptyState, facts, format, h, keep, notice, row, toast, update } from "../../ui/index.js";
 import { nodeChips, previewURL, releasesOf } from "../../upload/progress.js";
 import { publisher } from "../../upload.js";
-import { sourceCard } from "../deploy/source.js";
 import { link } from "../guides/steps.js";
 import { saveSettings } from "../settings/save.js";
 import { showChanges } from "./changes.js";
@@ -122,14 +121,13 @@ export function siteView(site, signal) {
       ];
     }
 
-    /** @param {import("../deploy/source.js").Preview} preview */
-    const branchButtons = ({ branch, release }) => drafts.filter((draft) => draft.release === release).map((draft) => previewButton(draft, branch));
+    /** @type {import("../../extensions.js").PreviewButtons} */
+    const previewButtons = (release, name) => drafts.filter((draft) => draft.release === release).map((draft) => previewButton(draft, name));
 
-    const featureCards = extensions.map(({ siteCards }) => siteCards?.(status, site));
+    const featureCards = extensions.map(({ siteCards }) => siteCards?.(status, site, previewButtons));
     update(
       element,
       h("div", { class: "pair", key: "top" }, liveCard(site, live, status.site), upload),
-      sourceCard(status, { site }, branchButtons),
       featureCards.map((cards) => cards?.above),
       drafts.length > 0 &&
         card({ key: "drafts", title: "Drafts", text: "Only those who have its address see a draft." }, releaseTable("Drafts", drafts, isAdmin && actions)),
