@@ -40,17 +40,23 @@ let featureBase: [Target.Dependency] = [
     logging,
 ]
 
-/// The target of a folder in `Sources/Features`. `pages` are the files in its folder `web`.
+/// The target of a folder in `Sources/Features`, by default of its own name. `pages` are the files in its folder `web`.
 func feature(
-    _ name: String, dependencies: [Target.Dependency] = [], exclude: [String] = [], pages: [String] = []
+    _ name: String, folder: String? = nil, dependencies: [Target.Dependency] = [], exclude: [String] = [],
+    pages: [String] = []
 ) -> Target {
     .target(
-        name: name, dependencies: featureBase + dependencies, path: "Sources/Features/\(name)", exclude: exclude,
+        name: name, dependencies: featureBase + dependencies, path: "Sources/Features/\(folder ?? name)",
+        exclude: exclude,
         resources: pages.map { .embedInCode("web/\($0)") }, swiftSettings: small)
 }
 
 let features: [Target] = [
-    feature("Mirrors", pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"])
+    feature(
+        "DeploySources", folder: "Sources",
+        dependencies: ["Deploying", "Backups", "HomeLink", "Telemetry", "HTTPCore", "Archives", system],
+        exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "cards.js", "dialogs.js", "style.css"]),
+    feature("Mirrors", pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
 ]
 
 /// A target imports only what stands below it here: arrows point down.
@@ -81,7 +87,7 @@ let layers: [Target] = [
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
             "Outside", "WebServer",
-            "NodeCore", "Releases", "ClusterState", "Wire", arguments, logging,
+            "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(
         name: "OperatorTools",
@@ -117,7 +123,7 @@ let layers: [Target] = [
         name: "ControlAPI",
         dependencies: [
             "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Homes",
-            "Alerting", "Deploying", "Wire", "Registry",
+            "Alerting", "Wire", "Registry",
             crypto, system,
         ], path: "Sources/Admin/ControlAPI",
         swiftSettings: small),
@@ -133,7 +139,7 @@ let layers: [Target] = [
         name: "Outside",
         dependencies: [
             "LinuxPlatform", "Homes", "Alerting", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
-            nioSSL, "Deploying",
+            nioSSL,
         ], path: "Sources/Platform/Outside",
         swiftSettings: small),
     .target(
@@ -238,7 +244,7 @@ let tests: [Target] = [
     .testTarget(name: "WireTests", dependencies: ["Wire"], path: "Tests/Core/WireTests", swiftSettings: standard),
     .testTarget(
         name: "OutsideTests",
-        dependencies: ["Outside", "LinuxPlatform", "Deploying", "Alerting", "Wire", nioCore, nioPosix],
+        dependencies: ["Outside", "LinuxPlatform", "Alerting", "Wire", nioCore, nioPosix],
         path: "Tests/Platform/OutsideTests",
         swiftSettings: standard),
     .testTarget(
@@ -251,6 +257,9 @@ let tests: [Target] = [
     .testTarget(
         name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
         path: "Tests/Features/MirrorsTests", swiftSettings: standard),
+    .testTarget(
+        name: "SourcesTests", dependencies: ["DeploySources", "CTestStartup", "Deploying", "ControlAPI", "Settings"],
+        path: "Tests/Features/SourcesTests", swiftSettings: standard),
     .testTarget(
         name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],
         path: "Tests/Features/DeployingTests",
@@ -282,7 +291,8 @@ let tests: [Target] = [
         ], path: "Tests/Features/TelemetryTests",
         exclude: ["Fixtures"], swiftSettings: standard),
     .testTarget(
-        name: "AlertingTests", dependencies: ["Alerting", "Membership", "ClusterState", "Wire"],
+        name: "AlertingTests",
+        dependencies: ["CTestStartup", "DeploySources", "Alerting", "Membership", "ClusterState", "Wire"],
         path: "Tests/Admin/AlertingTests", swiftSettings: standard
     ),
     .testTarget(
@@ -420,7 +430,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "CTestStartup", "Mirrors",
+    "CTestStartup", "DeploySources", "Mirrors",
     "Telemetry", "Backups", "Deploying", "Updates", "Imager",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",

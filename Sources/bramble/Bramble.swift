@@ -20,11 +20,12 @@ struct Bramble: AsyncParsableCommand {
               sudo bramble key new --write /etc/bramble/bramble.toml
             """,
         version: "bramble \(Version.current)",
-        subcommands: firstCommands + Features.all.flatMap { $0.commands } + lastCommands)
+        subcommands: firstCommands.flatMap { [$0] + featureCommands(after: $0.configuration.commandName) }
+            + featureCommands(after: nil) + lastCommands)
 
     private static let firstCommands: [any ParsableCommand.Type] = [
         Run.self, Status.self, Check.self, Config.self, Publish.self, Releases.self, Rollback.self, Diff.self,
-        Checkout.self, SourceCommand.self,
+        Checkout.self,
         Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
         Logs.self, Support.self, Backup.self, Restore.self, Update.self, Reboot.self, Poweroff.self,
     ]
@@ -34,6 +35,10 @@ struct Bramble: AsyncParsableCommand {
         Admit.self, Drill.self,
         Home.self, DNS.self, AlertCommand.self, Image.self, Tidy.self, PrintGitSettings.self,
     ]
+
+    private static func featureCommands(after name: String?) -> [any ParsableCommand.Type] {
+        Features.all.filter { $0.precedingCommand == name }.flatMap { $0.commands }
+    }
 
     static func main() async {
         registerFeatures()

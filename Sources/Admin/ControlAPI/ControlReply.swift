@@ -51,8 +51,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var sshKeys: [SSHKeyStatus]?
     /// The linked homes, for a `home` request.
     @Boxed public var homes: HomesReport?
-    /// The result of a `source` request.
-    @Boxed public var source: SourceReply?
     /// The log lines, if requested.
     @Boxed public var logs: LogReport?
     /// The result of a `nightly` request.
@@ -72,7 +70,7 @@ public struct ControlReply: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, vitals, traffic, series,
             events, pending, settings, settingsTable, rejection, setting, history, change, preview, sshKeys, homes,
-            source, logs, nightly, update, drill, invitationCode, exposure, warning
+            logs, nightly, update, drill, invitationCode, exposure, warning
     }
 
     /// Makes a success reply.

@@ -21,6 +21,8 @@ package protocol Feature: Sendable {
     static var statusFields: [any AnyStatusField] { get }
     /// Its subcommands of `bramble`.
     static var commands: [any ParsableCommand.Type] { get }
+    /// The subcommand that its own follow in the help; nil for the usual place.
+    static var precedingCommand: String? { get }
     /// The files of its dashboard pages, by name. The dashboard imports `index.js`.
     static var pages: [String: [UInt8]] { get }
 
@@ -30,6 +32,8 @@ package protocol Feature: Sendable {
     static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]?
     /// Returns the URLs of the servers that its settings name. A node asks them to tell whether it is online.
     static func outsideServers(in configuration: Configuration) -> [String]
+    /// Checks this machine against its settings, for `bramble check`.
+    static func findings(in configuration: Configuration) -> [Finding]
 }
 
 extension Feature {
@@ -38,10 +42,12 @@ extension Feature {
     package static var conditions: [Condition.Code] { [] }
     package static var statusFields: [any AnyStatusField] { [] }
     package static var commands: [any ParsableCommand.Type] { [] }
+    package static var precedingCommand: String? { nil }
     package static var pages: [String: [UInt8]] { [:] }
     package static func makeJobs(_ context: FeatureContext) -> [any Job] { [] }
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? { nil }
     package static func outsideServers(in configuration: Configuration) -> [String] { [] }
+    package static func findings(in configuration: Configuration) -> [Finding] { [] }
 }
 
 /// The features of this program.

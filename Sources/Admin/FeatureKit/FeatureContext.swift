@@ -5,15 +5,19 @@ package struct FeatureContext: Sendable {
     package let node: any NodeAccess
     package let operations: any OperationClient
     package let sites: any SiteHosting
+    package let publisher: any SitePublisher
+    package let settings: any ClusterSettingsAccess
     package let homes: any HomeAccess
     package let events: any EventSink
     package let logger: Logger
 
     package init(
-        node: any NodeAccess, operations: any OperationClient, sites: any SiteHosting, homes: any HomeAccess,
+        node: any NodeAccess, operations: any OperationClient, sites: any SiteHosting, publisher: any SitePublisher,
+        settings: any ClusterSettingsAccess, homes: any HomeAccess,
         events: any EventSink, logger: Logger
     ) {
         (self.node, self.operations, self.sites) = (node, operations, sites)
+        (self.publisher, self.settings) = (publisher, settings)
         (self.homes, self.events, self.logger) = (homes, events, logger)
     }
 }

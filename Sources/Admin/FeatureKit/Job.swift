@@ -1,7 +1,9 @@
 package import Alerting
+package import ClusterState
 package import ControlAPI
 package import Dashboard
 package import Settings
+package import WebServer
 package import Wire
 
 /// A feature's part in the daemon: work on every node or on one for all, with its operations and its reports.
@@ -29,6 +31,10 @@ package protocol Job: SettingsSubscriber {
     var handlers: [OperationHandler] { get }
     /// Its routes in the dashboard's API that follow from no operation's endpoint, such as uploads.
     var routes: [Route] { get }
+    /// Decides about a request to `/.bramble/hook/` on the site's port; nil if it takes none. Runs on an event loop.
+    func decide(_ webhook: WebhookRequest) -> UploadDecision?
+    /// Prepares for the settings that a confirmed restore is about to put in force. Only that node calls it.
+    func willRestore(_ edits: [SettingEdit]) async
 
     /// Adds the job's part of the status.
     func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport)
@@ -51,6 +57,8 @@ extension Job {
     package func stateKeys(in configuration: Configuration) -> [String] { [] }
     package var handlers: [OperationHandler] { [] }
     package var routes: [Route] { [] }
+    package func decide(_ webhook: WebhookRequest) -> UploadDecision? { nil }
+    package func willRestore(_ edits: [SettingEdit]) async {}
     package func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] { [:] }
     package func dismiss(_ code: Condition.Code) async -> ControlReply? { nil }
     package func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {}

@@ -1,11 +1,8 @@
 internal import ControlAPI
-public import Deploying
 internal import Glibc
 public import LinuxPlatform
 internal import Outside
-internal import Releases
 public import Settings
-internal import SystemPackage
 
 /// Downloads a program from a release at GitHub, or from a mirror with the same file names.
 public struct ProgramDownload {
@@ -28,28 +25,8 @@ public struct ProgramDownload {
         }
     }
 
-    /// Saves Hugo's archive for `processor` in a local folder, after comparing it with the release's checksum.
-    public func saveHugo(_ version: HugoVersion, for processor: Processor, in target: String)
-        async throws(FileEditError)
-    {
-        let checksums = String(decoding: try await file(version.checksumsName, limit: 64 << 10), as: UTF8.self)
-        guard let archive = version.archive(for: processor.rawValue, in: checksums) else {
-            throw FileEditError("\(version.checksumsName) lists no archive for \(processor.rawValue).")
-        }
-        let bytes = try await file(archive.name, limit: 64 << 20) {
-            ObjectID(hashing: $0) == ObjectID(archive.sha256) ? nil : "its checksum is wrong"
-        }
-        let path = "\(target)/\(processor.archiveName)"
-        do {
-            let output = try FileDescriptor.open(path, .writeOnly, options: .create, permissions: .ownerReadWrite)
-            try output.closeAfter { _ = try output.writeAll(bytes) }
-        } catch {
-            unlink(path)
-            throw FileEditError("\(archive.name) can't be saved: \(error).")
-        }
-    }
-
-    private func file(_ name: String, limit: Int, problem: ([UInt8]) -> String? = { _ in nil })
+    /// Returns a file of the release. `problem` says what is wrong with its content, if anything is.
+    package func file(_ name: String, limit: Int, problem: ([UInt8]) -> String? = { _ in nil })
         async throws(FileEditError) -> [UInt8]
     {
         let source = "\(folder)/\(name)"

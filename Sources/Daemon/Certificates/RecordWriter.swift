@@ -21,7 +21,6 @@ struct RecordWriter: NodeAccess {
         return false
     }
 
-    /// Waits up to five seconds until the other live nodes have the same records.
     func waitForPeers() async {
         for _ in 0..<25 {
             guard await sleepUnlessCancelled(.milliseconds(200)), daemonState.snapshot.node?.hasUnsyncedPeers == true

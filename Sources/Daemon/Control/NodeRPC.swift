@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Exchange
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Synchronization
@@ -63,15 +64,7 @@ struct NodeRPC: Sendable {
     static func map<Element: Sendable, Value: Sendable>(
         _ elements: [Element], _ transform: @escaping @Sendable (Element) async -> Value
     ) async -> [Value] {
-        await withTaskGroup(of: (Int, Value).self) { group in
-            var values = [Value?](repeating: nil, count: elements.count)
-            for (index, element) in elements.enumerated() {
-                if index >= maxConcurrentRequests, let (done, value) = await group.next() { values[done] = value }
-                group.addTask { (index, await transform(element)) }
-            }
-            for await (done, value) in group { values[done] = value }
-            return values.compactMap { $0 }
-        }
+        await elements.concurrentMap(limit: maxConcurrentRequests, transform)
     }
 
     /// Executes a peer's request. Returns the encoded reply; nil if the request is unknown or not allowed.

@@ -1,4 +1,6 @@
 internal import Dashboard
+internal import FeatureKit
+internal import Settings
 internal import Synchronization
 
 /// Gives all nodes cloudflared, by running `bramble tunnel download` as a child process.
@@ -13,7 +15,9 @@ final class CloudflaredInstaller: ConnectorInstaller {
             throw .refused("This node is already downloading cloudflared. Try again when that has ended.")
         }
         defer { isRunning.store(false, ordering: .releasing) }
-        let problem = await DownloadProcess.run(["tunnel", "download"], for: tunnel, from: mirror, daemonState)
+        let problem = await DownloadProcess.run(
+            ["tunnel", "download"], for: tunnel, from: mirror,
+            controlSocket: daemonState.snapshot.configuration.node.controlSocket)
         if let problem { throw .refused(problem) }
     }
 }

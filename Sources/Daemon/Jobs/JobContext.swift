@@ -7,6 +7,7 @@ internal import NodeCore
 internal import Releases
 internal import Settings
 internal import WebServer
+internal import Wire
 
 /// The parts of the daemon that its own jobs use.
 struct JobContext: Sendable {
@@ -19,7 +20,6 @@ struct JobContext: Sendable {
     let backups: BackupCreator
     let site: ServedSite
     let siteMonitor: SiteSettingsMonitor
-    let webhooks: WebhookReceiver
     let files: NodeFiles
     let logger: Logger
 
@@ -29,7 +29,8 @@ struct JobContext: Sendable {
     /// The interfaces that a feature gets.
     var forFeatures: FeatureContext {
         FeatureContext(
-            node: records, operations: daemonState.control, sites: self, homes: daemonState.homeLinks,
+            node: records, operations: daemonState.control, sites: self, publisher: self, settings: settings,
+            homes: daemonState.homeLinks,
             events: daemonState.events, logger: logger)
     }
 }
@@ -37,4 +38,9 @@ struct JobContext: Sendable {
 extension JobContext: SiteHosting {
     var served: ServedSite { site }
     var store: ObjectStore { releaseManager.store }
+    var localURL: String { SiteURL.make(daemonState.snapshot) }
+
+    func publicURL(of site: HostName?, reserved: [HostName]) -> String {
+        PublicURL.make(for: site, reserved: reserved, daemonState.snapshot)
+    }
 }

@@ -12,7 +12,6 @@ final class Jobs: Service, SettingsSubscriber {
     /// Creates the jobs that belong to no feature.
     private static func makeJobs(_ context: JobContext) -> [any Job] {
         [
-            SourceJob(context),
             BackupJob(context),
             CardStateJob(context),
             StateDeletionJob(context),
@@ -43,7 +42,7 @@ final class Jobs: Service, SettingsSubscriber {
 
     init(_ context: JobContext) {
         let homes = JobHomes(context)
-        var all = Self.makeJobs(context) + [homes, context.webhooks]
+        var all = Self.makeJobs(context) + [homes]
         var groups = [(name: "jobs", jobs: all.indices)]
         for feature in Features.all {
             let start = all.count

@@ -111,8 +111,10 @@ struct Bootstrap {
         }
         var endpoints = NodeEndpointProvider(daemonState: daemonState, site: site).handlers
         endpoints.decideUpload = { uploads.decide($0) }
-        let webhooks = WebhookReceiver(daemonState: daemonState, logger: logger)
-        endpoints.decideWebhook = { webhooks.decide($0) }
+        endpoints.decideWebhook = { [refuse = endpoints.decideWebhook] request in
+            for job in daemonState.snapshot.jobs { if let decision = job.decide(request) { return decision } }
+            return refuse(request)
+        }
         let certificates = CertificateManager(
             configuration, site: site, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let sharedFiles = SharedFiles(
@@ -177,7 +179,7 @@ struct Bootstrap {
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
                 publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
-                webhooks: webhooks, files: files, logger: logger))
+                files: files, logger: logger))
         jobSettings.set(jobs)
         daemonState.recovery?.report(startup.repair)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)

@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Logging
@@ -283,15 +284,5 @@ struct ClusterPublisher: Sendable {
             time: WallClock.isSynchronized ? UInt64(max(0, time(nil))) : 0,
             files: UInt32(clamping: manifest.files.count),
             bytes: manifest.totalSize, origin: origin)
-    }
-}
-
-/// An optional value behind a mutex, which one thread sets and another polls.
-final class LockedOptional<Value: Sendable>: Sendable {
-    private let storage = Mutex<Value?>(nil)
-
-    var value: Value? {
-        get { storage.withLock { $0 } }
-        set { storage.withLock { $0 = newValue } }
     }
 }

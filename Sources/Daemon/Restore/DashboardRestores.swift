@@ -1,4 +1,5 @@
 internal import Dashboard
+internal import FeatureKit
 
 /// Stages the files that the dashboard uploads for a restore.
 struct DashboardRestores: RestoreReceiver {

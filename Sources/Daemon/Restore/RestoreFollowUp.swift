@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import NodeCore
 internal import Settings
@@ -40,7 +41,7 @@ struct RestoreFollowUp {
             let editor = SettingsEditor(file: settings.file, oldestFirst: settings.store.orderedValues)
             edits = SettingsRestore.droppingInvalid(additions.keepingEdits, in: editor, notes: &notes)
         }
-        await SourceSetup.markRestored(edits, context: context)
+        for job in context.daemonState.snapshot.jobs { await job.willRestore(edits) }
         try await submit(edits)
         if let identity = held.leaseIdentity.flatMap(LANIdentity.init(seed:)) {
             context.mailbox.post(.adoptLeaseIdentity(identity))

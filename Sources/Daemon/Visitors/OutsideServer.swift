@@ -1,5 +1,4 @@
 internal import Alerting
-internal import Deploying
 internal import FeatureKit
 internal import Homes
 internal import Settings
@@ -29,13 +28,9 @@ struct OutsideServer: Hashable, Sendable {
         urls += [configuration.alerts.heartbeat, configuration.update.feedURL]
         urls += homes.flatMap(\.addresses).map(\.description)
         if !configuration.https.names.isEmpty { urls.append(configuration.https.acmeDirectoryURL) }
-        var buckets = configuration.sources.filter(\.isBucket).map(\.bucket)
-        if backup.destination == .bucket { buckets.append(backup.bucket) }
-        urls += Features.all.flatMap { $0.outsideServers(in: configuration) } + buckets.map(\.server)
-        var servers = urls.map { Self($0) }
-        servers += configuration.sources.compactMap { GitAddress($0.repository) }.map {
-            Self($0.description.contains("://") ? $0.description : $0.host, defaultPort: $0.isSSH ? 22 : nil)
-        }
+        urls += Features.all.flatMap { $0.outsideServers(in: configuration) }
+        if backup.destination == .bucket { urls.append(backup.bucket.server) }
+        var servers = urls.map { Self($0, defaultPort: $0.hasPrefix("ssh://") ? 22 : nil) }
         if dns.hasProvider {
             let server = dns.server.isEmpty ? defaultServer(of: dns.provider) : dns.server
             servers.append(Self(server, defaultPort: dns.provider == .rfc2136 ? 53 : nil))

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
 internal import Outside

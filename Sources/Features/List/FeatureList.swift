@@ -1,9 +1,11 @@
+internal import DeploySources
 internal import FeatureKit
 internal import Mirrors
 
 /// Registers the features of this program. Their settings and conditions are listed in this order.
 package func registerFeatures() {
     Features.register([
-        MirrorsFeature.self
+        SourcesFeature.self,
+        MirrorsFeature.self,
     ])
 }

@@ -1,21 +1,22 @@
 internal import Alerting
+internal import ClusterState
 internal import ControlAPI
+internal import Dashboard
 internal import Deploying
 internal import FeatureKit
-internal import Homes
 internal import NodeCore
 internal import Settings
 internal import Wire
 
 /// Follows each `[[source]]` on one node of one home, and handles `bramble source` on every node.
 final class SourceJob: Job {
-    private let context: JobContext
+    private let context: FeatureContext
     private let sources: LatestValue<[Configuration.Source]>
     private let signals = SourceSignals()
 
-    init(_ context: JobContext) {
+    init(_ context: FeatureContext) {
         self.context = context
-        sources = LatestValue(context.daemonState.snapshot.configuration.sources)
+        sources = LatestValue(context.node.view.configuration.sources)
     }
 
     var scope: JobScope { .allHomes }
@@ -43,25 +44,21 @@ final class SourceJob: Job {
 
     // MARK: - Commands
 
-    var handlers: [OperationHandler] {
-        [
-            OperationHandler(SourceRequest.self) {
-                await SourceCommands(context: self.context, signals: self.signals).respond(to: $0)
-            }
-        ]
-    }
+    var handlers: [OperationHandler] { SourceHandlers(context: context, signals: signals).all }
+
+    var routes: [Route] { SourceRoutes.all }
+
+    func willRestore(_ edits: [SettingEdit]) async { await SourceSetup.markRestored(edits, on: context.node) }
 
     // MARK: - Reports
 
     func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
-        let snapshot = context.daemonState.snapshot
-        let statuses = SourceStatusBuilder.statuses(snapshot)
-        report.sources = statuses.isEmpty ? nil : statuses
+        let statuses = SourceStatusBuilder.statuses(view)
+        report[.sources] = statuses.isEmpty ? nil : statuses
     }
 
     func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
-        let snapshot = context.daemonState.snapshot
-        let statuses = SourceStatusBuilder.statuses(snapshot)
+        let statuses = SourceStatusBuilder.statuses(view)
         guard !statuses.isEmpty else { return }
         page.addFamily("bramble_source_failing", "gauge", "Whether a source can't be read, or its last build failed.")
         for status in statuses {
@@ -74,9 +71,12 @@ final class SourceJob: Job {
         }
     }
 
+    func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] {
+        [.source: configuration.sources.map(\.name)]
+    }
+
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
-        let snapshot = context.daemonState.snapshot
-        return SourceStatusBuilder.statuses(snapshot).compactMap { status in
+        SourceStatusBuilder.statuses(view).compactMap { status in
             status.problem.map { Condition(.source, status.name, message: $0) }
         }
     }

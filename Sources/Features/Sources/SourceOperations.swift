@@ -1,100 +1,156 @@
-internal import FoundationEssentials
+internal import ControlAPI
 internal import Settings
 
-/// A request of `bramble source`, or of a webhook. Any node can handle it.
-public struct SourceRequest: Codable, Hashable, Sendable {
-    /// What to do.
-    public enum Action: String, CaseIterable, Codable, Hashable, Sendable {
-        /// Polls the source now. Nothing is built unless it has changed.
-        case poll
-        /// Builds and publishes the latest commit, even after a rollback or a failure.
-        case deploy
-        /// Returns the log of the last build.
-        case log
-        /// Returns the log of the last preview that failed.
-        case previewLog = "preview_log"
-        /// Returns the public deploy key, and makes one if there is none.
-        case key
-        /// Replaces the deploy key, and returns the new one.
-        case newKey = "new_key"
-        /// Forgets the server's SSH host key, so that the next one is accepted.
-        case trust
-        /// For a push: returns the `URL` for a build as its message. The name is a host, or empty for the main site.
-        case url
-        /// For a push: returns a part of Hugo's archive, which may be downloaded first. The name is the version.
-        case hugo
-    }
+/// A request about one source. `GetBuildURL` and `GetHugoChunk` are in `ControlAPI`, because a push sends them.
+protocol SourceOperation: ControlOperation {
+    /// The source's name.
+    var name: String { get set }
+}
 
-    /// What to do.
-    public var action: Action
-    /// The source's name. For the actions on keys, it may be a repository's address.
-    public var name: String
-    /// Whether `deploy` publishes a site even if it looks incomplete.
-    public var force: Bool?
-    /// Where the part for `hugo` starts.
-    public var offset: Int?
+extension SourceOperation {
+    mutating func validate() throws(Refusal) { name = Pasted.name(name) }
+}
 
-    /// Creates a request.
-    public init(_ action: Action, name: String) { (self.action, self.name) = (action, name) }
+/// A request about the SSH keys for a source. Its name may also be a repository's address.
+protocol SourceKeyOperation: SourceOperation {}
 
-    /// The error for a name that no source has. It omits the name, which may be an address with a password.
-    public static func unknownNameMessage(among names: [String]) -> String {
-        "there is no such source. "
-            + (names.isEmpty
-                ? "`bramble source add ADDRESS` adds one" : "There is \(TerminalText.escape(HumanFormat.list(names)))")
+extension SourceKeyOperation {
+    var permissions: [Permission] {
+        [.daemonUser(otherwise: "Nothing was changed. Only root may manage the SSH keys of sources. Use sudo.")]
     }
 }
 
-extension ControlReply {
-    /// The result of ``SourceRequest/Action/hugo``, which the message has in Base64.
-    public var bytes: [UInt8] {
-        get { Array(Data(base64Encoded: message ?? "") ?? Data()) }
-        set { message = Data(newValue).base64EncodedString() }
-    }
-}
-
-/// The result of a ``SourceRequest``.
-public struct SourceReply: Codable, Hashable, Sendable {
-    /// For `deploy`: the number that ``SourceStatus/finishedRequest`` reaches when the deployment has a result.
-    public var request: UInt64?
+/// The result of a request about a source, as the API and `--json` have it.
+struct SourceReply: Codable, Hashable, Sendable {
+    /// For a deployment: the number that ``SourceStatus/finishedRequest`` reaches when it has a result.
+    var request: UInt64?
     /// The end of a build's log. Its control characters are escaped.
-    public var log: String?
+    var log: String?
     /// The public deploy key, as a line of `authorized_keys`.
-    public var key: String?
-
-    /// Creates a reply.
-    public init(request: UInt64? = nil, log: String? = nil, key: String? = nil) {
-        (self.request, self.log, self.key) = (request, log, key)
-    }
+    var key: String?
 }
 
-// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
-extension SourceRequest: ControlOperation {
-    public static let signature = Signature.nested("source")
+/// The output of an operation that changes something.
+struct SourceActionReply: Codable, Hashable, Sendable {
+    /// What was done.
+    var message: String?
+    /// The result.
+    var source = SourceReply()
+}
 
-    public var permissions: [Permission] {
-        switch action {
-        case .poll: [.group, .peers, .homes]
-        case .deploy, .log, .previewLog, .url, .hugo: [.group]
-        case .key, .newKey, .trust:
-            [.daemonUser(otherwise: "Nothing was changed. Only root may manage the SSH keys of sources. Use sudo.")]
-        }
-    }
+/// Polls a source now. Nothing is built unless it has changed.
+struct PollSource: SourceOperation {
+    typealias Output = ActionResult
+    static let signature = Signature.nested("source", action: "poll")
 
-    public var placement: Placement { action == .poll ? .worker : .receiver }
+    var name: String
+
+    var permissions: [Permission] { [.group, .peers, .homes] }
+    var placement: Placement { .worker }
+}
+
+/// Builds and publishes the latest commit, even after a rollback or a failure.
+struct DeploySource: SourceOperation {
+    typealias Output = SourceActionReply
+    static let signature = Signature.nested("source", action: "deploy")
+    static let endpoints: [Endpoint<Output>] = [
+        .init(
+            .post, "/api/sources/{name}/deploy", scope: .admin,
+            summary: "Starts to build and publish the latest commit, even after a rollback or a failure.",
+            query: [.init("force", .boolean, "Whether to publish a site even if it looks incomplete.")],
+            response: { $0.source })
+    ]
+
+    var name: String
+    /// Whether to publish a site even if it looks incomplete.
+    var force: Bool?
+
+    var permissions: [Permission] { [.group] }
+}
+
+/// Returns the log of the last build.
+struct GetBuildLog: SourceOperation {
+    typealias Output = SourceReply
+    static let signature = Signature.nested("source", action: "log", output: ["source"])
+
+    var name: String
+
+    var permissions: [Permission] { [.group] }
+}
+
+/// Returns the log of the last preview that failed.
+struct GetPreviewLog: SourceOperation {
+    typealias Output = SourceReply
+    static let signature = Signature.nested("source", action: "preview_log", output: ["source"])
+
+    var name: String
+
+    var permissions: [Permission] { [.group] }
+}
+
+/// Returns the public deploy key, and makes one if there is none.
+struct GetDeployKey: SourceKeyOperation {
+    typealias Output = SourceReply
+    static let signature = Signature.nested("source", action: "key", output: ["source"])
+    static let endpoints: [Endpoint<Output>] = [
+        .init(
+            .post, "/api/sources/{name}/key", scope: .admin,
+            summary: "Returns the public deploy key of a repository with SSH, and makes one if there is none.")
+    ]
+
+    var name: String
+}
+
+/// Replaces the deploy key, and returns the new one.
+struct ReplaceDeployKey: SourceKeyOperation {
+    typealias Output = SourceReply
+    static let signature = Signature.nested("source", action: "new_key", output: ["source"])
+    static let endpoints: [Endpoint<Output>] = [
+        .init(
+            .post, "/api/sources/{name}/key/new", scope: .admin,
+            summary: "Replaces the deploy key of a repository with SSH, and returns the new public key.")
+    ]
+
+    var name: String
+}
+
+/// Forgets the server's SSH host key, so that the next one is accepted.
+struct TrustHostKey: SourceKeyOperation {
+    typealias Output = SourceActionReply
+    static let signature = Signature.nested("source", action: "trust")
+    static let endpoints: [Endpoint<Output>] = [
+        .init(
+            .post, "/api/sources/{name}/trust", scope: .admin,
+            summary: "Forgets the SSH host key of the repository's server, so that the next one is accepted.",
+            response: { $0.source })
+    ]
+
+    var name: String
 }
 
 /// Returns the address and the secret of a source's webhook.
-package struct GetWebhook: ControlOperation {
-    package typealias Output = WebhookReport
-    package static let signature = Signature.flat("webhook", output: ["webhook"])
+struct GetWebhook: SourceOperation {
+    typealias Output = WebhookReport
+    static let signature = Signature.flat("webhook", output: ["webhook"])
+    static let endpoints: [Endpoint<Output>] = [
+        .init(
+            .get, WebhookRoutes.path, scope: .admin,
+            summary: "Returns the address of a source's webhook, and its secret if it has one.")
+    ]
 
-    /// The source.
-    package var name: String
+    var name: String
 
-    package init(name: String) { self.name = name }
-
-    package var permissions: [Permission] {
+    var permissions: [Permission] {
         [.daemonUser(otherwise: "Nothing was changed. Only root may see a webhook's secret. Use sudo.")]
+    }
+}
+
+extension Refusal {
+    /// The refusal of a name that no source has. It omits the name, which may be an address with a password.
+    static func unknownSource(among names: [String]) -> Self {
+        let advice =
+            names.isEmpty
+            ? "`bramble source add ADDRESS` adds one" : "There is \(TerminalText.escape(HumanFormat.list(names)))"
+        return Self("there is no such source. \(advice)")
     }
 }

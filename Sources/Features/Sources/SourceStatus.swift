@@ -1,9 +1,9 @@
-public import Deploying
+internal import Deploying
 
 /// A repository or a bucket that the cluster follows. It has no secret.
-public struct SourceStatus: Codable, Hashable, Sendable {
+struct SourceStatus: Codable, Hashable, Sendable {
     /// What has become of the latest commit.
-    public enum State: String, CaseIterable, Codable, Hashable, Sendable {
+    enum State: String, CaseIterable, Codable, Hashable, Sendable {
         /// Nothing has been built yet, or the next build waits for its turn.
         case waiting
         /// A node fetches, builds or publishes it.
@@ -19,75 +19,75 @@ public struct SourceStatus: Codable, Hashable, Sendable {
     }
 
     /// A commit, or one version of a bucket's contents.
-    public struct Commit: Codable, Hashable, Sendable {
+    struct Commit: Codable, Hashable, Sendable {
         /// The ID, in hexadecimal digits.
-        public var id: String
+        var id: String
         /// The first line of its message; empty while it isn't known. Other people wrote it.
-        public var subject: String
+        var subject: String
         /// When its build began or ended, as Unix time in seconds; nil if the clock wasn't set.
-        public var time: UInt64?
+        var time: UInt64?
 
         /// Creates a commit.
-        public init(id: String, subject: String, time: UInt64? = nil) {
+        init(id: String, subject: String, time: UInt64? = nil) {
             (self.id, self.subject, self.time) = (id, subject, time)
         }
     }
 
     /// Another branch, and its draft.
-    public struct Preview: Codable, Hashable, Sendable {
+    struct Preview: Codable, Hashable, Sendable {
         /// The branch's name. Other people wrote it.
-        public var branch: String
+        var branch: String
         /// `live` if its commit is a draft, and `replaced` if that draft is gone or equals a release.
-        public var state: State
+        var state: State
         /// The ID of its commit.
-        public var commit: String
+        var commit: String
         /// The ID of its draft; nil if it has none.
-        public var release: String?
+        var release: String?
 
         /// Creates a preview.
-        public init(branch: String, state: State, commit: String, release: String?) {
+        init(branch: String, state: State, commit: String, release: String?) {
             (self.branch, self.state, self.commit, self.release) = (branch, state, commit, release)
         }
     }
 
     /// The source's name.
-    public var name: String
+    var name: String
     /// The repository's address, or `s3://BUCKET/PREFIX`.
-    public var address: String
+    var address: String
     /// The branch in the settings; nil for the default, and for a bucket.
-    public var branch: String?
+    var branch: String?
     /// The version of Hugo that builds get; nil for the installed one.
-    public var hugoVersion: String?
+    var hugoVersion: String?
     /// The host whose site it publishes; nil for the main site, and for an app.
-    public var site: String?
+    var site: String?
     /// The app whose program it publishes.
-    public var app: String?
+    var app: String?
     /// What has become of the latest commit.
-    public var state = State.waiting
+    var state = State.waiting
     /// The latest commit whose build has begun.
-    public var commit: Commit?
+    var commit: Commit?
     /// The last commit that was published.
-    public var published: Commit?
+    var published: Commit?
     /// What has failed, what still works and what to do, in full sentences; nil if nothing has.
-    public var problem: String?
+    var problem: String?
     /// What doesn't work in the live commit's files; nil if there is nothing.
-    public var warnings: [String]?
+    var warnings: [String]?
     /// What the site still needed when it was published, such as a DNS record.
-    public var note: String?
+    var note: String?
     /// The command that `problem` suggests, if the dashboard has a button for it.
-    public var remedy: SourceRemedy?
+    var remedy: SourceRemedy?
     /// The path of its webhook at the site's address; nil if it has none.
-    public var webhook: String?
+    var webhook: String?
     /// The branches that become drafts; nil if there are none.
-    public var previews: [Preview]?
+    var previews: [Preview]?
     /// The ``SourceReply/request`` of the last `deploy` that has ended.
-    public var finishedRequest: UInt64?
+    var finishedRequest: UInt64?
 
     /// Creates the status of a source of which nothing has been built.
-    public init(name: String, address: String) { (self.name, self.address) = (name, address) }
+    init(name: String, address: String) { (self.name, self.address) = (name, address) }
 
     /// Returns the path of a source's webhook.
-    public static func webhookPath(of name: String) -> String { "/.bramble/hook/\(name)" }
+    static func webhookPath(of name: String) -> String { "/.bramble/hook/\(name)" }
 
     enum CodingKeys: String, CodingKey {
         case name, address, branch, site, app, state, commit, published, problem, remedy, webhook, previews, warnings,

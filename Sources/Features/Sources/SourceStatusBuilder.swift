@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import NodeCore
 internal import Publishing
 internal import Releases
@@ -9,8 +10,8 @@ internal import Wire
 /// Builds the sources' part of the status from the shared records, so that all nodes show the same.
 enum SourceStatusBuilder {
     /// The status of each source.
-    static func statuses(_ snapshot: DaemonState.Snapshot) -> [SourceStatus] {
-        snapshot.configuration.sources.map { status(StoredSource(source: $0, node: snapshot.node)) }
+    static func statuses(_ view: NodeView) -> [SourceStatus] {
+        view.configuration.sources.map { status(StoredSource(source: $0, node: view.node)) }
     }
 
     private static func status(_ stored: StoredSource) -> SourceStatus {
@@ -47,7 +48,7 @@ enum SourceStatusBuilder {
     }
 
     private static func problem(of state: SourceState, _ source: Configuration.Source) -> String? {
-        let unchanged = StatusBuilder.sentence("\(source.app.isEmpty ? "the site" : "the app") stays as it is")
+        let unchanged = "\(source.app.isEmpty ? "The site" : "The app") stays as it is."
         if let problem = state.fetchProblem {
             return TerminalText.escape(
                 "The source \(source.name) can't be read. \(problem) \(unchanged) Bramble keeps trying.")

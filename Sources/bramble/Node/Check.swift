@@ -1,5 +1,6 @@
 import ArgumentParser
 import ControlAPI
+import FeatureKit
 import Glibc
 import OperatorTools
 import Wire
@@ -61,7 +62,10 @@ struct Check: ParsableCommand {
 
     private func checkNode() throws {
         let isTerminal = isatty(STDERR_FILENO) == 1
-        let report = PreflightCheck.run(options.configuration.file) { if isTerminal { Output.writeDiagnostic($0) } }
+        let report = PreflightCheck.run(
+            options.configuration.file,
+            featureFindings: { configuration in Features.all.flatMap { $0.findings(in: configuration) } },
+            onProgress: { if isTerminal { Output.writeDiagnostic($0) } })
         if json {
             Output.writeLine(try JSONCoding.string(report, isPretty: true))
         } else {

@@ -2,6 +2,7 @@ import Testing
 import Wire
 
 @testable import Alerting
+@testable import DeploySources
 
 @Suite("The list of conditions")
 struct ConditionTests {

@@ -1,7 +1,7 @@
 import Deploying
 import Testing
 
-@testable import BrambleDaemon
+@testable import DeploySources
 
 @Suite("Content-Encoding in a source's bucket")
 struct BucketFileTests {

@@ -1,7 +1,7 @@
 import Deploying
 import Testing
 
-@testable import Outside
+@testable import DeploySources
 
 @Suite struct FetchResponseTests {
     private static let commit = String(repeating: "c", count: 40)

@@ -2,7 +2,7 @@ import ControlAPI
 import Settings
 import Testing
 
-@testable import OperatorTools
+@testable import DeploySources
 
 @Suite struct SourceCheckTests {
     private func advice(_ repository: String, build: String = "") -> [String] {

@@ -1,6 +1,7 @@
 import Deploying
-import Outside
 import Settings
+
+@testable import DeploySources
 
 /// Targets for the addresses of repositories, and for what the fetch sandbox reports.
 extension FuzzTarget {

@@ -162,9 +162,6 @@ extension Condition.Code {
 
     // MARK: - Work that one node does for all
 
-    package static let source = Self(
-        "source", .risk, .sources, "The source % can't be deployed", of: .source, causes: [.offline],
-        recovery: "The source % works again")
     package static let backup = Self(
         "backup", .risk, .backups, "The nightly backup has failed", of: .backup, delay: 10, causes: [.offline],
         recovery: "The nightly backup works again")

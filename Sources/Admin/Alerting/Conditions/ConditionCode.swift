@@ -52,7 +52,7 @@ extension Condition {
             .webPort, .accessLog, .certificate, .visitFailed, .appVisitFailed, .settingsFile, .editRefused,
             .settingsRemoved, .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost,
             .stateRepaired, .sharedFile, .tunnelDown, .tunnelDegraded, .publicAddress, .dnsProvider, .dnsName,
-            .dnsFailover, .nodeOffline, .publicDown, .homeSync, .homeCertificate, .source,
+            .dnsFailover, .nodeOffline, .publicDown, .homeSync, .homeCertificate,
         ]
         private static let afterFeatures: [Self] = [
             .backup, .backupKey, .appStateLost, .restoreFailed, .update, .updateSlots, .alertDelivery, .heartbeat,

@@ -14,7 +14,6 @@ public struct ConditionDefinition: Sendable {
         package static let app = Self("app")
         package static let tunnel = Self("tunnel")
         package static let alertTarget = Self("alert")
-        package static let source = Self("source")
         /// There is at most one, with an empty ID.
         package static let backup = Self("backup")
         package static let updateFeed = Self("update feed")

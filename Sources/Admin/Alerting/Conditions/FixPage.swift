@@ -30,7 +30,6 @@ extension Fix {
         package static let sites = Self("sites", "Show the sites", "releases")
         package static let `private` = Self("private", "Show the private pages", "config show")
         package static let apps = Self("apps", "Show the apps", "logs")
-        package static let sources = Self("sources", "Show the source", "source list")
         package static let backups = Self("backups", "Show the backups", "backup list")
         package static let restore = Self("restore", "Show the restore", "restore status")
         package static let updates = Self("updates", "Show the update", "update status")
@@ -45,7 +44,7 @@ extension Fix {
         package static let alerts = Self("alerts", "Show the alerts", "alert list")
 
         private static let builtIn: [Self] = [
-            .nodes, .sites, .private, .apps, .sources, .backups, .restore, .updates, .settings, .history, .certificates,
+            .nodes, .sites, .private, .apps, .backups, .restore, .updates, .settings, .history, .certificates,
             .homes, .dns, .tunnels, .outside, .passwords, .alerts,
         ]
     }

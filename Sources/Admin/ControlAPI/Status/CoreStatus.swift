@@ -40,8 +40,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     public var tunnels: [TunnelStatus]?
     /// Where the names in `[dns]` point; nil without a DNS provider.
     @Boxed public var dns: DNSReport?
-    /// The repositories and buckets that the cluster follows; nil if there are none.
-    public var sources: [SourceStatus]?
     /// The services that get alerts, and the heartbeat; nil if there are none.
     public var alerts: [AlertTargetStatus]?
     /// What is left to do after a restore; nil if nothing is.
@@ -99,7 +97,7 @@ public struct CoreStatus: Codable, Hashable, Sendable {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
         case forwarding, backup, update
-        case tunnels, sources, addresses
+        case tunnels, addresses
         case problems = "troubles"
         case dns, dashboard, alerts, restore, conditions
         case cardWarnings = "card_warnings"

@@ -25,6 +25,9 @@ package protocol NodeAccess: Sendable {
     @discardableResult
     func update(_ change: @escaping @Sendable (inout RecordReplica) -> Void, until isApplied: (SharedRecords) -> Bool)
         async -> Bool
+
+    /// Waits up to five seconds until the other live nodes have the same records.
+    func waitForPeers() async
 }
 
 extension NodeAccess {

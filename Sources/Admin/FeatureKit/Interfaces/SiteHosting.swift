@@ -1,5 +1,6 @@
 package import Releases
 package import WebServer
+package import Wire
 
 /// The sites that this node serves, and their files.
 package protocol SiteHosting: Sendable {
@@ -7,4 +8,10 @@ package protocol SiteHosting: Sendable {
     var served: ServedSite { get }
     /// The files of all releases. Reading them blocks.
     var store: ObjectStore { get }
+    /// The main site's address in the LAN, without a slash at its end.
+    var localURL: String { get }
+
+    /// Returns the address at which visitors open a site, without a slash at its end. The main site (nil) has the first
+    /// public name that no other site or app has and that isn't `reserved`, or else `localURL`.
+    func publicURL(of site: HostName?, reserved: [HostName]) -> String
 }

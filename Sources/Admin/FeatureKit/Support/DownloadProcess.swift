@@ -1,4 +1,3 @@
-internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings
@@ -7,7 +6,7 @@ internal import Synchronization
 /// Runs a `bramble` command that downloads a program and gives it to all nodes.
 ///
 /// A download takes about 100 MB of memory and may run tar. Neither belongs in the process that holds the address.
-enum DownloadProcess {
+package enum DownloadProcess {
     private static let inheritedVariables = ["PATH", "LD_LIBRARY_PATH", "SSL_CERT_FILE", "SSL_CERT_DIR"]
     private static let maxOutputLength = 2048
     private static let pollInterval = Duration.milliseconds(100)
@@ -15,7 +14,7 @@ enum DownloadProcess {
     private static let isRunning = Atomic(false)
 
     /// Returns the command's output if it fails. Cancellation kills it.
-    static func run(_ command: [String], for name: String, from mirror: String?, _ daemonState: DaemonState) async
+    package static func run(_ command: [String], for name: String, from mirror: String?, controlSocket: String) async
         -> String?
     {
         // The unit has memory for one download.
@@ -23,8 +22,7 @@ enum DownloadProcess {
             guard await sleepUnlessCancelled(pollInterval) else { return interrupted }
         }
         defer { isRunning.store(false, ordering: .releasing) }
-        let socket = daemonState.snapshot.configuration.node.controlSocket
-        let options = ["--socket=\(socket)"] + (mirror.map { ["--from=\($0)"] } ?? [])
+        let options = ["--socket=\(controlSocket)"] + (mirror.map { ["--from=\($0)"] } ?? [])
         do throws(SystemError) {
             return try await run(["/proc/self/exe"] + command + options + ["--", name])
         } catch {

@@ -1,11 +1,11 @@
 internal import Glibc
-internal import LinuxPlatform
+package import LinuxPlatform
 internal import Synchronization
 
 /// A socket pair between a task, which must not block, and a thread that does. Its buffer limits the memory in use.
 ///
 /// While the buffer is full or empty, the task polls. That only happens during a transfer.
-final class ThreadPipe: UploadInput {
+package final class ThreadPipe: Sendable {
     private let threadEnd: Descriptor
     private let taskEnd: Descriptor
     private let state = Mutex((isComplete: false, isCancelled: false))
@@ -15,7 +15,7 @@ final class ThreadPipe: UploadInput {
     /// How long the thread's writes wait for a client that has stopped reading.
     private static let writeTimeout = timeval(tv_sec: 60, tv_usec: 0)
 
-    init() throws(SystemError) {
+    package init() throws(SystemError) {
         var ends: [Int32] = [-1, -1]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
             let code = errno
@@ -28,15 +28,17 @@ final class ThreadPipe: UploadInput {
     }
 
     /// The thread's end.
-    var descriptor: Int32 { threadEnd.rawValue }
-    var isComplete: Bool { state.withLock { $0.isComplete } }
-    var isAwaitingResponse: Bool { state.withLock { !$0.isCancelled } }
+    package var descriptor: Int32 { threadEnd.rawValue }
+    /// Whether the task has sent all bytes.
+    package var isComplete: Bool { state.withLock { $0.isComplete } }
+    /// Whether the task hasn't cancelled.
+    package var isAwaitingResponse: Bool { state.withLock { !$0.isCancelled } }
 
     /// Called by the thread when it's done. Later bytes from the task are discarded.
-    func closeThreadEnd() { shutdown(descriptor, Int32(SHUT_RDWR)) }
+    package func closeThreadEnd() { shutdown(descriptor, Int32(SHUT_RDWR)) }
 
     /// Passes bytes to the thread.
-    func send(_ bytes: [UInt8]) async throws {
+    package func send(_ bytes: [UInt8]) async throws {
         var rest = bytes[...]
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes {
@@ -53,13 +55,13 @@ final class ThreadPipe: UploadInput {
     }
 
     /// Tells the thread that it has got all bytes.
-    func finishSending() {
+    package func finishSending() {
         state.withLock { $0.isComplete = true }
         shutdown(taskEnd.rawValue, Int32(SHUT_WR))
     }
 
     /// Returns the thread's next bytes; nil once it has closed its end.
-    func receive() async throws -> [UInt8]? {
+    package func receive() async throws -> [UInt8]? {
         var buffer = [UInt8](repeating: 0, count: Self.chunkSize)
         while true {
             let count = recv(taskEnd.rawValue, &buffer, Self.chunkSize, Int32(MSG_DONTWAIT))
@@ -70,7 +72,7 @@ final class ThreadPipe: UploadInput {
     }
 
     /// Tells the thread that the client has gone, and ends its reads and writes.
-    func cancel() {
+    package func cancel() {
         state.withLock { $0.isCancelled = true }
         shutdown(taskEnd.rawValue, Int32(SHUT_RDWR))
     }

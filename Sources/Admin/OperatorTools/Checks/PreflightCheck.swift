@@ -1,5 +1,5 @@
 internal import Alerting
-internal import ControlAPI
+public import ControlAPI
 internal import Exchange
 internal import Glibc
 internal import LinuxPlatform
@@ -13,13 +13,17 @@ public enum PreflightCheck {
     ///
     /// An unresponsive daemon or DHCP server delays the result by some seconds. The wait for DHCP is announced through
     /// `onProgress`.
-    public static func run(_ file: ConfigurationFile, onProgress: (String) -> Void = { _ in }) -> CheckReport {
-        run(file, as: ServiceUser(), onProgress: onProgress)
+    public static func run(
+        _ file: ConfigurationFile, featureFindings: (Configuration) -> [Finding] = { _ in [] },
+        onProgress: (String) -> Void = { _ in }
+    ) -> CheckReport {
+        run(file, as: ServiceUser(), featureFindings: featureFindings, onProgress: onProgress)
     }
 
     /// Runs all checks. Those that access files use the permissions of `serviceUser`.
     static func run(
-        _ file: ConfigurationFile, as serviceUser: ServiceUser, onProgress: (String) -> Void = { _ in }
+        _ file: ConfigurationFile, as serviceUser: ServiceUser,
+        featureFindings: (Configuration) -> [Finding] = { _ in [] }, onProgress: (String) -> Void = { _ in }
     ) -> CheckReport {
         let loadResult = file.read()
         let daemon = checkDaemon(at: loadResult.controlSocket)
@@ -56,7 +60,7 @@ public enum PreflightCheck {
         }
         findings += checkPeerReleasePorts(daemon.report, configuration)
         findings += serviceUser.withFilePermissions { HookChecks.findings(configuration.hooks) }
-        findings += SourceChecks.findings(configuration.sources)
+        findings += featureFindings(configuration)
         findings += BackupCheck.findings(configuration.backup)
         let leasedAddress =
             daemon.report?.lease?.address.flatMap { IPAddress($0) }

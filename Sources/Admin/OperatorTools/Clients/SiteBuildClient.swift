@@ -49,11 +49,11 @@ public struct SiteBuildClient: Sendable {
 
     /// Returns the start of the request: the site's address and Hugo's archive, which both come from the daemon.
     private func preamble(for host: String, controlPath: String) throws(Failure) -> [UInt8] {
-        let url = try? ControlClient(path: controlPath).send(SourceRequest(.url, name: host)).message
+        let url = try? ControlClient(path: controlPath).send(GetBuildURL(name: host)).url
         let fields = "url\0\(url ?? "")\0"
         if ["", HugoVersion.installed].contains(settings.hugoVersion) { return Array(fields.utf8) }
         let client = ControlClient(path: controlPath, timeout: .seconds(1800))
-        var (request, archive) = (SourceRequest(.hugo, name: settings.hugoVersion), [UInt8]())
+        var (request, archive) = (GetHugoChunk(name: settings.hugoVersion), [UInt8]())
         while request.offset != archive.count {
             request.offset = archive.count
             do { archive += try client.send(request).bytes } catch {

@@ -1,15 +1,14 @@
-import ArgumentParser
-import ControlAPI
-import LinuxPlatform
-import OperatorTools
-import Settings
-import Wire
+internal import ArgumentParser
+internal import ControlAPI
+package import LinuxPlatform
+package import Settings
+package import Wire
 
 /// The steps that give all nodes a third party's program.
-enum ProgramDistribution {
+package enum ProgramDistribution {
     /// Calls `fetch` for all processors, because a node or a linked home with another one may come later. Only a
     /// failure for this node's processor is thrown.
-    static func download(_ name: String, fetch: (Processor) async throws(FileEditError) -> Void)
+    package static func download(_ name: String, fetch: (Processor) async throws(FileEditError) -> Void)
         async throws(FileEditError)
     {
         let progressLine = ProgressLine()
@@ -27,7 +26,7 @@ enum ProgramDistribution {
     }
 
     /// Publishes a folder as the release of a pseudo host. If that fails, prints why and throws an exit code.
-    static func publish(_ folder: String, as host: HostName, origin: String, _ daemon: DaemonOptions) throws {
+    package static func publish(_ folder: String, as host: HostName, origin: String, _ daemon: DaemonOptions) throws {
         let options = PublishOptions(isForced: true, origin: origin, site: host)
         let progressLine = ProgressLine()
         defer { progressLine.clear() }

@@ -27,7 +27,6 @@ public struct StatusRenderer: Sendable {
         if !report.floating.isEmpty { blocks.append(floatingAddressTable) }
         if let apps = report.apps { blocks.append(AppStatusTable(apps: apps, terminal: terminal).lines) }
         blocks += featureBlocks
-        if let sources = report.sources { blocks.append(SourceTable(sources, terminal: terminal).lines) }
         if let homes = report.homes { blocks.append(HomeTable(HomesReport(homes: homes), terminal: terminal).lines) }
         if let tunnels = report.tunnels { blocks.append(TunnelTable(tunnels, terminal: terminal).lines) }
         blocks.append(detailLines)

@@ -1,6 +1,7 @@
 internal import Archives
 internal import ControlAPI
 internal import Dashboard
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import Releases

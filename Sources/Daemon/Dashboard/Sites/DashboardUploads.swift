@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Releases
 internal import ControlAPI
 internal import Dashboard

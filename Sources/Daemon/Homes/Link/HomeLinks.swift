@@ -58,6 +58,10 @@ final class HomeLinks: HomeAccess {
     /// This home and the others; nil until a command has named this home.
     var homes: LinkedHomes? { stored.value.linked }
 
+    var ownHomeID: UInt64? { homes?.own.id.value }
+
+    var publishRefusal: String? { FollowerRule(homes: homes)?.publishRefusal }
+
     var isBehindOtherHome: Bool {
         connected.value.subtracting(caughtUp.value).contains { homes?.other($0)?.followsOnly == false }
     }

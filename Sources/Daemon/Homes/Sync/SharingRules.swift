@@ -20,8 +20,10 @@ struct FollowerRule {
     private let homes: LinkedHomes
 
     /// Creates the rule; nil unless this home only follows.
-    init?(_ daemonState: DaemonState) {
-        guard let homes = daemonState.homeLinks.homes, homes.isFollowing else { return nil }
+    init?(_ daemonState: DaemonState) { self.init(homes: daemonState.homeLinks.homes) }
+
+    init?(homes: LinkedHomes?) {
+        guard let homes, homes.isFollowing else { return nil }
         self.homes = homes
     }
 

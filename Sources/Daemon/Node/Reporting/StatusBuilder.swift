@@ -185,9 +185,7 @@ enum StatusBuilder {
     static func notServing(because reason: String) -> String { "It is not serving: \(withPeriod(reason))" }
 
     /// Capitalizes a log message and adds a period.
-    static func sentence(_ text: String) -> String {
-        text.prefix(1).uppercased() + text.dropFirst() + (text.hasSuffix(".") ? "" : ".")
-    }
+    static func sentence(_ text: String) -> String { text.asSentence }
 
     private static func siteStatus(_ snapshot: DaemonState.Snapshot, at now: Instant) -> SiteStatus {
         var status = SiteStatus(

@@ -1,5 +1,6 @@
 internal import Archives
 internal import ControlAPI
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Publishing
@@ -9,10 +10,7 @@ internal import WebServer
 /// Turns an uploaded archive into the release of an app's program. The archive is unpacked and packed again, so the
 /// nodes never give a client's bytes to tar.
 enum ProgramImporter {
-    enum Failure: Error {
-        case rejected(UploadResponse)
-        case importFailed(ImportError)
-    }
+    typealias Failure = ProgramImportFailure
 
     /// The disk holds a program up to four times: as a zip, unpacked, packed, and in the store. One share stays free.
     private static let diskShares: UInt64 = 5

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Settings
 internal import Wire
 internal import Dashboard
@@ -18,6 +19,7 @@ protocol UploadInput: Sendable {
 }
 
 extension UploadBody: UploadInput {}
+extension ThreadPipe: UploadInput {}
 
 /// One upload to the web server or the dashboard, from the first byte of its body to its result. Runs on its own
 /// thread.

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
 internal import Publishing
@@ -23,8 +24,8 @@ struct NetlifyImport: SiteTranslator {
     var isAdding = false
     var acceptsOffer = false
 
-    static let ruleFiles = ["_redirects", "_headers"]
-    static let inputs = [NetlifyProject.importName, NetlifyFile.name]
+    static let ruleFiles = RuleFileNames.served
+    static let inputs = RuleFileNames.translated
     private static let maxProblems = 20
     private static let missing = RuleProblem(
         file: NetlifyFile.name, line: 1,

@@ -1,5 +1,6 @@
 internal import Backups
 internal import Deploying
+internal import FeatureKit
 internal import Outside
 internal import Releases
 
@@ -18,7 +19,7 @@ struct BucketArchive: Sendable {
     let isProgram: Bool
 
     /// Without one of these, a site would lose its start page or expose private pages.
-    private static let essentialFiles = ["index.html", "index.htm"] + NetlifyImport.ruleFiles + NetlifyImport.inputs
+    private static let essentialFiles = ["index.html", "index.htm"] + RuleFileNames.served + RuleFileNames.translated
     /// The number of files that are requested together. Each holds one chunk in memory.
     private static let batchSize = 4
     private static let resized = S3Error(.changed, "an object has another size")
@@ -34,7 +35,9 @@ struct BucketArchive: Sendable {
         var downloadCount = 0
         for start in stride(from: 0, to: files.count, by: Self.batchSize) {
             let batch = Array(files[start...].prefix(Self.batchSize))
-            let contents = await NodeRPC.map(batch) { await open($0, sameAs: manifest?.entries[$0.key]) }
+            let contents = await batch.concurrentMap(limit: Self.batchSize) {
+                await open($0, sameAs: manifest?.entries[$0.key])
+            }
             for (object, content) in zip(batch, contents) {
                 let (raw, encoding) = try content.get()
                 let file: BucketFile

@@ -14,16 +14,16 @@ internal import Wire
 /// With a marker, the head is the marker's version. Without one, it is a digest of the listing, once that has settled.
 final class BucketSource: SourceProvider {
     private let source: Configuration.Source
-    private let context: JobContext
+    private let context: FeatureContext
     private let client: S3Client
     private let cache: BucketCache
     private let settling = Mutex(BucketSettling())
     /// Whether the published release was examined, and its revision if it has undecoded objects.
     private let undecoded = Mutex<(isKnown: Bool, id: String?)>((false, nil))
 
-    init(_ source: Configuration.Source, context: JobContext) {
+    init(_ source: Configuration.Source, context: FeatureContext) {
         (self.source, self.context, client) = (source, context, S3Client(settings: source.bucket))
-        cache = BucketCache(store: context.releaseManager.store)
+        cache = BucketCache(store: context.sites.store)
     }
 
     func list() async throws(SourceFailure) -> SourceListing {
@@ -67,7 +67,7 @@ final class BucketSource: SourceProvider {
     {
         defer { pipe.finishSending() }
         let archive = BucketArchive(client: client, cache: cache, pipe: pipe, isProgram: !source.app.isEmpty)
-        let releases = context.daemonState.snapshot.node?.site.releases(of: source.site) ?? []
+        let releases = context.node.view.node?.site.releases(of: source.site) ?? []
         let base = source.app.isEmpty ? releases.first?.edition.release : nil
         do {
             let count = try await archive.write(contents.files, base: base, log: log)
@@ -98,7 +98,7 @@ final class BucketSource: SourceProvider {
     /// Whether the source has published nothing yet, so that a mistake in its settings is likely.
     private var isNew: Bool { stored.state.published == nil }
 
-    private var stored: StoredSource { StoredSource(source: source, node: context.daemonState.snapshot.node) }
+    private var stored: StoredSource { StoredSource(source: source, node: context.node.view.node) }
 
     private func id(of contents: BucketContents) throws(SourceFailure) -> String {
         guard !source.marker.isEmpty else { return headID(contents.id) }

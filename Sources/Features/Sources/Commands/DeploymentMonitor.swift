@@ -1,8 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 /// The options of the commands that start a deployment, and the wait for its result.
 struct DeploymentMonitor: ParsableArguments {
@@ -29,7 +29,7 @@ struct DeploymentMonitor: ParsableArguments {
             try Output.writeJSON(json(status), failure: failure)
         } else if let failure {
             if isFinished, status.state != .unreachable,
-                let log = try? SourceCommand.send(SourceRequest(.log, name: name), options).log
+                let log = try? SourceCommand.send(GetBuildLog(name: name), options).log
             {
                 Output.write(log + "\n", to: STDERR_FILENO)
             }
@@ -51,7 +51,7 @@ struct DeploymentMonitor: ParsableArguments {
         let (progressLine, deadline) = (ProgressLine(), ContinuousClock.now + .seconds(timeout))
         defer { progressLine.clear() }
         while true {
-            guard let status = try options.daemon.client.requireStatus().sources?.first(where: { $0.name == name })
+            guard let status = try options.daemon.client.requireStatus()[.sources]?.first(where: { $0.name == name })
             else { throw Output.report(ValidationError("the source \(name) was removed meanwhile.")) }
             let isFinished =
                 request.map { status.finishedRequest ?? 0 >= $0 } ?? (status.published != nil || status.problem != nil)

@@ -1,10 +1,10 @@
-import ArgumentParser
-import ControlAPI
-import Deploying
-import Glibc
-import OperatorTools
-import Settings
-import Wire
+internal import ArgumentParser
+internal import ControlAPI
+internal import Deploying
+internal import Glibc
+internal import OperatorTools
+internal import Settings
+internal import Wire
 
 struct SourceAdd: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -121,7 +121,7 @@ struct SourceAdd: ParsableCommand {
                 check.dryRun = true
                 _ = try options.fetch(\.change, .update(check))
             }
-            report.key = try SourceCommand.send(SourceRequest(.key, name: address), options).key
+            report.key = try SourceCommand.send(GetDeployKey(name: address), options).key
             awaitsKey = existing?.address != address && !showKey(report.key ?? "")
         }
         let result = try options.fetch(\.change, change)
@@ -141,15 +141,15 @@ struct SourceAdd: ParsableCommand {
             }
         }
         // A new source is built without a request.
-        let deploy = SourceRequest(.deploy, name: sourceName)
-        let request = existing == nil ? nil : try SourceCommand.send(deploy, options).request
+        let deploy = DeploySource(name: sourceName)
+        let request = existing == nil ? nil : try SourceCommand.send(deploy, options).source.request
         try monitor.wait(for: sourceName, request: request, options) {
             Report(source: $0, key: report.key, webhook: report.webhook)
         }
     }
 
     private func findSource() throws -> SourceStatus? {
-        try options.daemon.client.requireStatus().sources?.first { $0.name == sourceName }
+        try options.daemon.client.requireStatus()[.sources]?.first { $0.name == sourceName }
     }
 
     /// Throws if a forgotten --site would put another repository or bucket in the place of one that works.

@@ -1,8 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 struct SourceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -25,13 +25,14 @@ struct SourceCommand: ParsableCommand {
         ], defaultSubcommand: List.self)
 
     /// Sends a request, and returns its result.
-    static func send(_ request: SourceRequest, _ options: SettingsOptions) throws -> SourceReply {
-        try options.daemon.send(request, timeout: .seconds(60)).source ?? SourceReply()
+    static func send<Request: SourceOperation>(_ request: Request, _ options: SettingsOptions) throws -> Request.Output
+    {
+        try options.daemon.send(request, timeout: .seconds(60))
     }
 
     /// Returns the name of the source that `text` names, or of the only one. A site's host names its source, too.
     static func resolve(_ text: String?, _ options: SettingsOptions) throws -> String {
-        let sources = try options.daemon.client.requireStatus().sources ?? []
+        let sources = try options.daemon.client.requireStatus()[.sources] ?? []
         let (name, host) = (text.map(Pasted.name), text.map(Pasted.host))
         var matches = sources.filter { text == nil || $0.name == text || $0.site == host }
         if matches.isEmpty { matches = sources.filter { $0.name == name } }
@@ -40,7 +41,7 @@ struct SourceCommand: ParsableCommand {
         throw Output.report(
             ValidationError(
                 matches.isEmpty
-                    ? SourceRequest.unknownNameMessage(among: names) + "."
+                    ? "\(Refusal.unknownSource(among: names))."
                     : "write the name of a source: \(TerminalText.escape(HumanFormat.list(names, "or")))."))
     }
 
@@ -63,7 +64,7 @@ struct SourceCommand: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            try options.print(try options.daemon.client.requireStatus().sources ?? []) {
+            try options.print(try options.daemon.client.requireStatus()[.sources] ?? []) {
                 SourceTable($0, terminal: .detect(descriptor: STDOUT_FILENO)).text
             }
         }
@@ -93,9 +94,9 @@ struct SourceCommand: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            var request = SourceRequest(.deploy, name: try SourceCommand.resolve(name, options))
+            var request = DeploySource(name: try SourceCommand.resolve(name, options))
             request.force = force ? true : nil
-            let reply = try SourceCommand.send(request, options)
+            let reply = try SourceCommand.send(request, options).source
             guard !monitor.noWait else {
                 return try options.print(reply) { _ in "It has started. `bramble source list` shows the result.\n" }
             }
@@ -122,8 +123,12 @@ struct SourceCommand: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let request = SourceRequest(preview ? .previewLog : .log, name: try SourceCommand.resolve(name, options))
-            try options.print(try SourceCommand.send(request, options)) { $0.log ?? "" }
+            let name = try SourceCommand.resolve(name, options)
+            let reply =
+                try preview
+                ? SourceCommand.send(GetPreviewLog(name: name), options)
+                : SourceCommand.send(GetBuildLog(name: name), options)
+            try options.print(reply) { $0.log ?? "" }
         }
     }
 
@@ -148,8 +153,12 @@ struct SourceCommand: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let request = SourceRequest(new ? .newKey : .key, name: try SourceCommand.resolveAddress(name, options))
-            try options.print(try SourceCommand.send(request, options)) { ($0.key ?? "") + "\n" }
+            let name = try SourceCommand.resolveAddress(name, options)
+            let reply =
+                try new
+                ? SourceCommand.send(ReplaceDeployKey(name: name), options)
+                : SourceCommand.send(GetDeployKey(name: name), options)
+            try options.print(reply) { ($0.key ?? "") + "\n" }
         }
     }
 
@@ -170,8 +179,8 @@ struct SourceCommand: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            let request = SourceRequest(.trust, name: try SourceCommand.resolveAddress(name, options))
-            try options.print(try SourceCommand.send(request, options)) { _ in
+            let request = TrustHostKey(name: try SourceCommand.resolveAddress(name, options))
+            try options.print(try SourceCommand.send(request, options).source) { _ in
                 "The server's key is forgotten. Bramble trusts the one that it shows next.\n"
             }
         }

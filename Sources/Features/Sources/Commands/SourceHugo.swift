@@ -1,10 +1,10 @@
-import ArgumentParser
-import ControlAPI
-import Deploying
-import LinuxPlatform
-import OperatorTools
-import Publishing
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Deploying
+internal import LinuxPlatform
+internal import OperatorTools
+internal import Publishing
+internal import Settings
 
 struct SourceHugo: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

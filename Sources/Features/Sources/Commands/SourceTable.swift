@@ -1,18 +1,18 @@
-public import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Renders the sources and their previews, for `bramble status` and `bramble source list`.
-public struct SourceTable {
+struct SourceTable {
     private let sources: [SourceStatus]
     private let terminal: TerminalInfo
 
     /// Creates a table that fits `terminal`.
-    public init(_ sources: [SourceStatus], terminal: TerminalInfo) {
+    init(_ sources: [SourceStatus], terminal: TerminalInfo) {
         (self.sources, self.terminal) = (sources, terminal)
     }
 
     /// The table's lines.
-    public var lines: [String] {
+    var lines: [String] {
         var table = TextTable(header: ["  source", "publishes", "state", "commit"])
         for source in sources {
             let commit = source.commit.map { "\($0.id.prefix(7)) \($0.subject)" } ?? "-"
@@ -32,7 +32,7 @@ public struct SourceTable {
     }
 
     /// The output of `bramble source list`: the table, the addresses and the problems.
-    public var text: String {
+    var text: String {
         guard !sources.isEmpty else { return "There are no sources. `bramble source add ADDRESS` adds one.\n" }
         let addresses = sources.map { source in
             "\(source.name) follows \(source.address)" + (source.branch.map { ", branch \($0)" } ?? "")
@@ -77,5 +77,5 @@ public struct SourceTable {
 
 extension SourceStatus {
     /// What the source publishes: "the main site", "blog.example.org" or "the app guestbook".
-    public var target: String { app.map { "the app \($0)" } ?? site ?? "the main site" }
+    var target: String { app.map { "the app \($0)" } ?? site ?? "the main site" }
 }

@@ -14,10 +14,10 @@ final class SourceBuilder: Sendable {
     private let build: SourceBuild
     private let source: Configuration.Source
     private let provider: any SourceProvider
-    private let context: JobContext
+    private let context: FeatureContext
     private let output = Mutex(BuildLog())
 
-    init(_ build: SourceBuild, of source: Configuration.Source, provider: any SourceProvider, context: JobContext) {
+    init(_ build: SourceBuild, of source: Configuration.Source, provider: any SourceProvider, context: FeatureContext) {
         (self.build, self.source, self.provider, self.context) = (build, source, provider, context)
     }
 
@@ -72,7 +72,7 @@ final class SourceBuilder: Sendable {
         -> SourceBuild.Outcome
     {
         let origin = SourceOrigin(source.isBucket ? .bucket : .commit, id: revision.id, subject: revision.subject)
-        let previous = StoredSource(source: source, node: context.daemonState.snapshot.node).target.live
+        let previous = StoredSource(source: source, node: context.node.view.node).target.live
         let options = PublishOptions(
             isForced: build.skipsChecks || !source.app.isEmpty, origin: "\(origin)", site: source.host)
         let release = try accept(await archive.publish(options))
@@ -89,31 +89,17 @@ final class SourceBuilder: Sendable {
     {
         let branch = TerminalText.escape(build.head.branch)
         let origin = SourceOrigin(.preview, id: revision.id, branch: branch, subject: revision.subject)
-        if let draft = build.replacedDraft { Self.removePreviews([draft], of: source, context: context) }
+        if let draft = build.replacedDraft { context.publisher.removePreviews([draft], of: source.host) }
         // A preview replaces nothing that visitors get, so it needs no safety checks.
         let report = await archive.publish(
             PublishOptions(isForced: true, isDraft: true, origin: "\(origin)", site: source.host))
         // A branch that gives the same site as a release needs no draft.
         if let release = archive.release,
-            StoredSource(source: source, node: context.daemonState.snapshot.node).target.contains(release)
+            StoredSource(source: source, node: context.node.view.node).target.contains(release)
         {
             return .published(revision, release)
         }
         return .published(revision, try accept(report))
-    }
-
-    /// Removes those of the releases that are still previews.
-    static func removePreviews(_ releases: [ReleaseID], of source: Configuration.Source, context: JobContext) {
-        guard !releases.isEmpty else { return }
-        context.mailbox.post(
-            .updateSite { [host = source.host] site, now in
-                var actions: [SiteReplication.Action] = []
-                for release in releases {
-                    let entries = site.report.releases(of: host).filter { $0.edition.release == release }
-                    if entries.allSatisfy(\.isPreview) { actions += site.remove(release, of: host, at: now) ?? [] }
-                }
-                return actions
-            })
     }
 
     /// Logs a report's warnings, and returns its release.
@@ -162,7 +148,7 @@ final class SourceBuilder: Sendable {
         // rejection may be that of an earlier attempt.
         var pollsToConfirm = 8
         while MonotonicClock.now() < deadline, await sleepUnlessCancelled(.milliseconds(500)) {
-            guard let report = GetStatus.output(of: await context.daemonState.control.execute(GetStatus(), as: .root))
+            guard let report = GetStatus.output(of: await context.operations.execute(GetStatus(), as: .root))
             else { continue }
             let progress = RolloutProgress(of: source.app, release.short, after: previous?.short, in: report)
             switch progress.state {
@@ -172,7 +158,7 @@ final class SourceBuilder: Sendable {
                 pollsToConfirm -= 1
                 guard pollsToConfirm == 0 else { continue }
                 // Without a node that has rejected it, a person has rolled back.
-                return progress.failedNodes.isEmpty ? nil : StatusBuilder.sentence(progress.text)
+                return progress.failedNodes.isEmpty ? nil : progress.text.asSentence
             }
         }
         return nil

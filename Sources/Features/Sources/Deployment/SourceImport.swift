@@ -1,6 +1,7 @@
 internal import Archives
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Releases
@@ -18,14 +19,14 @@ final class SourceImport: Sendable {
     }
 
     private let source: Configuration.Source
-    private let context: JobContext
+    private let context: FeatureContext
     private let isCancelled = Atomic(false)
     private let readFailure = LockedOptional<Failure>()
     private let imported = LockedOptional<ReleaseID>()
     private let options = LockedOptional<PublishOptions>()
     private let thread = LockedOptional<NamedThread<PublishReport?>>()
 
-    init(_ source: Configuration.Source, context: JobContext) { (self.source, self.context) = (source, context) }
+    init(_ source: Configuration.Source, context: FeatureContext) { (self.source, self.context) = (source, context) }
 
     /// Why `read` has failed; nil if it hasn't.
     var failure: Failure? { readFailure.value }
@@ -66,7 +67,7 @@ final class SourceImport: Sendable {
     private func run(_ descriptor: Int32, didRead: () -> Void) -> PublishReport? {
         let shouldContinue: @Sendable () -> Bool = { !self.isCancelled.load(ordering: .relaxed) }
         var assembler = SiteAssembler(
-            of: "the source", into: context.releaseManager.store, allowsLosingPages: true, while: shouldContinue)
+            of: "the source", into: context.sites.store, allowsLosingPages: true, while: shouldContinue)
         let site: ImportedSite
         do throws(Failure) {
             site = try assemble(descriptor, into: &assembler, while: shouldContinue)
@@ -82,7 +83,7 @@ final class SourceImport: Sendable {
             assembler.abandon(after: nil)
             return nil
         }
-        let outcome = context.publisher.publish(site, options) { _ in shouldContinue() }
+        let outcome = context.publisher.publish(site, options, while: shouldContinue)
         assembler.close()
         return PublishReport(outcome, of: site)
     }
@@ -99,8 +100,8 @@ final class SourceImport: Sendable {
                 throw Failure(message: PublishErrorMessage.text(error))
             }
         } else {
-            do throws(ProgramImporter.Failure) {
-                try ProgramImporter.read(descriptor, into: &assembler)
+            do throws(ProgramImportFailure) {
+                try context.publisher.importProgram(from: descriptor, into: &assembler)
             } catch {
                 switch error {
                 case .importFailed(let reason): throw Self.abandon(&assembler, after: reason)
@@ -111,7 +112,7 @@ final class SourceImport: Sendable {
                 }
             }
         }
-        let translator = NetlifyImport(of: source.host, in: context.releaseManager.store, context.daemonState)
+        let translator = context.publisher.translator(for: source.host)
         do throws(ImportError) { return try assembler.finish(translating: translator) } catch {
             throw Self.abandon(&assembler, after: error)
         }

@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import Logging
 internal import Publishing
 internal import Releases
@@ -9,11 +10,11 @@ internal import Telemetry
 /// Writes a worker's log lines and events.
 struct SourceReporter {
     let source: Configuration.Source
-    let context: JobContext
+    let context: FeatureContext
 
     /// Logs the start of a build, and returns the first line of its log.
     func start(_ build: SourceBuild) -> String {
-        let node = TerminalText.escape(context.daemonState.snapshot.configuration.node.name)
+        let node = TerminalText.escape(context.node.view.configuration.node.name)
         context.logger.info("source \(source.name): building \(describe(build, id: build.head.id))")
         return "Building \(describe(build, id: build.head.id)) on \(node)."
     }
@@ -53,7 +54,7 @@ struct SourceReporter {
 
     private func report(_ text: String, isFailure: Bool = false) {
         context.logger.log(level: isFailure ? .warning : .notice, "\(TerminalText.escape(text))")
-        context.daemonState.events.record(.source, Self.shortened(text), level: isFailure ? .warning : .info)
+        context.events.record(.source, Self.shortened(text), level: isFailure ? .warning : .info)
     }
 
     /// Cuts a text that is too long for an event at the end of a word.

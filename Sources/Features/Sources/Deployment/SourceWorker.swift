@@ -15,20 +15,21 @@ internal import Wire
 struct SourceWorker {
     private let source: Configuration.Source
     private let provider: any SourceProvider
-    private let context: JobContext
+    private let context: FeatureContext
     private let signals: SourceSignals
     private var scheduler: SourceScheduler
 
     /// How often the worker looks for webhooks and changed records.
     private static let tick = Duration.milliseconds(250)
 
-    init(_ source: Configuration.Source, provider: any SourceProvider, context: JobContext, signals: SourceSignals) {
+    init(_ source: Configuration.Source, provider: any SourceProvider, context: FeatureContext, signals: SourceSignals)
+    {
         (self.source, self.provider, self.context, self.signals) = (source, provider, context, signals)
-        let home = context.daemonState.homeLinks.homes?.own.id.value ?? 0
+        let home = context.homes.ownHomeID ?? 0
         scheduler = SourceScheduler(source.schedulerSettings(home: home), at: MonotonicClock.now())
     }
 
-    private var stored: StoredSource { StoredSource(source: source, node: context.daemonState.snapshot.node) }
+    private var stored: StoredSource { StoredSource(source: source, node: context.node.view.node) }
     private var unixTime: UInt64 { UInt64(clamping: (WallClock.unixMilliseconds ?? 0) / 1000) }
 
     /// Runs until the task is cancelled.
@@ -36,8 +37,8 @@ struct SourceWorker {
         var digest: UInt64?
         repeat {
             if signals.takePoll(of: source.name) { scheduler.pollSoon(at: MonotonicClock.now()) }
-            if context.records.records.digest != digest {
-                digest = context.records.records.digest
+            if context.node.records.digest != digest {
+                digest = context.node.records.digest
                 await update { $0.observe($1.target, request: $1.request, at: MonotonicClock.now()) }
             }
             if scheduler.nextPoll <= MonotonicClock.now() { await poll() }
@@ -83,15 +84,15 @@ struct SourceWorker {
     /// Why the source's app can't have a program; nil if it can, and for a site.
     private var appProblem: String? {
         guard !source.app.isEmpty else { return nil }
-        let snapshot = context.daemonState.snapshot
-        guard let app = snapshot.configuration.apps.first(where: { $0.name == source.app }) else {
+        let view = context.node.view
+        guard let app = view.configuration.apps.first(where: { $0.name == source.app }) else {
             return "The settings have no app called \(source.app). Add it with `bramble config edit`, under [[app]]."
         }
-        let rival = snapshot.configuration.apps.first { other in
+        let rival = view.configuration.apps.first { other in
             var program = source
             program.app = other.name
             return other.name != app.name && other.port == app.port
-                && StoredSource(source: program, node: snapshot.node).target.live != nil
+                && StoredSource(source: program, node: view.node).target.live != nil
         }
         return rival.map { "The program of \($0.name) uses port \(app.port). Give \(app.name) another port." }
     }
@@ -101,7 +102,7 @@ struct SourceWorker {
         let reporter = SourceReporter(source: source, context: context)
         builder.note(reporter.start(build))
         // The other nodes must know of the attempt, in case the build takes this node down.
-        await context.records.waitForPeers()
+        await context.node.waitForPeers()
         let worker = self
         let outcome = await builder.run { revision, listing in
             var current = worker.scheduler
@@ -110,7 +111,7 @@ struct SourceWorker {
         }
         guard !Task.isCancelled else { return }
         if let part = Self.logPart(of: build, outcome) {
-            await context.records.setState(builder.log, for: part.key(of: source.name))
+            await context.node.setState(builder.log, for: part.key(of: source.name))
         }
         await update { scheduler, _ in scheduler.finish(build, outcome, time: worker.unixTime, at: MonotonicClock.now())
         }
@@ -128,7 +129,7 @@ struct SourceWorker {
 
     private func removeUnusedPreviews() {
         guard !Task.isCancelled else { return }
-        SourceBuilder.removePreviews(scheduler.previews.unusedDrafts(of: stored.target), of: source, context: context)
+        context.publisher.removePreviews(scheduler.previews.unusedDrafts(of: stored.target), of: source.host)
     }
 
     /// Calls the scheduler with the shared state, and stores what it has changed. Returns whether that has worked.
@@ -141,12 +142,12 @@ struct SourceWorker {
         change(&scheduler, before)
         var isStored = true
         if scheduler.state != state {
-            isStored = await context.records.setState(
+            isStored = await context.node.setState(
                 scheduler.state.bytes, for: StoredSource.Part.state.key(of: source.name))
             SourceReporter(source: source, context: context).stateChanged(from: state, to: scheduler.state)
         }
         guard isStored, scheduler.previews != previews else { return isStored }
-        return await context.records.setState(
+        return await context.node.setState(
             scheduler.previews.bytes, for: StoredSource.Part.previews.key(of: source.name))
     }
 }

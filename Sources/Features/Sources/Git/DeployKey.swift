@@ -3,17 +3,17 @@ internal import FoundationEssentials
 internal import Wire
 
 /// An Ed25519 key with which Bramble reads one repository over SSH.
-public struct DeployKey: Hashable, Sendable {
+struct DeployKey: Hashable, Sendable {
     private let seed: [UInt8]
     private let publicKey: [UInt8]
 
     private static let type = "ssh-ed25519"
 
     /// Makes a random key.
-    public init() { self.init(Curve25519.Signing.PrivateKey()) }
+    init() { self.init(Curve25519.Signing.PrivateKey()) }
 
     /// Reads a ``storedText``; nil if it is damaged.
-    public init?(storedText: String) {
+    init?(storedText: String) {
         guard let seed = Data(base64Encoded: storedText),
             let key = try? Curve25519.Signing.PrivateKey(rawRepresentation: seed)
         else { return nil }
@@ -25,10 +25,10 @@ public struct DeployKey: Hashable, Sendable {
     }
 
     /// The private key's 32 bytes in Base64. Secret.
-    public var storedText: String { Data(seed).base64EncodedString() }
+    var storedText: String { Data(seed).base64EncodedString() }
 
     /// The public key, as a line of `authorized_keys`.
-    public var publicLine: String { "\(Self.type) \(Data(publicBlob).base64EncodedString()) bramble" }
+    var publicLine: String { "\(Self.type) \(Data(publicBlob).base64EncodedString()) bramble" }
 
     /// The unencrypted file that `ssh -i` reads (OpenSSH's PROTOCOL.key). Secret.
     var privateFile: String {

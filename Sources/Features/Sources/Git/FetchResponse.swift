@@ -1,35 +1,35 @@
-public import Deploying
+internal import Deploying
 
 /// What `fetch-source` reports before its archive. That script documents the format.
 ///
 /// The sandbox handles hostile input, so its response is untrusted too. Lines that aren't valid are ignored.
-public struct FetchResponse: Sendable {
+struct FetchResponse: Sendable {
     /// The max size of a response in bytes. It is enough for the script's limit of 10,000 branches.
-    public static let maxSize = 4 << 20
+    static let maxSize = 4 << 20
     private static let maxLogLines = 100
     private static let maxHostKeys = 8
 
     /// The branches, for a listing.
-    public private(set) var heads: [SourceHead] = []
+    private(set) var heads: [SourceHead] = []
     /// The branch that the server's `HEAD` names, for a listing.
-    public private(set) var defaultBranch: String?
+    private(set) var defaultBranch: String?
     /// The texts of configuration files by path, for an inspection. The paths of folders end with a slash.
-    public private(set) var files: [String: String] = [:]
+    private(set) var files: [String: String] = [:]
     /// The commit that was fetched.
-    public private(set) var revision: SourceRevision?
+    private(set) var revision: SourceRevision?
     /// The new SSH keys of the repository's host, by their names in `known_hosts`.
-    public private(set) var hostKeys: [String: String] = [:]
+    private(set) var hostKeys: [String: String] = [:]
     /// Printable lines for the build's log.
-    public private(set) var log: [String] = []
+    private(set) var log: [String] = []
     /// The size of the archive that follows, which is 0 for a listing; or why the request has failed.
-    public private(set) var result: Result<Int, SourceFailure> = .failure(Self.incomplete)
+    private(set) var result: Result<Int, SourceFailure> = .failure(Self.incomplete)
 
     /// The failure for a response that lacks its result.
     static let incomplete = SourceFailure(
         .transient, "The service that fetches repositories has stopped without an answer. This node may lack memory.")
 
     /// Parses the response to a request about `branch` of `remote`.
-    public init(_ bytes: [UInt8], from remote: GitRemote, branch: String = "") {
+    init(_ bytes: [UInt8], from remote: GitRemote, branch: String = "") {
         for line in bytes.split(separator: UInt8(ascii: "\n")) {
             let (keyword, rest) = Self.splitWord(line)
             let (first, tail) = Self.splitWord(rest)

@@ -1,33 +1,34 @@
-public import Deploying
+internal import Deploying
 internal import Glibc
 internal import LinuxPlatform
+internal import Outside
 
 /// Lists, fetches and builds the branches of a git repository, through two sandboxes.
 ///
 /// `bramble-fetch.socket` gets the credentials and runs git. `bramble-build.socket` gets only its checkout, and runs
 /// the build command. Cancelling the task stops both.
-public struct GitClient: Sendable {
+struct GitClient: Sendable {
     /// What to make of a branch.
-    public struct Recipe: Sendable {
+    struct Recipe: Sendable {
         /// The shell command that builds it; empty for none.
-        public let command: String
+        let command: String
         /// The folder that has the result; empty for the whole checkout.
-        public let folder: String
+        let folder: String
         /// How long the command may run.
-        public let timeout: Duration
+        let timeout: Duration
         /// The site's address, which the command gets as `URL`.
-        public var url = ""
+        var url = ""
         /// The path of an archive with the Hugo to use; nil for the installed one.
-        public var hugoArchive: String?
+        var hugoArchive: String?
 
         /// Creates a recipe.
-        public init(command: String, folder: String, timeout: Duration) {
+        init(command: String, folder: String, timeout: Duration) {
             (self.command, self.folder, self.timeout) = (command, folder, timeout)
         }
     }
 
     /// Stores host keys that were seen for the first time, by their names in `known_hosts`.
-    public typealias HostKeyHandler = @Sendable ([String: String]) async -> Void
+    typealias HostKeyHandler = @Sendable ([String: String]) async -> Void
 
     /// How much of the disk a repository's download and its checkout may take together.
     static let maxDiskBytes = 4 << 30
@@ -43,24 +44,24 @@ public struct GitClient: Sendable {
     var builderPath = getenv("BRAMBLE_BUILDER").map { String(cString: $0) }
 
     /// Creates a client. It connects for each call.
-    public init(_ remote: GitRemote, pin: @escaping HostKeyHandler) { (self.remote, self.pin) = (remote, pin) }
+    init(_ remote: GitRemote, pin: @escaping HostKeyHandler) { (self.remote, self.pin) = (remote, pin) }
 
     /// Returns all branches, and the server's default one if `withDefault`.
-    public func list(withDefault: Bool) async throws(SourceFailure) -> (heads: [SourceHead], defaultBranch: String?) {
+    func list(withDefault: Bool) async throws(SourceFailure) -> (heads: [SourceHead], defaultBranch: String?) {
         let (_, response) = try await ask("list", timeout: Self.listTimeout, branch: withDefault ? "HEAD" : "")
         _ = try response.result.get()
         return (response.heads, response.defaultBranch)
     }
 
     /// Returns ``FetchResponse/files`` of a branch. They include `folder`, if the branch has it.
-    public func inspect(_ branch: String, folder: String) async throws(SourceFailure) -> [String: String] {
+    func inspect(_ branch: String, folder: String) async throws(SourceFailure) -> [String: String] {
         let (_, response) = try await ask("inspect", timeout: Self.fetchTimeout, branch: branch, folder: folder)
         if case .failure(let failure) = response.result { throw failure.of(response.revision) }
         return response.files
     }
 
     /// Fetches and builds the latest commit of a branch, and lets `consume` read a tar archive of the result.
-    public func fetch(
+    func fetch(
         _ branch: String, _ recipe: Recipe, log: @escaping @Sendable ([UInt8]) -> Void,
         consume: @Sendable (Int32) async -> Void
     ) async throws(SourceFailure) -> SourceRevision {

@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import Deploying
+internal import FeatureKit
 internal import Outside
 internal import Settings
 
@@ -18,7 +19,7 @@ struct GitCredentialStore: Sendable {
     /// The max number of deploy keys, and of host keys.
     private static let maxCount = 200
 
-    let settings: SettingsService
+    let settings: any ClusterSettingsAccess
 
     /// Returns a repository's public deploy key. Makes one if there is none, or if `isReplacing`.
     ///
@@ -69,8 +70,7 @@ struct GitCredentialStore: Sendable {
     }
 
     private func submit(_ edits: [SettingEdit]) async throws(Failure) {
-        let proposal = SettingsProposal(edits, source: .command, time: SettingsProposal.now)
-        if let problem = await settings.submit(proposal).problem { throw Failure(description: problem) }
+        if let problem = await settings.commit(edits) { throw Failure(description: problem) }
     }
 
     private static func deployKeys(of address: GitAddress, in values: SettingValues) -> [String: DeployKey] {

@@ -1,18 +1,19 @@
-public import Deploying
+internal import Deploying
+internal import Outside
 
 /// A repository, with all that the fetch sandbox needs to read it.
-public struct GitRemote: Sendable {
+struct GitRemote: Sendable {
     /// The repository's address.
-    public let address: GitAddress
+    let address: GitAddress
     /// The credential for HTTP, as `TOKEN` or `USER:TOKEN`; empty for none. Secret.
-    public var token: String
+    var token: String
     /// The deploy keys of the repositories on the same host, by `GitAddress.identity`. Submodules may need them.
-    public var deployKeys: [String: DeployKey] = [:]
+    var deployKeys: [String: DeployKey] = [:]
     /// The pinned SSH keys of the host, as lines of `known_hosts`.
-    public var hostKeys: [String] = []
+    var hostKeys: [String] = []
 
     /// Creates a remote without SSH keys.
-    public init(_ address: GitAddress, token: String = "") { (self.address, self.token) = (address, token) }
+    init(_ address: GitAddress, token: String = "") { (self.address, self.token) = (address, token) }
 
     /// Returns text from the server or the repository as one printable line, without the token.
     func sanitized(_ text: String) -> String {

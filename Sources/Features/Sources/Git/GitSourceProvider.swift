@@ -1,14 +1,15 @@
 internal import Deploying
+internal import FeatureKit
 internal import Outside
 internal import Settings
 
 /// Reads a `[[source]]` that is a git repository, with the cluster's deploy keys and host keys.
 struct GitSourceProvider: SourceProvider {
     private let source: Configuration.Source
-    private let context: JobContext
+    private let context: FeatureContext
     private let credentials: GitCredentialStore
 
-    init(_ source: Configuration.Source, context: JobContext) {
+    init(_ source: Configuration.Source, context: FeatureContext) {
         (self.source, self.context, credentials) = (source, context, GitCredentialStore(settings: context.settings))
     }
 
@@ -26,7 +27,7 @@ struct GitSourceProvider: SourceProvider {
         // Only the end of a log is kept.
         defer { if let note { log(Array("\n\(BuildLog.warningPrefix)\(note)\n".utf8)) } }
         var recipe = GitClient.Recipe(command: source.buildCommand, folder: source.folder, timeout: source.buildTimeout)
-        recipe.url = BuildURL.make(for: source.site, context.daemonState.snapshot)
+        recipe.url = context.buildURL(of: source.site)
         if !recipe.command.isEmpty, let version = HugoVersion(source.hugoVersion) {
             recipe.hugoArchive = try await HugoStore(context: context).archive(of: version)
         }

@@ -30,22 +30,22 @@ struct SourceSetup {
     private let source: Configuration.Source
     private let state: SourceState
     private let record: Record
-    private let context: JobContext
+    private let context: FeatureContext
 
     /// Stands in place of the record of a source that was restored without its job states.
     private static let restoredMarker: [UInt8] = [0]
 
     /// Keeps the sources that these edits restore from counting as new. One with `hugo_version` is complete anyway.
-    static func markRestored(_ edits: [SettingEdit], context: JobContext) async {
+    static func markRestored(_ edits: [SettingEdit], on node: any NodeAccess) async {
         for edit in edits where edit.key.parts.first == "source" && edit.value?.contains("hugo_version") == false {
-            await context.records.setState(
+            await node.setState(
                 restoredMarker, for: StoredSource.Part.setup.key(of: edit.key.parts.last ?? ""))
         }
     }
 
     /// Returns nil unless the source is new.
-    init?(_ source: Configuration.Source, context: JobContext) {
-        let stored = StoredSource(source: source, node: context.daemonState.snapshot.node)
+    init?(_ source: Configuration.Source, context: FeatureContext) {
+        let stored = StoredSource(source: source, node: context.node.view.node)
         let isNew = stored[.setup].map { $0 != Self.restoredMarker } ?? (stored.state.published == nil)
         guard stored.node != nil, isNew else { return nil }
         (self.source, state, record, self.context) = (source, stored.state, Record(stored[.setup]), context)
@@ -56,7 +56,7 @@ struct SourceSetup {
         var record = record
         record.branch = SourceScheduler.head(of: "", among: heads)?.branch ?? ""
         if !source.hugoVersion.isEmpty { record.hugoVersion = source.hugoVersion }
-        await context.records.setState(record.bytes, for: StoredSource.Part.setup.key(of: source.name))
+        await context.node.setState(record.bytes, for: StoredSource.Part.setup.key(of: source.name))
         guard source.branch.isEmpty, let defaultBranch, defaultBranch != record.branch,
             heads.contains(where: { $0.branch == defaultBranch })
         else { return false }
@@ -98,12 +98,12 @@ struct SourceSetup {
         let revision = await context.settings.store.shared.number
         update.revision = revision
         guard !Task.isCancelled,
-            context.daemonState.snapshot.configuration.sources.map(\.withoutWebhook).contains(source),
-            let problem = await context.daemonState.control.execute(SettingsRequest.update(update), as: .root).error
+            context.node.view.configuration.sources.map(\.withoutWebhook).contains(source),
+            let problem = await context.operations.execute(SettingsRequest.update(update), as: .root).error
         else { return }
         // A new webhook is a conflict too, but the worker goes on.
         guard await context.settings.store.shared.number == revision else { return try await store(fields) }
         let wanted = RemoteText.sanitized(values.map { "\($0.key) = \($0.value)" }.joined(separator: ", "))
-        throw SourceFailure(.transient, "It needs \(wanted), which can't be set. \(StatusBuilder.sentence(problem))")
+        throw SourceFailure(.transient, "It needs \(wanted), which can't be set. \(problem.asSentence)")
     }
 }

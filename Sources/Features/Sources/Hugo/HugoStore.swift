@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Deploying
+internal import FeatureKit
 internal import Glibc
 internal import HomeLink
 internal import LinuxPlatform
@@ -14,7 +15,7 @@ internal import Wire
 ///
 /// Only the build sandbox unpacks an archive.
 struct HugoStore {
-    let context: JobContext
+    let context: FeatureContext
 
     /// The variable is for tests.
     private static let releases = getenv("BRAMBLE_HUGO_RELEASES").map { String(cString: $0) } ?? HugoVersion.releases
@@ -30,7 +31,8 @@ struct HugoStore {
     func archive(of version: HugoVersion) async throws(SourceFailure) -> String {
         if let path = await storedArchive(of: version) { return path }
         let problem = await DownloadProcess.run(
-            ["source", "hugo"], for: "\(version)", from: "\(Self.releases)/download/v\(version)", context.daemonState)
+            ["source", "hugo"], for: "\(version)", from: "\(Self.releases)/download/v\(version)",
+            controlSocket: context.node.view.configuration.node.controlSocket)
         guard let path = await storedArchive(of: version) else {
             let reason = RemoteText.sanitized(problem ?? "It hasn't reached this node.")
             throw SourceFailure(.refused, "Hugo \(version) is missing: \(reason)")
@@ -55,9 +57,9 @@ struct HugoStore {
 
     private func storedArchive(of version: HugoVersion) async -> String? {
         guard let host = AppSite.host(ofHugo: "\(version)"),
-            let release = context.daemonState.snapshot.node?.site.releases(of: host).first?.edition.release
+            let release = context.node.view.node?.site.releases(of: host).first?.edition.release
         else { return nil }
-        let store = context.releaseManager.store
+        let store = context.sites.store
         return try? await DiskThreads.run { () throws(StoreError) -> String? in
             guard let file = try store.manifest(release).files[Processor.current.archiveName],
                 try store.contains(file.object)
@@ -67,12 +69,12 @@ struct HugoStore {
     }
 
     private func removeUnused(keeping version: HugoVersion) async {
-        let snapshot = context.daemonState.snapshot
+        let view = context.node.view
         let used =
-            snapshot.configuration.sources.map(\.hugoVersion) + [snapshot.configuration.git.hugoVersion, "\(version)"]
-        for host in snapshot.node?.site.hosts.compactMap(\.site) ?? [] {
+            view.configuration.sources.map(\.hugoVersion) + [view.configuration.git.hugoVersion, "\(version)"]
+        for host in view.node?.site.hosts.compactMap(\.site) ?? [] {
             guard let other = AppSite.hugo(of: host), !used.contains(other) else { continue }
-            _ = await context.daemonState.control.execute(RemoveSite(site: host), as: .root)
+            _ = await context.operations.execute(RemoveSite(site: host), as: .root)
         }
     }
 }

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Dashboard
 internal import Deploying
 internal import FeatureKit
 internal import Glibc
@@ -35,16 +36,15 @@ final class WebhookReceiver: Job {
     /// The minimum time between two triggers of a source by this node.
     private static let triggerInterval = Duration.seconds(1)
 
-    private let daemonState: DaemonState
-    private let logger: Logger
+    private let context: FeatureContext
     private let state = Mutex(State())
     private let deliveries = AsyncStream.makeStream(of: Delivery.self)
 
-    init(daemonState: DaemonState, logger: Logger) { (self.daemonState, self.logger) = (daemonState, logger) }
+    init(_ context: FeatureContext) { self.context = context }
 
     /// Accepts or rejects a request, based on its head. Called on an event loop.
-    func decide(_ request: WebhookRequest) -> UploadDecision {
-        let (sources, now) = (daemonState.snapshot.configuration.sources, MonotonicClock.now())
+    func decide(_ request: WebhookRequest) -> UploadDecision? {
+        let (sources, now) = (context.node.view.configuration.sources, MonotonicClock.now())
         guard let source = sources.first(where: { $0.name == request.name }), !source.webhookSecret.isEmpty else {
             return .reject(Self.notFound)
         }
@@ -78,19 +78,21 @@ final class WebhookReceiver: Job {
 
     var handlers: [OperationHandler] { [OperationHandler(GetWebhook.self) { try self.report(of: $0.name) }] }
 
+    var routes: [Route] { WebhookRoutes.all }
+
     private func report(of name: String) throws(Refusal) -> WebhookReport {
-        let snapshot = daemonState.snapshot
-        guard let source = snapshot.configuration.sources.first(where: { $0.name == name }) else {
+        let view = context.node.view
+        guard let source = view.configuration.sources.first(where: { $0.name == name }) else {
             throw Refusal("there is no source with this name. `bramble source list` shows the names")
         }
-        let publicName = snapshot.configuration.https.names.first { !$0.hasPrefix("*") }
+        let publicName = view.configuration.https.names.first { !$0.hasPrefix("*") }
         return WebhookReport(
-            source: name, baseURL: publicName.map { "https://\($0)" } ?? SiteURL.make(snapshot),
+            source: name, baseURL: publicName.map { "https://\($0)" } ?? context.sites.localURL,
             secret: source.webhookSecret.isEmpty ? nil : source.webhookSecret)
     }
 
-    func writeMetrics(_ snapshot: NodeView, at now: Instant, to page: inout MetricsPage) {
-        guard snapshot.configuration.sources.contains(where: { !$0.webhookSecret.isEmpty }) else { return }
+    func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
+        guard view.configuration.sources.contains(where: { !$0.webhookSecret.isEmpty }) else { return }
         let counts = state.withLock { $0.counts }
         page.addFamily("bramble_webhooks_total", "counter", "Webhooks that this node has checked, by result.")
         page.addSample("bramble_webhooks_total", ["result": "accepted"], Double(counts.accepted))
@@ -109,8 +111,8 @@ final class WebhookReceiver: Job {
         delivery.body.reply(UploadResponse(.ok, "Thank you. The cluster looks for changes in the source \(name)."))
         guard isFirst else { return }
         while takeTrigger(name) {
-            let reply = await daemonState.control.execute(SourceRequest(.poll, name: name), as: .root)
-            if let error = reply.error { logger.notice("the source \(name) waits for its next poll: \(error)") }
+            let reply = await context.operations.execute(PollSource(name: name), as: .root)
+            if let error = reply.error { context.logger.notice("the source \(name) waits for its next poll: \(error)") }
             guard await sleepUnlessCancelled(Self.triggerInterval) else { return }
         }
     }
@@ -157,7 +159,9 @@ final class WebhookReceiver: Job {
             return state.limiter.recordFailure(address, at: now)
         }
         let reason = String(decoding: response.body.dropLast(), as: UTF8.self)
-        if isFirst { logger.notice("a webhook from \(address) for the source \(request.name) was refused: \(reason)") }
+        if isFirst {
+            context.logger.notice("a webhook from \(address) for the source \(request.name) was refused: \(reason)")
+        }
         return response
     }
 

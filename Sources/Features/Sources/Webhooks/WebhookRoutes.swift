@@ -1,16 +1,11 @@
 internal import ControlAPI
-internal import Settings
+internal import Dashboard
 
-/// The webhooks of sources. Their replies contain the secret.
+/// The routes that change a source's webhook. Their replies contain the secret.
 enum WebhookRoutes {
-    private static let path = "/api/sources/{name}/webhook"
+    static let path = "/api/sources/{name}/webhook"
 
     static let all: [Route] = [
-        Route(
-            .get, path, scope: .admin,
-            summary: "Returns the address of a source's webhook, and its secret if it has one.",
-            returns: WebhookReport.self
-        ) { call in try await report(call) },
         Route(
             .post, path, scope: .admin, summary: "Gives a source's webhook a new secret. An earlier one stops working.",
             returns: WebhookReport.self
@@ -28,6 +23,6 @@ enum WebhookRoutes {
     ]
 
     private static func report(_ call: Call) async throws(APIError) -> WebhookReport {
-        try await call.send(GetWebhook(name: Pasted.name(call.required("name"))))
+        try await call.send(GetWebhook(name: call.required("name")))
     }
 }

@@ -14,9 +14,9 @@ struct Layer: Sendable {
     var isFeature = false
 
     /// A feature's target. What is in its folder `Logic` must be pure.
-    static func feature(_ name: String, others: Set<String> = []) -> Layer {
+    static func feature(_ name: String, folder: String? = nil, others: Set<String> = []) -> Layer {
         Layer(
-            name: name, folder: "Features/" + name,
+            name: name, folder: "Features/" + (folder ?? name),
             others: others.union(["ArgumentParser", "Crypto", "Glibc", "Logging", "Synchronization"]), isFeature: true)
     }
 
@@ -34,6 +34,7 @@ struct Layer: Sendable {
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
         Layer(name: "FeatureList", folder: "Features/List"),
         .feature("Mirrors"),
+        .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         Layer(
             name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures,
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),

@@ -47,6 +47,6 @@ enum OperationFixture {
             daemonState: state, mailbox: mailbox, settings: settings, releaseManager: releases, publisher: publisher,
             backups: BackupCreator(store: store, apps: apps, daemonState: state) { _ in }, site: site,
             siteMonitor: .init(PrivatePages(), site: site, store: store, daemonState: state, logger: logger),
-            webhooks: WebhookReceiver(daemonState: state, logger: logger), files: files, logger: logger)
+            files: files, logger: logger)
     }
 }
