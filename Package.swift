@@ -54,9 +54,11 @@ func feature(
 let features: [Target] = [
     feature(
         "DeploySources", folder: "Sources",
-        dependencies: ["Deploying", "Backups", "HomeLink", "Telemetry", "HTTPCore", "Archives", system],
+        dependencies: ["Deploying", "Backups", "HomeLink", "Telemetry", "HTTPCore", "Archives", "SiteRules", system],
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "cards.js", "dialogs.js", "style.css"]),
-    feature("Mirrors", pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
+    feature(
+        "Mirrors", dependencies: ["DeploySources"],
+        pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
 ]
 
 /// A target imports only what stands below it here: arrows point down.
@@ -258,7 +260,8 @@ let tests: [Target] = [
         name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
         path: "Tests/Features/MirrorsTests", swiftSettings: standard),
     .testTarget(
-        name: "SourcesTests", dependencies: ["DeploySources", "CTestStartup", "Deploying", "ControlAPI", "Settings"],
+        name: "SourcesTests",
+        dependencies: ["DeploySources", "CTestStartup", "Deploying", "ControlAPI", "Settings", "ClusterState", "Wire"],
         path: "Tests/Features/SourcesTests", swiftSettings: standard),
     .testTarget(
         name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],

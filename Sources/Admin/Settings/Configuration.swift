@@ -193,8 +193,6 @@ public struct Configuration: Hashable, Sendable {
     public var services: [Service] = []
     /// Each `[[tunnel]]`
     public var tunnels: [Tunnel] = []
-    /// Each `[[source]]`
-    public var sources: [Source] = []
     /// `[git]`
     @Boxed public var git = Git()
     /// `[http]`

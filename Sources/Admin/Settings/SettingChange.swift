@@ -35,7 +35,6 @@ extension Configuration {
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
                     || setting.path == "tunnel" && tunnels != newer.tunnels
                     || setting.entries != nil && setting.differs(self, newer)
-                    || setting.path == "source" && sources != newer.sources
                     || setting.path == "alert" && alerts.targets != newer.alerts.targets
             {
                 (old, new) = ("old settings", "new settings")

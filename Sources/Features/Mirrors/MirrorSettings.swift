@@ -1,3 +1,4 @@
+internal import DeploySources
 internal import Settings
 internal import Wire
 
@@ -87,7 +88,7 @@ extension MirrorSettings {
     }
 
     /// The problems with combinations of valid fields, each with its key.
-    private func problems(among others: [Self], sources: [Configuration.Source]) -> [(String, SettingProblem)] {
+    private func problems(among others: [Self], sources: [SourceSettings]) -> [(String, SettingProblem)] {
         var problems = bucket.problems(needsKey: true)
         if others.contains(where: { $0.name == name }) {
             problems.append(("name", SettingProblem("is the name of another mirror, too", advice: "Rename one.")))

@@ -1,6 +1,7 @@
 package import Alerting
 package import ArgumentParser
 package import ControlAPI
+internal import DeploySources
 package import FeatureKit
 package import OperatorTools
 package import Settings
@@ -13,6 +14,7 @@ package import Settings
 /// `WebServer` decides which files are public.
 package enum MirrorsFeature: Feature {
     package static let name = "mirrors"
+    package static var dependencies: [any Feature.Type] { [SourcesFeature.self] }
     package static var settings: [SettingDefinition] { [MirrorSettings.definition] }
     package static var conditions: [Condition.Code] { [.mirror, .mirrorExposed] }
     package static var statusFields: [any AnyStatusField] { [StatusField.mirrors] }

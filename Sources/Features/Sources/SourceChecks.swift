@@ -11,7 +11,7 @@ enum SourceChecks {
 
     /// A finding for each missing program; none if no source is a repository.
     static func findings(
-        _ sources: [Configuration.Source], isCard: Bool = access("/usr/lib/bramble/slots", F_OK) == 0,
+        _ sources: [SourceSettings], isCard: Bool = access("/usr/lib/bramble/slots", F_OK) == 0,
         isInstalled: (String) -> Bool = isOnPath
     ) -> [Finding] {
         let repositories = sources.filter { !$0.isBucket }

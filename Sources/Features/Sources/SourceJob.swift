@@ -11,7 +11,7 @@ internal import Wire
 /// Follows each `[[source]]` on one node of one home, and handles `bramble source` on every node.
 final class SourceJob: Job {
     private let context: FeatureContext
-    private let sources: LatestValue<[Configuration.Source]>
+    private let sources: LatestValue<[SourceSettings]>
     private let signals = SourceSignals()
 
     init(_ context: FeatureContext) {
@@ -35,7 +35,7 @@ final class SourceJob: Job {
         await sources.run(forAll: { $0.map(\.withoutWebhook) }) { await self.follow($0) }
     }
 
-    private func follow(_ source: Configuration.Source) async {
+    private func follow(_ source: SourceSettings) async {
         let provider: any SourceProvider =
             source.isBucket ? BucketSource(source, context: context) : GitSourceProvider(source, context: context)
         var worker = SourceWorker(source, provider: provider, context: context, signals: signals)
@@ -82,7 +82,7 @@ final class SourceJob: Job {
     }
 }
 
-extension Configuration.Source {
+extension SourceSettings {
     var withoutWebhook: Self {
         var source = self
         source.webhookSecret = ""

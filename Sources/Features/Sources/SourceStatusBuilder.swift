@@ -47,7 +47,7 @@ enum SourceStatusBuilder {
         return published.wasReplaced || target.contains(published.release) ? .replaced : .waiting
     }
 
-    private static func problem(of state: SourceState, _ source: Configuration.Source) -> String? {
+    private static func problem(of state: SourceState, _ source: SourceSettings) -> String? {
         let unchanged = "\(source.app.isEmpty ? "The site" : "The app") stays as it is."
         if let problem = state.fetchProblem {
             return TerminalText.escape(

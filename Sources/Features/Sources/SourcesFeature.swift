@@ -9,13 +9,14 @@ package import Settings
 /// Follows git repositories and buckets, and publishes each change as a site, a draft or an app's program.
 ///
 /// `SourceScheduler` in `Deploying`, the folder `Logic`, decides when to poll and to build. A `SourceWorker` executes
-/// that with a `SourceProvider`. The settings, `Configuration.Source`, are in `Settings`.
+/// that with a `SourceProvider`.
 ///
 /// `GitClient` runs no git itself. It sends a `GitRemote` with its credentials to `bramble-fetch.socket`, whose script
 /// is `overlays/rootfs/usr/lib/bramble/fetch-source`, and parses the `FetchResponse`. For a build, it relays the
 /// checkout to `bramble-build.socket`, which never sees a credential. Either way the result is a tar archive on a socket.
 package enum SourcesFeature: Feature {
     package static let name = "sources"
+    package static var settings: [SettingDefinition] { [SourceSettings.definition] }
     package static var conditions: [Condition.Code] { [.source] }
     package static var statusFields: [any AnyStatusField] { [StatusField.sources] }
     package static var commands: [any ParsableCommand.Type] { [SourceCommand.self] }

@@ -1,9 +1,11 @@
 import Settings
 import Testing
 
+@testable import DeploySources
+
 @Suite struct SourceDefaultsTests {
     private func settings(_ files: [String: String], build: String = "", folder: String = "") -> [String] {
-        var source = Configuration.Source()
+        var source = SourceSettings()
         (source.buildCommand, source.folder) = (build, folder)
         let defaults = SourceDefaults(for: source, files: files)
         return [defaults.command, defaults.folder]
@@ -27,7 +29,7 @@ import Testing
     func aStartPageAtTheTopIsPublishedAsItIs(fields: String, warns: Bool) {
         let files = ["netlify.toml": "build = { \(fields) }", "index.html": ""]
         #expect(settings(files) == ["", ""])
-        #expect((SourceDefaults(for: Configuration.Source(), files: files).note != nil) == warns)
+        #expect((SourceDefaults(for: SourceSettings(), files: files).note != nil) == warns)
     }
 
     @Test(arguments: [".", "../out"])

@@ -2,6 +2,7 @@ import ClusterState
 import Testing
 import Wire
 
+@testable import DeploySources
 @testable import Settings
 
 @Suite("The settings of sources")
@@ -67,5 +68,19 @@ struct SourceSettingsTests {
         let problems = Configuration.parse("source = [{ \(fields) }]", file: "f", hostName: "oak").problems
         #expect(problems.count == 1)
         #expect(problems.allSatisfy { $0.path?.hasSuffix(key) == true && !"\($0)".contains("hush") })
+    }
+}
+
+private enum Sample {
+    static func file(_ text: String = "") throws -> Configuration.LoadResult {
+        let file = Configuration.parse(text, file: "bramble.toml", hostName: "pi")
+        try #require(!file.isRejected, "\(file.problems)")
+        return file
+    }
+
+    static func values(_ text: String) throws -> SettingValues { try file(text).clusterValues }
+
+    static func editor(_ text: String) throws -> SettingsEditor {
+        SettingsEditor(file: try file(), values: try values(text))
     }
 }

@@ -13,7 +13,7 @@ extension FuzzTarget {
     } check: { bytes throws(Violation) in
         let text = String(decoding: bytes, as: UTF8.self)
         let defaults = SourceDefaults(
-            for: Configuration.Source(), files: ["netlify.toml": text, "hugo.toml": text, ".hvm": text, "content/": ""])
+            for: SourceSettings(), files: ["netlify.toml": text, "hugo.toml": text, ".hvm": text, "content/": ""])
         try require(!defaults.folder.split(separator: "/").contains(".."), "the folder leaves the repository")
         guard let version = defaults.hugoVersion else { return }
         try require(HugoVersion("\(version)") == version, "the version isn't read back")

@@ -1,6 +1,8 @@
 import Alerting
 import Settings
 
+@testable import DeploySources
+
 /// The target for pasted names and addresses.
 extension FuzzTarget {
     /// A converted name is stable, and a valid URL is never changed.

@@ -12,10 +12,9 @@ struct EntryKind: Hashable {
     static let service = Self("service")
     static let tunnel = Self("tunnel")
     static let alert = Self("alert")
-    static let source = Self("source")
     /// The features' sections.
     static let features = SettingDefinition.all.filter { $0.entries != nil }.map { Self($0.path) }
-    static let allCases = [sites, app, service, tunnel, alert, source] + features
+    static let allCases = [sites, app, service, tunnel, alert] + features
 
     private init(_ rawValue: String) { self.rawValue = rawValue }
 
@@ -26,6 +25,14 @@ struct EntryKind: Hashable {
 
     /// The rules of a feature's section; nil for the others.
     var rules: SettingDefinition.EntryRules? { SettingDefinition.all.first { $0.path == rawValue }?.entries }
+
+    /// Returns a document in which the features' sections have what they may leave out.
+    static func completing(_ root: [String: TOMLNode]) -> [String: TOMLNode] {
+        features.reduce(into: root) { root, kind in
+            guard let elements = root[kind.rawValue]?.elements, let rules = kind.rules else { return }
+            root[kind.rawValue] = .array(elements.map { $0.fields.map { .table(rules.completing($0)) } ?? $0 })
+        }
+    }
 
     /// What messages call one entry.
     var noun: String { self == .sites ? "site" : rawValue }
@@ -81,9 +88,6 @@ struct EntryKind: Hashable {
             defaults.targetPort = UInt16(key.parts[1]) ?? 0
             return Self.canonical(table, SectionField.service, defaults: defaults)
         case .tunnel: return Self.canonical(table, SectionField.tunnel, defaults: Configuration.Tunnel())
-        case .source:
-            let fields = SourceRules.movingCredential(in: StrayBlanks.removing(from: table))
-            return Self.canonical(fields, SectionField.source, defaults: Configuration.Source())
         case .alert: return Self.canonical(table, SectionField.alert, defaults: AlertTarget())
         case .app:
             var result = Self.canonical(table, SectionField.app(), defaults: Configuration.App())

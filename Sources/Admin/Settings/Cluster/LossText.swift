@@ -26,7 +26,6 @@ enum LossText {
         case .service: "The service at port \(name) no longer answers at the floating address."
         case .tunnel: "The tunnel \(name) is removed, so visitors from the Internet no longer get in through it."
         case .alert: "The alert \(name) is removed, so it no longer tells you about problems."
-        case .source: "The source \(name) is removed, so changes there are no longer published."
         default: kind.rules?.removal(name)
         }
     }

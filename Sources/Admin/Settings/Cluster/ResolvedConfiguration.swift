@@ -87,7 +87,6 @@ extension Configuration {
         tunnels = Self.ordered(tunnels, like: file.tunnels) { $0.name }
         alerts.targets = Self.ordered(alerts.targets, like: file.alerts.targets) { $0.name }
         for kind in EntryKind.features { kind.rules?.order(&self, file) }
-        sources = Self.ordered(sources, like: file.sources) { $0.name }
         hosts = Self.ordered(hosts, like: file.hosts) { $0.host }
         protect = Self.ordered(protect, like: file.protect) { $0.path.lowercased() }
     }

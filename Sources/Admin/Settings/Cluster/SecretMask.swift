@@ -1,9 +1,9 @@
 internal import ClusterState
 
 /// The placeholder that output has instead of a secret, and that input may have to keep the secret.
-enum SecretMask {
+package enum SecretMask {
     static let text = "<secret>"
-    static let node = TOMLNode.string(text)
+    package static let node = TOMLNode.string(text)
 
     /// The problem with a placeholder that stands for nothing. `name` is the user or the variable.
     static func problem(for name: String? = nil) -> SettingProblem {

@@ -65,7 +65,7 @@ extension SettingsEditor {
         }
         do {
             let document = try TOMLDocument(text).normalized
-            return TOMLDocument(root: SourceRules.completing(document.root), locator: document.locator)
+            return TOMLDocument(root: EntryKind.completing(document.root), locator: document.locator)
         } catch {
             throw .invalid([error.problem(in: name)])
         }

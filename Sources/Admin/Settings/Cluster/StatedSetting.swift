@@ -30,11 +30,9 @@ struct StatedSetting {
         }
         settings += sections("app", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.app.key) }
         settings += sections("tunnel", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.tunnel.key) }
+        let completed = EntryKind.completing(root)
         for kind in EntryKind.features {
-            settings += sections(kind.rawValue, in: root, identifiedBy: "name") { $0.text.flatMap(kind.key) }
-        }
-        settings += sections("source", in: SourceRules.completing(root), identifiedBy: "name") {
-            $0.text.flatMap(EntryKind.source.key)
+            settings += sections(kind.rawValue, in: completed, identifiedBy: "name") { $0.text.flatMap(kind.key) }
         }
         settings += sections("alert", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.alert.key) }
         return settings + sections("service", in: root, identifiedBy: "port") { EntryKind.service.key(named: $0.line) }

@@ -26,22 +26,15 @@ package enum PastedSettings {
         if section == "dns", let names = table["home_names"]?.fields {
             table["home_names"] = .table(renaming(names, home).mapValues { map($0, Pasted.domain) })
         }
-        if section == "source", let text = table["repository"]?.text {
-            let pasted = PastedRepository(text.trimmed, knownBranch: table["branch"]?.text ?? "")
-            table["repository"] = .string(pasted.address)
-            if !pasted.branch.isEmpty { fill("branch", pasted.branch, &table) }
-            // With a build, `folder` is its output.
-            if !pasted.folder.isEmpty, isEmpty(table["build"]) { fill("folder", pasted.folder, &table) }
-        }
-        if ["source", "backup"].contains(section) { convertBucket(&table) }
+        if section == "backup" { convertBucket(&table) }
         for setting in SettingDefinition.all where setting.section == section { setting.convertPasted?(&table) }
         return table
     }
 
     private static func conversion(of path: String, among fields: Table) -> ((String) -> String)? {
         switch path {
-        case "app.name", "alert.name", "tunnel.name", "source.name", "source.app": return Pasted.name
-        case "sites.names", "app.names", "app.check_host", "source.site", "http.status_names":
+        case "app.name", "alert.name", "tunnel.name": return Pasted.name
+        case "sites.names", "app.names", "app.check_host", "http.status_names":
             return Pasted.host
         case "dns.names", "https.names": return Pasted.domain
         case "app.routes": return Pasted.route
@@ -99,9 +92,11 @@ package enum PastedSettings {
 
     private static func home(_ text: String) -> String { NodeName.isValid(text) ? text : Pasted.name(text) }
 
-    private static func isEmpty(_ node: TOMLNode?) -> Bool { node == nil || node == .string("") }
+    /// Whether a field is missing or empty.
+    package static func isEmpty(_ node: TOMLNode?) -> Bool { node == nil || node == .string("") }
 
-    private static func fill(_ key: String, _ text: String, _ table: inout Table) {
+    /// Sets a field that is missing or empty.
+    package static func fill(_ key: String, _ text: String, _ table: inout Table) {
         if isEmpty(table[key]) { table[key] = .string(text) }
     }
 

@@ -1,21 +1,21 @@
 internal import Alerting
 internal import Homes
-internal import Wire
+package import Wire
 
 /// The parts of an HTTP URL whose scheme may be missing.
-struct PastedURL {
+package struct PastedURL {
     /// The scheme, host and port.
-    let origin: WebOrigin
+    package let origin: WebOrigin
     /// What precedes the `@`, still percent-encoded.
-    let userInfo: Substring?
+    package let userInfo: Substring?
     /// The path, which is empty or starts with a slash.
-    let path: Substring
+    package let path: Substring
     /// The query with its `?`, or empty.
-    let query: Substring
+    package let query: Substring
 
     /// Parses a URL and drops its fragment. The default scheme is HTTPS, but HTTP for a host in the local network, which
     /// can't have a public certificate.
-    init?(_ text: String) {
+    package init?(_ text: String) {
         let scheme = ["https://", "http://"].first(where: text.lowercased().hasPrefix)
         let rest = text.dropFirst(scheme?.count ?? 0)
         let authority = rest.prefix { !"/?#".contains($0) }
@@ -37,13 +37,15 @@ struct PastedURL {
     }
 
     /// The URL up to its path.
-    var root: String { "\(origin.isSecure ? "https" : "http")://\(userInfo.map { "\($0)@" } ?? "")\(origin.authority)" }
+    package var root: String {
+        "\(origin.isSecure ? "https" : "http")://\(userInfo.map { "\($0)@" } ?? "")\(origin.authority)"
+    }
 
     /// The decoded segments of the path.
-    var segments: [String] { path.split(separator: "/").map(Self.decode) }
+    package var segments: [String] { path.split(separator: "/").map(Self.decode) }
 
     /// Returns the decoded value of a query parameter.
-    func parameter(_ name: String) -> String? {
+    package func parameter(_ name: String) -> String? {
         query.dropFirst().split(separator: "&").first { $0.hasPrefix(name + "=") }
             .map { Self.decode($0.dropFirst(name.count + 1).replacing("+", with: " ")) }
     }

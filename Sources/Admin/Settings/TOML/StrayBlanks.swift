@@ -1,9 +1,9 @@
 internal import Wire
 
 /// Trims the names and values of settings. Files, commands, forms and stored values all pass through here.
-enum StrayBlanks {
+package enum StrayBlanks {
     /// Returns a document or a section with its keys and strings trimmed, except where blanks are significant.
-    static func removing(from table: [String: TOMLNode]) -> [String: TOMLNode] {
+    package static func removing(from table: [String: TOMLNode]) -> [String: TOMLNode] {
         mapFields(table) { key, node in
             switch key {
             // Shell code, and places that hold data under their exact name.

@@ -30,7 +30,7 @@ public indirect enum TOMLNode: Hashable, Sendable {
     var elements: [TOMLNode]? { if case .array(let elements) = self { elements } else { nil } }
 
     /// The text of a string; nil for any other type.
-    var text: String? { if case .string(let text) = self { text } else { nil } }
+    package var text: String? { if case .string(let text) = self { text } else { nil } }
 
     /// The value in TOML syntax, truncated if long; nil for tables, dates and times.
     var displayText: String? {

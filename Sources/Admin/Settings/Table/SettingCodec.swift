@@ -32,6 +32,11 @@ package struct SettingCodec<Value>: Sendable {
     /// Returns the value in TOML syntax; nil to omit it from listings.
     package let format: @Sendable (Value) -> String?
 
+    package init(
+        type: SettingType, read: @escaping @Sendable (inout SettingReader, String, String, Bool) -> Value?,
+        format: @escaping @Sendable (Value) -> String?
+    ) { (self.type, self.read, self.format) = (type, read, format) }
+
     /// A value that is parsed as a whole. `format` returns TOML syntax.
     package static func value(
         _ type: SettingType, _ parse: @escaping Parser<Value>, format: @escaping @Sendable (Value) -> String?

@@ -153,7 +153,6 @@ extension SettingDefinition {
         [
             cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, alerts, backup,
             update,
-            sources,
             features.elements,
             lights,
             log,

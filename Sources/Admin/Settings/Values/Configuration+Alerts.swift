@@ -66,7 +66,7 @@ extension Configuration.Alerts {
         return url
     }
 
-    static func parseToken(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseToken(_ node: TOMLNode) throws(SettingProblem) -> String {
         guard node != SecretMask.node else { throw SecretMask.problem() }
         guard let token = node.text, token.utf8.count <= maxSecretSize,
             token.utf8.allSatisfy({ (0x21...0x7E).contains($0) })

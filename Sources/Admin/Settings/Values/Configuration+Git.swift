@@ -11,14 +11,14 @@ extension Configuration.Git {
     }
 
     /// Parses a shell command; a blank one means none.
-    static func parseCommand(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseCommand(_ node: TOMLNode) throws(SettingProblem) -> String {
         let command = try SettingParser.string(node)
         guard !command.utf8.contains(0) else { throw SettingProblem("must be a command without a zero byte") }
         return command.allSatisfy(\.isWhitespace) ? "" : command
     }
 
     /// Parses and normalizes a version of Hugo: `v0.150` becomes `0.150.0`.
-    static func parseHugoVersion(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseHugoVersion(_ node: TOMLNode) throws(SettingProblem) -> String {
         if let text = node.text, text.isEmpty || text == HugoVersion.installed { return text }
         guard let version = node.text.flatMap({ HugoVersion($0) }) else {
             throw SettingProblem("must be a version of Hugo, such as \"\(HugoVersion.recent)\", or \"installed\"")
@@ -27,7 +27,7 @@ extension Configuration.Git {
     }
 
     /// Parses a short branch name. Whether the branch exists is left to git.
-    static func parseBranch(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseBranch(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try SettingParser.string(node)
         let isValid = name.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F } && name.first != "-" && name.utf8.count < 256
         guard isValid else { throw SettingProblem("must be the name of a branch, such as \"main\"") }
@@ -35,7 +35,7 @@ extension Configuration.Git {
     }
 
     /// Parses and normalizes a path inside the repository: `./docs/` becomes `docs`.
-    static func parseFolder(_ node: TOMLNode) throws(SettingProblem) -> String {
+    package static func parseFolder(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try SettingParser.string(node)
         let parts = path.split(separator: "/").filter { $0 != "." }
         let isValid = path.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F } && path.utf8.count < 4096

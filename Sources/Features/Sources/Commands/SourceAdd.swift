@@ -97,10 +97,10 @@ struct SourceAdd: ParsableCommand {
     }
     private var isBucket: Bool { bucket != nil }
     private var address: String { bucket.map { "s3://\($0.name)/\($0.prefix)" } ?? PastedRepository(pasted).address }
-    private var sourceName: String { name ?? Configuration.Source.defaultName(site: siteOption.site, app: app ?? "") }
+    private var sourceName: String { name ?? SourceSettings.defaultName(site: siteOption.site, app: app ?? "") }
 
     func validate() throws {
-        guard Configuration.Source.isValidName(sourceName) else {
+        guard SourceSettings.isValidName(sourceName) else {
             throw ValidationError("A name has 1 to 48 small letters, digits and hyphens, such as blog.")
         }
         guard !address.lowercased().hasPrefix("http") || !address.contains("@") else {

@@ -12,12 +12,12 @@ internal import Wire
 /// Runs one build: fetches and imports a head, and publishes it as a site, a draft or an app's program.
 final class SourceBuilder: Sendable {
     private let build: SourceBuild
-    private let source: Configuration.Source
+    private let source: SourceSettings
     private let provider: any SourceProvider
     private let context: FeatureContext
     private let output = Mutex(BuildLog())
 
-    init(_ build: SourceBuild, of source: Configuration.Source, provider: any SourceProvider, context: FeatureContext) {
+    init(_ build: SourceBuild, of source: SourceSettings, provider: any SourceProvider, context: FeatureContext) {
         (self.build, self.source, self.provider, self.context) = (build, source, provider, context)
     }
 

@@ -18,7 +18,7 @@ final class SourceImport: Sendable {
         var isLocal = false
     }
 
-    private let source: Configuration.Source
+    private let source: SourceSettings
     private let context: FeatureContext
     private let isCancelled = Atomic(false)
     private let readFailure = LockedOptional<Failure>()
@@ -26,7 +26,7 @@ final class SourceImport: Sendable {
     private let options = LockedOptional<PublishOptions>()
     private let thread = LockedOptional<NamedThread<PublishReport?>>()
 
-    init(_ source: Configuration.Source, context: FeatureContext) { (self.source, self.context) = (source, context) }
+    init(_ source: SourceSettings, context: FeatureContext) { (self.source, self.context) = (source, context) }
 
     /// Why `read` has failed; nil if it hasn't.
     var failure: Failure? { readFailure.value }

@@ -9,7 +9,7 @@ internal import Telemetry
 
 /// Writes a worker's log lines and events.
 struct SourceReporter {
-    let source: Configuration.Source
+    let source: SourceSettings
     let context: FeatureContext
 
     /// Logs the start of a build, and returns the first line of its log.

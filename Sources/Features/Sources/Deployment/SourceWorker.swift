@@ -13,7 +13,7 @@ internal import Wire
 
 /// Follows one source on the node that does the work: executes what its `SourceScheduler` decides.
 struct SourceWorker {
-    private let source: Configuration.Source
+    private let source: SourceSettings
     private let provider: any SourceProvider
     private let context: FeatureContext
     private let signals: SourceSignals
@@ -22,8 +22,7 @@ struct SourceWorker {
     /// How often the worker looks for webhooks and changed records.
     private static let tick = Duration.milliseconds(250)
 
-    init(_ source: Configuration.Source, provider: any SourceProvider, context: FeatureContext, signals: SourceSignals)
-    {
+    init(_ source: SourceSettings, provider: any SourceProvider, context: FeatureContext, signals: SourceSignals) {
         (self.source, self.provider, self.context, self.signals) = (source, provider, context, signals)
         let home = context.homes.ownHomeID ?? 0
         scheduler = SourceScheduler(source.schedulerSettings(home: home), at: MonotonicClock.now())

@@ -21,7 +21,7 @@ struct StoredSource {
         func key(of name: String) -> String { "\(rawValue) \(name)" }
     }
 
-    let source: Configuration.Source
+    let source: SourceSettings
     let node: NodeSnapshot?
 
     subscript(part: Part) -> [UInt8]? { node?.records.jobState(part.key(of: source.name)) }
@@ -35,7 +35,7 @@ struct StoredSource {
     }
 }
 
-extension Configuration.Source {
+extension SourceSettings {
     /// The host whose release list has the source's releases; nil for the main site.
     var host: HostName? { app.isEmpty ? site : AppSite.host(of: app) }
 

@@ -5,11 +5,11 @@ internal import Settings
 
 /// Reads a `[[source]]` that is a git repository, with the cluster's deploy keys and host keys.
 struct GitSourceProvider: SourceProvider {
-    private let source: Configuration.Source
+    private let source: SourceSettings
     private let context: FeatureContext
     private let credentials: GitCredentialStore
 
-    init(_ source: Configuration.Source, context: FeatureContext) {
+    init(_ source: SourceSettings, context: FeatureContext) {
         (self.source, self.context, credentials) = (source, context, GitCredentialStore(settings: context.settings))
     }
 

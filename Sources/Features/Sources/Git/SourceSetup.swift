@@ -27,7 +27,7 @@ struct SourceSetup {
         var bytes: [UInt8] { Array("\(branch)\n\(hugoVersion)".utf8) }
     }
 
-    private let source: Configuration.Source
+    private let source: SourceSettings
     private let state: SourceState
     private let record: Record
     private let context: FeatureContext
@@ -44,7 +44,7 @@ struct SourceSetup {
     }
 
     /// Returns nil unless the source is new.
-    init?(_ source: Configuration.Source, context: FeatureContext) {
+    init?(_ source: SourceSettings, context: FeatureContext) {
         let stored = StoredSource(source: source, node: context.node.view.node)
         let isNew = stored[.setup].map { $0 != Self.restoredMarker } ?? (stored.state.published == nil)
         guard stored.node != nil, isNew else { return nil }

@@ -1,13 +1,14 @@
+internal import Settings
 internal import Wire
 
 /// The repository that a clone address, a clone command, or a page of GitHub, GitLab, Gitea or Bitbucket stands for.
-public struct PastedRepository: Hashable, Sendable {
+struct PastedRepository: Hashable, Sendable {
     /// The address for `git clone`, or the text itself if it isn't understood.
-    public private(set) var address: String
+    private(set) var address: String
     /// The branch that the page or the command names; empty for none.
-    public private(set) var branch = ""
+    private(set) var branch = ""
     /// The folder that the page shows; empty for none.
-    public private(set) var folder = ""
+    private(set) var folder = ""
 
     /// The hosts on which the path of every repository has two segments.
     private static let forges = ["github.com", "codeberg.org", "gitea.com", "bitbucket.org"]
@@ -16,7 +17,7 @@ public struct PastedRepository: Hashable, Sendable {
     private static let fileExtensions = [".html", ".htm", ".md", ".toml", ".yaml", ".yml", ".json", ".txt"]
 
     /// Parses `text`. A URL doesn't show where a branch with a slash ends, so `knownBranch` decides if it matches.
-    public init(_ text: String, knownBranch: String = "") {
+    init(_ text: String, knownBranch: String = "") {
         let words = text.split(separator: " ").map(String.init)
         address = text
         if words.starts(with: ["git", "clone"]) {

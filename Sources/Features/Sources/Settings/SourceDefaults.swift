@@ -1,18 +1,19 @@
-public import Deploying
+internal import Deploying
+internal import Settings
 
 /// The build settings of a new source, completed from its repository's files.
-public struct SourceDefaults: Sendable {
+struct SourceDefaults: Sendable {
     /// The source's own build command and folder, or the suggested ones. They are valid settings.
-    public private(set) var command: String, folder: String
+    private(set) var command: String, folder: String
     /// Whether the build may run Hugo.
-    public private(set) var usesHugo = false
+    private(set) var usesHugo = false
     /// The version that the repository names.
-    public let hugoVersion: HugoVersion?
+    let hugoVersion: HugoVersion?
     /// A warning about a setting that wasn't taken.
-    public private(set) var note: String?
+    private(set) var note: String?
 
     /// Completes `source`. `files` has untrusted texts by path, and the paths of folders end with a slash.
-    public init(for source: Configuration.Source, files: [String: String]) {
+    init(for source: SourceSettings, files: [String: String]) {
         (command, folder) = (source.buildCommand, source.folder)
         // A folder that is in the repository has the finished site or its project. Any other is made by the build.
         let isCommitted = files[source.folder + "/"] != nil

@@ -1,10 +1,11 @@
 internal import Deploying
 internal import Publishing
+internal import Settings
 internal import Wire
 
 /// Parsing and validation of `[[source]]`. No message includes a repository's address, which may have a password.
 enum SourceRules {
-    typealias Source = Configuration.Source
+    typealias Source = SourceSettings
 
     private static let maxCommandSize = 4 << 10
     private static let maxMarkerSize = 256
@@ -45,19 +46,15 @@ enum SourceRules {
         return table.merging(["repository": .string(split.address), "token": .string(split.token)]) { $1 }
     }
 
-    /// Returns a document in which each `[[source]]` has its name, which identifies it among the cluster's settings, and
-    /// has the credential of its address as its token, so that the current token isn't kept instead.
-    static func completing(_ root: [String: TOMLNode]) -> [String: TOMLNode] {
-        guard let elements = root["source"]?.elements else { return root }
-        let named = elements.map { element -> TOMLNode in
-            guard var table = element.fields else { return element }
-            if table["token"] ?? SecretMask.node == SecretMask.node { table = movingCredential(in: table) }
-            let site = table["site"]?.text.flatMap { HostName($0) }
-            let app = table["app"].flatMap { try? Configuration.App.parseName($0) }
-            table["name"] = table["name"] ?? .string(Source.defaultName(site: site, app: app ?? ""))
-            return .table(table)
-        }
-        return root.merging(["source": .array(named)]) { $1 }
+    /// Returns a section's fields with its name, which identifies it among the cluster's settings, and with the
+    /// credential of its address as its token, so that the current token isn't kept instead.
+    static func completing(_ fields: [String: TOMLNode]) -> [String: TOMLNode] {
+        var table = fields
+        if table["token"] ?? SecretMask.node == SecretMask.node { table = movingCredential(in: table) }
+        let site = table["site"]?.text.flatMap { HostName($0) }
+        let app = table["app"].flatMap { try? Configuration.App.parseName($0) }
+        table["name"] = table["name"] ?? .string(Source.defaultName(site: site, app: app ?? ""))
+        return table
     }
 
     static func parseCommand(_ node: TOMLNode) throws(SettingProblem) -> String {

@@ -1,20 +1,59 @@
+internal import Settings
 internal import Wire
 
-/// The row of the settings table for sources.
-extension SettingDefinition {
-    /// `[[source]]`
-    static let sources: [Self] = [
-        Self(
-            "source", .sections("[[source]]", SectionField.source, defaults: Configuration.Source()),
-            [.secret, .reloadable, .credential], read: { $0.readSources(&$1) },
-            format: { TOMLNode.list($0.sources.map(\.name)) }, copy: { $0.sources = $1.sources },
-            help: "a repository or a bucket that the cluster [follows and publishes](sources.md)",
-            comment: "A git repository that the cluster follows. It builds and publishes each new commit. Easier than "
-                + "these lines:\n`sudo bramble source add https://github.com/you/blog`.\n")
-    ].map { $0.onlyForRoot("A source's address decides who gets its token, so only root may change it.") }
+extension SourceSettings {
+    /// The row of the settings table.
+    static let definition = SettingDefinition.entries(
+        "source", \.sources, fields: SectionField.source, [.secret, .reloadable, .credential], read: { read(&$1) },
+        completing: SourceRules.completing,
+        storing: { SourceRules.movingCredential(in: StrayBlanks.removing(from: $0)) },
+        removal: { "The source \($0) is removed, so changes there are no longer published." },
+        help: "a repository or a bucket that the cluster [follows and publishes](sources.md)",
+        comment: "A git repository that the cluster follows. It builds and publishes each new commit. Easier than "
+            + "these lines:\n`sudo bramble source add https://github.com/you/blog`.\n"
+    )
+    .onlyForRoot("A source's address decides who gets its token, so only root may change it.")
+    .convertingPasted(convertPasted)
+
+    /// Reads each `[[source]]`.
+    private static func read(_ reader: inout SettingReader) -> [Self] {
+        var sources: [Self] = []
+        reader.forEachArrayTable("source", keys: SectionField.source.map(\.field.key)) { reader, section in
+            var source = reader.read(SectionField.source, in: section, defaults: Self())
+            if source.name.isEmpty { source.name = defaultName(site: source.site, app: source.app) }
+            if !reader.hasErrors(in: section + ".") {
+                for (key, problem) in SourceRules.problems(of: source, among: sources) {
+                    reader.report("\(section).\(key)", nil, problem)
+                }
+            }
+            if let split = SourceRules.splitCredential(source.repository) { (source.repository, source.token) = split }
+            sources.append(source)
+        }
+        if sources.count > maxCount {
+            let problem = SettingProblem("there are \(sources.count) sources, but the limit is \(maxCount)")
+            reader.report("source[\(maxCount)]", nil, problem)
+        }
+        return sources
+    }
+
+    private static func convertPasted(_ table: inout PastedSettings.Table) {
+        PastedSettings.convert("name", in: &table, with: Pasted.name)
+        PastedSettings.convert("app", in: &table, with: Pasted.name)
+        PastedSettings.convert("site", in: &table, with: Pasted.host)
+        if let text = table["repository"]?.text {
+            let pasted = PastedRepository(text.trimmed, knownBranch: table["branch"]?.text ?? "")
+            table["repository"] = .string(pasted.address)
+            if !pasted.branch.isEmpty { PastedSettings.fill("branch", pasted.branch, &table) }
+            // With a build, `folder` is its output.
+            if !pasted.folder.isEmpty, PastedSettings.isEmpty(table["build"]) {
+                PastedSettings.fill("folder", pasted.folder, &table)
+            }
+        }
+        PastedSettings.convertBucket(&table)
+    }
 }
 
-extension SectionField<Configuration.Source> {
+extension SectionField<SourceSettings> {
     /// `[[source]]`
     static let source: [Self] = repository + target + bucketFields(isRequired: false) + [marker]
 

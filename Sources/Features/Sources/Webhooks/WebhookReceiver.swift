@@ -15,7 +15,7 @@ internal import Wire
 /// deadline instead of a thread or one of the slots for uploads.
 final class WebhookReceiver: Job {
     private struct Delivery: Sendable {
-        let source: Configuration.Source
+        let source: SourceSettings
         let request: WebhookRequest
         let body: UploadBody
     }
