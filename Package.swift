@@ -260,9 +260,9 @@ let tests: [Target] = [
         name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
         path: "Tests/Features/MirrorsTests", swiftSettings: standard),
     .testTarget(
-        name: "SourcesTests",
+        name: "DeploySourcesTests",
         dependencies: ["DeploySources", "CTestStartup", "Deploying", "ControlAPI", "Settings", "ClusterState", "Wire"],
-        path: "Tests/Features/SourcesTests", swiftSettings: standard),
+        path: "Tests/Features/DeploySourcesTests", swiftSettings: standard),
     .testTarget(
         name: "DeployingTests", dependencies: ["Deploying", "Publishing", "Homes", "Releases", "ClusterState", "Wire"],
         path: "Tests/Features/DeployingTests",
