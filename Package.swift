@@ -53,6 +53,9 @@ func feature(
 
 let features: [Target] = [
     feature(
+        "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Homes", "Exchange", "VRRP"],
+        exclude: ["Logic"]),
+    feature(
         "DeploySources", folder: "Sources",
         dependencies: ["Deploying", "Backups", "HomeLink", "Telemetry", "HTTPCore", "Archives", "SiteRules", system],
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "cards.js", "dialogs.js", "style.css"]),
@@ -67,7 +70,7 @@ let layers: [Target] = [
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            "Backups", "Deploying", "Updates", "Imager", "FeatureList", "FeatureKit", arguments,
+            "Backups", "Deploying", "Imager", "FeatureList", "FeatureKit", arguments,
         ],
         swiftSettings: small,
         // Swift exports every function, so none can be left out. Nobody links to this program.
@@ -78,7 +81,7 @@ let layers: [Target] = [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals, "Backups", "Deploying", "Updates", "Imager", "SiteRules", "FeatureKit",
+            signals, "Backups", "Deploying", "Imager", "SiteRules", "FeatureKit",
         ], path: "Sources/Daemon",
         swiftSettings: small),
     .target(
@@ -88,7 +91,7 @@ let layers: [Target] = [
         name: "FeatureKit",
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
-            "Outside", "WebServer",
+            "Outside", "WebServer", "Exchange", "Membership",
             "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(
@@ -276,6 +279,12 @@ let tests: [Target] = [
         name: "UpdatesTests", dependencies: ["Updates", "ClusterState", "Wire"], path: "Tests/Features/UpdatesTests",
         swiftSettings: standard),
     .testTarget(
+        name: "SystemUpdatesTests",
+        dependencies: [
+            "SystemUpdates", "CTestStartup", "TestSupport", "Updates", "OperatorTools", "ControlAPI", "Settings",
+            "Outside", "LinuxPlatform", "Alerting", "NodeCore", "Releases", "ClusterState", "Wire",
+        ], path: "Tests/Features/SystemUpdatesTests", swiftSettings: standard),
+    .testTarget(
         name: "UpdateSimulationTests", dependencies: ["Updates", "ClusterState", "Wire"],
         path: "Tests/Features/UpdateSimulationTests", swiftSettings: simulated),
     .testTarget(
@@ -433,7 +442,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "CTestStartup", "DeploySources", "Mirrors",
+    "CTestStartup", "DeploySources", "Mirrors", "SystemUpdates",
     "Telemetry", "Backups", "Deploying", "Updates", "Imager",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",

@@ -27,7 +27,7 @@ struct Bramble: AsyncParsableCommand {
         Run.self, Status.self, Check.self, Config.self, Publish.self, Releases.self, Rollback.self, Diff.self,
         Checkout.self,
         Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
-        Logs.self, Support.self, Backup.self, Restore.self, Update.self, Reboot.self, Poweroff.self,
+        Logs.self, Support.self, Backup.self, Restore.self, Reboot.self, Poweroff.self,
     ]
     private static let lastCommands: [any ParsableCommand.Type] = [
         Vitals.self, Traffic.self, Events.self,

@@ -55,8 +55,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var logs: LogReport?
     /// The result of a `nightly` request.
     @Boxed public var nightly: NightlyReply?
-    /// The result of an `update` request.
-    @Boxed public var update: UpdateReply?
     /// The running or the latest drill, if requested.
     @Boxed public var drill: DrillReport?
     /// The code of a new invitation, which is a secret.
@@ -70,7 +68,7 @@ public struct ControlReply: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, vitals, traffic, series,
             events, pending, settings, settingsTable, rejection, setting, history, change, preview, sshKeys, homes,
-            logs, nightly, update, drill, invitationCode, exposure, warning
+            logs, nightly, drill, invitationCode, exposure, warning
     }
 
     /// Makes a success reply.

@@ -30,6 +30,8 @@ package protocol Feature: Sendable {
     static func makeJobs(_ context: FeatureContext) -> [any Job]
     /// Returns its table in `bramble status`; nil for none.
     static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]?
+    /// Returns its row among the details in `bramble status`; nil for none. A label has at most 12 characters.
+    static func statusRow(of report: StatusReport) -> (label: String, text: String)?
     /// Returns the URLs of the servers that its settings name. A node asks them to tell whether it is online.
     static func outsideServers(in configuration: Configuration) -> [String]
     /// Checks this machine against its settings, for `bramble check`.
@@ -46,6 +48,7 @@ extension Feature {
     package static var pages: [String: [UInt8]] { [:] }
     package static func makeJobs(_ context: FeatureContext) -> [any Job] { [] }
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? { nil }
+    package static func statusRow(of report: StatusReport) -> (label: String, text: String)? { nil }
     package static func outsideServers(in configuration: Configuration) -> [String] { [] }
     package static func findings(in configuration: Configuration) -> [Finding] { [] }
 }

@@ -2,6 +2,7 @@ package import Alerting
 package import ClusterState
 package import ControlAPI
 package import Dashboard
+package import LinuxPlatform
 package import Settings
 package import WebServer
 package import Wire
@@ -35,6 +36,8 @@ package protocol Job: SettingsSubscriber {
     func decide(_ webhook: WebhookRequest) -> UploadDecision?
     /// Prepares for the settings that a confirmed restore is about to put in force. Only that node calls it.
     func willRestore(_ edits: [SettingEdit]) async
+    /// Takes over a connection to the publish socket, which can pass files, if its first line is for this job.
+    func takeOver(_ channel: UnixChannel, firstLine: String) -> Bool
 
     /// Adds the job's part of the status.
     func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport)
@@ -46,6 +49,8 @@ package protocol Job: SettingsSubscriber {
     func dismiss(_ code: Condition.Code) async -> ControlReply?
     /// Returns what is wrong now. Every node calls it about once a second.
     func conditions(_ view: NodeView, at now: Instant) -> [Condition]
+    /// Returns how far the job is with restarting the nodes; nil if it never does that.
+    func rollingRestart(_ view: NodeView) -> RollingRestart?
 }
 
 extension Job {
@@ -59,11 +64,13 @@ extension Job {
     package var routes: [Route] { [] }
     package func decide(_ webhook: WebhookRequest) -> UploadDecision? { nil }
     package func willRestore(_ edits: [SettingEdit]) async {}
+    package func takeOver(_ channel: UnixChannel, firstLine: String) -> Bool { false }
     package func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] { [:] }
     package func dismiss(_ code: Condition.Code) async -> ControlReply? { nil }
     package func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {}
     package func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {}
     package func conditions(_ view: NodeView, at now: Instant) -> [Condition] { [] }
+    package func rollingRestart(_ view: NodeView) -> RollingRestart? { nil }
 }
 
 /// Among which nodes one does a job's work.

@@ -209,8 +209,6 @@ public struct Configuration: Hashable, Sendable {
     @Boxed public var alerts = Alerts()
     /// `[backup]`
     @Boxed public var backup = Backup()
-    /// `[update]`
-    @Boxed public var update = Update()
     /// `[lights]`
     @Boxed public var lights = Lights()
     /// `[log]`

@@ -21,7 +21,6 @@ extension AlertInventory {
             }
         }
         add(.backup, configuration.backup.destination != .off ? [""] : [])
-        add(.updateFeed, configuration.update.feedURL.isEmpty ? [] : [""])
         guard let homes, !homes.own.isRemoved else { return }
         add(
             homes.list.active.map { home in

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore

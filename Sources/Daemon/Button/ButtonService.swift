@@ -4,7 +4,6 @@ internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import ServiceLifecycle
-internal import Updates
 internal import Wire
 
 /// Passes the gestures of the Pi's button to the node thread.
@@ -39,8 +38,8 @@ struct ButtonService: Service {
 
     /// Passes a gesture on. While one node is out of service for an update, no other may switch off either.
     private func post(_ gesture: ButtonGestures.Gesture) {
-        let rollout = daemonState.updates?.summary(daemonState.snapshot)
-        mailbox.post(.button(gesture, isClusterUpdating: rollout?.state == .running))
+        let isUpdating = daemonState.snapshot.rollingRestarts.contains(where: \.isRunning)
+        mailbox.post(.button(gesture, isClusterUpdating: isUpdating))
     }
 
     /// Reads the device until the task is cancelled, or returns why it can't.

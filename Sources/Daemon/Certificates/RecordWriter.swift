@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import FeatureKit
 internal import NodeCore
+internal import Wire
 
 /// Changes the shared records from a task, and waits for the result.
 struct RecordWriter: NodeAccess {
@@ -26,5 +27,20 @@ struct RecordWriter: NodeAccess {
             guard await sleepUnlessCancelled(.milliseconds(200)), daemonState.snapshot.node?.hasUnsyncedPeers == true
             else { return }
         }
+    }
+}
+
+extension RecordWriter: NodeChanges {
+    var worker: WorkerStatus { daemonState.worker.value }
+    var publishedAt: Instant { daemonState.snapshot.nodeUpdatedAt }
+
+    func observeWorker(_ handler: () -> Void) async { for await _ in daemonState.worker.values() { handler() } }
+
+    func observeRecords(_ handler: (SharedRecords) -> Void) async { await daemonState.recordFeed.observe(handler) }
+
+    func post(_ change: @escaping @Sendable (inout RecordReplica) -> Void) { mailbox.post(.updateRecords(change)) }
+
+    func node(once isReady: @Sendable (NodeSnapshot) -> Bool) async -> NodeSnapshot? {
+        await daemonState.node(once: isReady)
     }
 }

@@ -46,20 +46,6 @@ struct ConditionCollector {
     }
 }
 
-extension NodeSnapshot {
-    /// Returns a condition about a member, by default this node.
-    func condition(_ code: Condition.Code, of member: NodeID? = nil, _ message: String) -> Condition {
-        let id = member ?? session.node
-        let name = members.first { $0.id == id }?.info.name ?? id.short
-        return Condition(code, "\(id)", name: TerminalText.escape(name), message: message)
-    }
-}
-
-extension Condition {
-    /// A copy that adds nothing to the status's `warnings`, for what another field of the status says.
-    var withoutWarning: Self { with(\.warnings, []) }
-}
-
 extension DaemonState.Snapshot {
     /// What the present peers report.
     var peerConditions: [Condition] {

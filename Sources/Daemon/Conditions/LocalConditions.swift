@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Telemetry
 internal import Alerting
 internal import ControlAPI

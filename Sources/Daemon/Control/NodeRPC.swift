@@ -34,9 +34,9 @@ struct NodeRPC: Sendable {
     }
 
     /// How long to wait for each node by default.
-    static let defaultTimeout = Duration.seconds(4)
+    static let defaultTimeout = PeerLimits.defaultTimeout
     /// The maximum number of requests in flight for one broadcast.
-    static let maxConcurrentRequests = 16
+    static let maxConcurrentRequests = PeerLimits.maxConcurrentRequests
 
     let daemonState: DaemonState
 
@@ -116,6 +116,17 @@ struct NodeRPC: Sendable {
             case .requestTooLarge: return .failure(.notAllowed)
             }
         }
+    }
+}
+
+extension NodeRPC: PeerAccess {
+    var streams: PeerStreams? { daemonState.exchange.value?.streams }
+
+    func output<Request: ControlOperation>(of request: Request, on node: NodeID, timeout: Duration) async
+        -> Request.Output?
+    {
+        guard let reply = try? await send(request, to: node, timeout: timeout).get(), reply.ok else { return nil }
+        return Request.output(of: reply)
     }
 }
 

@@ -2,6 +2,8 @@ internal import ControlAPI
 internal import FeatureKit
 internal import Homes
 internal import NodeCore
+internal import Settings
+internal import Wire
 
 /// Takes an operation's reply, on any thread.
 typealias Respond = @Sendable (ControlReply) -> Void
@@ -30,6 +32,11 @@ struct OperationRouter {
             .init(ReloadSettings.self) { _, _, setup, respond in
                 setup.reloader.requestReload()
                 respond(.success("reloading the settings; the log shows the result"))
+            },
+            .init(GetWebAddresses.self) { _, _, setup, respond in
+                let configuration = setup.daemonState.snapshot.configuration
+                let addresses = configuration.http.addresses.map(\.description)
+                respond(GetWebAddresses.reply(.init(addresses: addresses, httpsPort: configuration.https.port)))
             },
             .init(TelemetryRequest.self) { $2.daemonState.telemetry.enqueue($0, respond: $3) },
             .init(TestAlert.self) { $2.alerts.test($0.name, respond: $3) },

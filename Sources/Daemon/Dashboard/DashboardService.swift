@@ -31,7 +31,6 @@ struct DashboardService: Service {
         backend.releases = releases
         backend.backups = backups
         backend.restores = DashboardRestores(daemonState: daemonState)
-        backend.bundles = DashboardBundles(daemonState: daemonState)
         backend.connectors = CloudflaredInstaller(daemonState: daemonState)
         backend.caCertificate = { certificates.caCertificate }
         backend.probeURL = { DrillVisitor.browserURL(daemonState.snapshot) }

@@ -30,8 +30,9 @@ struct JobContext: Sendable {
     var forFeatures: FeatureContext {
         FeatureContext(
             node: records, operations: daemonState.control, sites: self, publisher: self, settings: settings,
-            homes: daemonState.homeLinks,
-            events: daemonState.events, logger: logger)
+            homes: daemonState.homeLinks, events: daemonState.events, changes: records, peers: daemonState.nodeRPC,
+            links: daemonState.homeLinks, service: NodeService(daemonState: daemonState, mailbox: mailbox), data: self,
+            logger: logger)
     }
 }
 
@@ -43,4 +44,13 @@ extension JobContext: SiteHosting {
     func publicURL(of site: HostName?, reserved: [HostName]) -> String {
         PublicURL.make(for: site, reserved: reserved, daemonState.snapshot)
     }
+
+    func closedPagesNote() -> String? { siteMonitor.currentClosedReleases().first?.note }
+}
+
+extension JobContext: DataFolder {
+    var dataPath: String { files.directory }
+    var isDataInMemory: Bool { SystemNotices().isDataInMemory }
+
+    func freeSpaceAdvice() -> String? { releaseManager.freeSpaceAdvice() }
 }

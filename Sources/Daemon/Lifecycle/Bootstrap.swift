@@ -90,7 +90,9 @@ struct Bootstrap {
                 freeSpaceAdvice: { [releaseManager] in releaseManager.freeSpaceAdvice() },
                 backUp: { [backups] in backups.commands.continuation.yield($0) },
                 restore: { daemonState.restore?.receive($0, on: $1) },
-                update: { daemonState.bundles?.receive(on: $0) },
+                takeOver: { channel, line in
+                    daemonState.snapshot.jobs.contains { $0.takeOver(channel, firstLine: line) }
+                },
                 translator: { NetlifyImport(of: $0, in: $1, daemonState) },
                 compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
                 publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })

@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import ControlAPI
 internal import Exchange
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -99,7 +100,7 @@ struct NightlyCatalog: Sendable {
                 from: Peer(node: member.id, address: ReleasePort.address(forGossip: address)), timeout: .seconds(120),
                 to: sink)
             guard problem.isEmpty else {
-                throw BackupError.failed(NightlyState.shorten(String(decoding: problem, as: UTF8.self)))
+                throw BackupError.failed(StateText.shorten(String(decoding: problem, as: UTF8.self)))
             }
         } catch is ControlCallError {
             throw lost
@@ -148,7 +149,7 @@ struct NightlyCatalog: Sendable {
             "On \(names.count > 3 ? "\(names.count) nodes" : HumanFormat.list(names)), \(reason)."
         }
         let advice = place == .stick ? "Plug a stick into any of the Pis." : "Make or mount the folder on one node."
-        throw .failed(NightlyState.shorten((problems + reasons + [advice]).joined(separator: " ")))
+        throw .failed(StateText.shorten((problems + reasons + [advice]).joined(separator: " ")))
     }
 
     /// Adds what the names say, and sorts the files: each key's by number, and the keys by their latest date. On the

@@ -128,7 +128,7 @@ final class NightlyRunner: Sendable {
             backup.note = backup.note.map { "\($0) \(text)" } ?? text
         }
         if !created.summary.warnings.isEmpty {
-            backup.inconsistency = NightlyState.shorten(created.summary.warnings.joined(separator: " "))
+            backup.inconsistency = StateText.shorten(created.summary.warnings.joined(separator: " "))
         }
         return backup
     }

@@ -64,7 +64,7 @@ struct NightlyScheduler {
             await follow(run, startedAt: start)
         } catch {
             // Looking costs little, and finding the same again writes nothing.
-            if isRequested || NightlyState.shorten(error.description) != state.problem {
+            if isRequested || StateText.shorten(error.description) != state.problem {
                 await fail(attempt: attempt, error.description)
             }
             retry = (.now + Self.searchInterval, settings)

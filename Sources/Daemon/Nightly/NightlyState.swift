@@ -1,5 +1,6 @@
 internal import Backups
 internal import ControlAPI
+internal import FeatureKit
 internal import Settings
 
 /// What the worker knows about the nightly backup. It is a job state in JSON, so all nodes can report it, and the next
@@ -23,8 +24,6 @@ struct NightlyState: Codable, Hashable, Sendable {
     static let key = "backup"
     /// The key under which any node stores the value that `attempts` should reach, in decimal digits.
     static let requestKey = "backup-request"
-    /// The max size of a problem or a warning, in bytes.
-    private static let maxTextSize = 600
 
     /// How many tries have ended.
     var attempts: UInt64 = 0
@@ -67,21 +66,14 @@ struct NightlyState: Codable, Hashable, Sendable {
     mutating func succeed(_ run: Run, with backup: NightlyStatus.Backup) {
         (attempts, failures, problem, running) = (run.attempt, 0, nil, nil)
         (lastGood, target, localTime) = (backup, run.target, run.localTime)
-        lastGood?.warning = backup.warning.map(Self.shorten)
-        lastGood?.note = backup.note.map(Self.shorten)
-        lastGood?.inconsistency = backup.inconsistency.map(Self.shorten)
+        lastGood?.warning = backup.warning.map(StateText.shorten)
+        lastGood?.note = backup.note.map(StateText.shorten)
+        lastGood?.inconsistency = backup.inconsistency.map(StateText.shorten)
         if backup.complete { lastComplete = backup.name }
     }
 
     /// Ends a try with a failure.
     mutating func fail(attempt: UInt64, _ problem: String) {
-        (attempts, failures, self.problem, running) = (attempt, min(failures, 999) + 1, Self.shorten(problem), nil)
-    }
-
-    /// Escapes a text, which may quote other nodes, apps and providers, and limits its size.
-    static func shorten(_ text: String) -> String {
-        let escaped = TerminalText.escape(text)
-        guard escaped.utf8.count > maxTextSize else { return escaped }
-        return String(decoding: escaped.utf8.prefix(maxTextSize), as: UTF8.self) + "…"
+        (attempts, failures, self.problem, running) = (attempt, min(failures, 999) + 1, StateText.shorten(problem), nil)
     }
 }

@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ControlAPI
 internal import Exchange
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Publishing

@@ -145,13 +145,13 @@ final class LANChecker: Sendable {
         guard let node = daemonState.snapshot.node, visit.node != node.session.node else { return true }
         let address = visit.request.address
         let isFloating = node.isFloating(address.ip)
-        let reply = await daemonState.nodeRPC.send(UpdateRequest(.local), to: visit.node, timeout: .seconds(1))
-        guard let settings = (try? reply.get())?.update, let addresses = settings.webAddresses else {
+        let output = await daemonState.nodeRPC.output(of: GetWebAddresses(), on: visit.node, timeout: .seconds(1))
+        guard let settings = output else {
             // A firewall may block this request, too.
             return isFloating || daemonState.snapshot.configuration.http.addresses.isEmpty
         }
         var http = daemonState.snapshot.configuration.http
-        http.addresses = addresses.compactMap { IPAddress($0) }
+        http.addresses = settings.addresses.compactMap { IPAddress($0) }
         return (isFloating || http.listens(at: address.ip))
             && (!visit.request.isSecure || settings.httpsPort == address.port)
     }

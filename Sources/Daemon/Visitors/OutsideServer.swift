@@ -25,7 +25,7 @@ struct OutsideServer: Hashable, Sendable {
     static func all(_ configuration: Configuration, homes: [Home]) -> [Self] {
         let (dns, backup) = (configuration.dns, configuration.backup)
         var urls = configuration.alerts.targets.map(\.serverURL)
-        urls += [configuration.alerts.heartbeat, configuration.update.feedURL]
+        urls.append(configuration.alerts.heartbeat)
         urls += homes.flatMap(\.addresses).map(\.description)
         if !configuration.https.names.isEmpty { urls.append(configuration.https.acmeDirectoryURL) }
         urls += Features.all.flatMap { $0.outsideServers(in: configuration) }

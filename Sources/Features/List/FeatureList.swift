@@ -1,10 +1,12 @@
 internal import DeploySources
 internal import FeatureKit
 internal import Mirrors
+internal import SystemUpdates
 
 /// Registers the features of this program. Their settings and conditions are listed in this order.
 package func registerFeatures() {
     Features.register([
+        UpdatesFeature.self,
         SourcesFeature.self,
         MirrorsFeature.self,
     ])

@@ -1,7 +1,7 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
-internal import Deploying
+internal import Dashboard
 internal import FeatureKit
 internal import JobCoordination
 internal import LinuxPlatform
@@ -20,7 +20,7 @@ final class UpdateJob: Job {
     /// A `start` whose bundle this node has yet to get and check.
     private struct Order: Equatable {
         let id = UInt64.random(in: 1 ... .max)
-        let request: UpdateRequest
+        let request: StartUpdate
         var progress = BundleProgress()
         /// Why it has failed, and the plan at that time. A later plan takes its place in the status.
         var failure: String?
@@ -32,14 +32,15 @@ final class UpdateJob: Job {
     /// How long a reply to `start` waits for the bundle.
     private static let replyDelay = Duration.seconds(2)
 
-    private let context: JobContext
+    private let context: FeatureContext
+    private let bundles: BundleService
     private let homes: UpdateHomes
     private let driver: RolloutDriver
     private let order = LatestValue<Order?>(nil)
 
-    init(_ context: JobContext) {
-        (self.context, homes) = (context, UpdateHomes(context))
-        driver = RolloutDriver(context, helper: UpdateHelper(), homes: homes)
+    init(_ context: FeatureContext, bundles: BundleService) {
+        (self.context, self.bundles, homes) = (context, bundles, UpdateHomes(context))
+        driver = RolloutDriver(context, helper: UpdateHelper(), homes: homes, bundles: bundles)
     }
 
     func stateKeys(in configuration: Configuration) -> [String] { homes.stateKeys + [Self.dismissedKey] }
@@ -52,7 +53,7 @@ final class UpdateJob: Job {
     }
 
     /// Describes the rollout; nil until the node thread has started.
-    func summary(_ snapshot: DaemonState.Snapshot) -> RolloutSummary? { driver.view(snapshot).map(RolloutSummary.init) }
+    private func summary(_ snapshot: NodeView) -> RolloutSummary? { driver.view(snapshot).map(RolloutSummary.init) }
 
     /// Starts a rollout of a bundle that this node has.
     func start(_ checked: CheckedBundle, allowsDowntime: Bool, retries: Bool, isUnattended: Bool = false)
@@ -71,32 +72,37 @@ final class UpdateJob: Job {
 
     // MARK: - Requests
 
-    var handlers: [OperationHandler] { [OperationHandler(UpdateRequest.self) { await self.respond(to: $0) }] }
+    var handlers: [OperationHandler] {
+        [
+            handler(GetUpdateStatus.self) { _ in },
+            handler(StartUpdate.self) { try await self.place(Order(request: $0)) },
+            handler(CancelUpdate.self) { _ in try await self.cancel() },
+            handler(ContinueUpdate.self) { _ in
+                try await self.command { (commands) throws(UpdateRefusal) in try commands.allowDowntime() }
+            },
+            handler(RollBackUpdate.self) { try await self.rollBack($0) },
+        ]
+    }
 
-    private func respond(to request: UpdateRequest) async -> ControlReply {
-        do throws(Failure) {
-            switch request.action {
-            case .local:
-                let configuration = context.daemonState.snapshot.configuration
-                let addresses = configuration.http.addresses.map(\.description)
-                return .update(UpdateReply(webAddresses: addresses, httpsPort: configuration.https.port))
-            case .status: break
-            case .start: try await place(Order(request: request))
-            case .cancel: try await cancel()
-            case .proceed: try await command { (commands) throws(UpdateRefusal) in try commands.allowDowntime() }
-            case .rollback:
-                let closed = request.force == true ? nil : context.siteMonitor.currentClosedReleases().first
-                try await command { (commands) throws(UpdateRefusal) in
-                    try commands.rollback(
-                        id: .random(in: 1 ... .max), allowsDowntime: request.allowsDowntime == true,
-                        closedPages: closed?.note)
-                }
-                order.publish(nil)
-            }
-        } catch {
-            return .failure(error.description)
+    var routes: [Route] { [UpdateRoutes.start] }
+
+    /// Returns a handler whose output is the status after `action`.
+    private func handler<Request: UpdateOperation>(
+        _ type: Request.Type, _ action: @escaping @Sendable (Request) async throws -> Void
+    ) -> OperationHandler {
+        OperationHandler(type) { [self] request in
+            try await action(request)
+            return status(context.node.view) ?? UpdateStatus(.idle)
         }
-        return .update(UpdateReply(status: status(context.daemonState.snapshot) ?? UpdateStatus(.idle)))
+    }
+
+    private func rollBack(_ request: RollBackUpdate) async throws(Failure) {
+        let closedPages = request.force == true ? nil : context.sites.closedPagesNote()
+        try await command { (commands) throws(UpdateRefusal) in
+            try commands.rollback(
+                id: .random(in: 1 ... .max), allowsDowntime: request.allowsDowntime == true, closedPages: closedPages)
+        }
+        order.publish(nil)
     }
 
     /// Hands an order to `executeOrder`, and waits a moment, so that a quick refusal is the reply.
@@ -116,7 +122,7 @@ final class UpdateJob: Job {
     }
 
     private func executeOrder(_ id: UInt64) async {
-        guard let request = order.value?.request, let bundles = context.daemonState.bundles else { return }
+        guard let request = order.value?.request else { return }
         let progress: BundleProgress.Handler = { [order] progress in
             order.update { if $0?.id == id { $0?.progress = progress } }
         }
@@ -133,7 +139,7 @@ final class UpdateJob: Job {
             try await start(bundle, allowsDowntime: request.allowsDowntime == true, retries: request.retries == true)
             order.update { if $0?.id == id { $0 = nil } }
         } catch {
-            let plan = summary(context.daemonState.snapshot)?.plan?.id
+            let plan = summary(context.node.view)?.plan?.id
             order.update {
                 guard $0?.id == id else { return }
                 $0?.failure = "\(error)"
@@ -144,13 +150,13 @@ final class UpdateJob: Job {
 
     /// Stops the download, or else the rollout, or else ends the warning about a failed one.
     private func cancel() async throws(Failure) {
-        let (report, pending) = (report(context.daemonState.snapshot), order.value)
+        let (report, pending) = (report(context.node.view), order.value)
         order.publish(nil)
         if let report, let pending, isShown(pending, beside: report) { return }
         guard let report, report.summary.state == .failed, !report.isDismissed, let plan = report.summary.plan else {
             return try await command { (commands) throws(UpdateRefusal) in try commands.cancel() }
         }
-        guard await context.records.setState(Array("\(plan.id)".utf8), for: Self.dismissedKey) else {
+        guard await context.node.setState(Array("\(plan.id)".utf8), for: Self.dismissedKey) else {
             throw Self.notStored
         }
     }
@@ -160,8 +166,8 @@ final class UpdateJob: Job {
 
     /// Writes the records of a command, and returns when this node's status shows them.
     private func command(_ make: (UpdateCommands) throws(UpdateRefusal) -> RecordChanges) async throws(Failure) {
-        guard await context.daemonState.node(once: { $0.siteAccess != .awaitingPeers }) != nil,
-            let view = driver.view(context.daemonState.snapshot)
+        guard await context.changes.node(once: { $0.siteAccess != .awaitingPeers }) != nil,
+            let view = driver.view(context.node.view)
         else { throw Failure(description: "This node is still starting. Try again in a moment.") }
         let changes: RecordChanges
         do throws(UpdateRefusal) {
@@ -176,49 +182,50 @@ final class UpdateJob: Job {
             throw Failure(description: TerminalText.escape(error.description) + advice)
         }
         let appliedAt = LatestValue<Instant?>(nil)
-        let isStored = await context.records.update(
+        let isStored = await context.node.update(
             {
                 changes.apply(to: &$0)
                 appliedAt.publish(MonotonicClock.now())
             },
-            until: { _ in appliedAt.value.map { $0 <= context.daemonState.snapshot.nodeUpdatedAt } ?? false })
+            until: { _ in appliedAt.value.map { $0 <= context.changes.publishedAt } ?? false })
         guard isStored else { throw Self.notStored }
     }
 
     // MARK: - Reports
 
     func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
-        let snapshot = context.daemonState.snapshot
-        guard let update = self.report(snapshot), update.hasCards else { return }
-        report.update = status(of: update, snapshot)
+        guard let update = self.report(view), update.hasCards else { return }
+        report[.update] = status(of: update, view)
     }
 
     func writeMetrics(_ view: NodeView, at now: Instant, to page: inout MetricsPage) {
-        let snapshot = context.daemonState.snapshot
-        if let report = report(snapshot), report.hasCards { report.writeMetrics(to: &page) }
+        if let report = report(view), report.hasCards { report.writeMetrics(to: &page) }
     }
 
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
-        let snapshot = context.daemonState.snapshot
         let slots = driver.slots.value.problem.flatMap {
-            snapshot.node?.condition(
+            view.node?.condition(
                 .updateSlots, "This node can't be updated, because its card's slots can't be read: \($0)")
         }
-        return [slots].compactMap { $0 } + (report(snapshot)?.conditions ?? [])
+        return [slots].compactMap { $0 } + (report(view)?.conditions ?? [])
     }
 
-    private func report(_ snapshot: DaemonState.Snapshot) -> UpdateReport? {
+    func rollingRestart(_ view: NodeView) -> RollingRestart? {
+        summary(view).map { RollingRestart(isRunning: $0.state == .running, busyNodes: Set($0.busyNodes.map(\.id))) }
+    }
+
+    private func report(_ snapshot: NodeView) -> UpdateReport? {
         guard let node = snapshot.node, let summary = summary(snapshot) else { return nil }
         let isDismissed = summary.plan.map { node.records.jobState(Self.dismissedKey) == Array("\($0.id)".utf8) }
         return UpdateReport(summary: summary, node: node.session.node, isDismissed: isDismissed == true)
     }
 
-    private func status(_ snapshot: DaemonState.Snapshot) -> UpdateStatus? {
+    private func status(_ snapshot: NodeView) -> UpdateStatus? {
         report(snapshot).map { status(of: $0, snapshot) }
     }
 
     /// Returns the status of the rollout, or of this node's order if that is newer.
-    private func status(of report: UpdateReport, _ snapshot: DaemonState.Snapshot) -> UpdateStatus {
+    private func status(of report: UpdateReport, _ snapshot: NodeView) -> UpdateStatus {
         var status = report.status
         let feed = UpdateFeedReport(snapshot)
         (status.available, status.feedProblem) = (feed?.available?.version, feed?.problem)
@@ -234,9 +241,4 @@ final class UpdateJob: Job {
     private func isShown(_ order: Order, beside report: UpdateReport) -> Bool {
         order.failure == nil || order.plan == report.summary.plan?.id && !report.status.state.isActive
     }
-}
-
-extension DaemonState {
-    /// The job that updates the cards; nil until the jobs are created.
-    var updates: UpdateJob? { snapshot.jobs.lazy.compactMap { $0 as? UpdateJob }.first }
 }

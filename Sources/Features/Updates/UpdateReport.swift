@@ -37,10 +37,7 @@ struct UpdateReport {
     var conditions: [Condition] {
         let plans = summary.plan.map { [failure(of: $0), waiting(of: $0)].compactMap { $0 } } ?? []
         let mixed = plans.allSatisfy(\.isExpected) ? mixedVersionsWarning : nil
-        let busy = summary.nodes.filter {
-            [.draining, .installing, .restarting, .checking, .soaking, .reverting].contains($0.step)
-        }
-        let updating = busy.map {
+        let updating = summary.busyNodes.map {
             Condition(.updating, "\($0.id)", name: TerminalText.escape($0.name), message: "Don't unplug the Pis.")
                 .withoutWarning
         }
@@ -137,5 +134,12 @@ struct UpdateReport {
         return UpdateStatus.Node(
             id: "\(node.id)", name: node.name, phase: phase, version: node.system?.version.text,
             other: node.system?.other?.text, percent: node.percent, detail: node.detail)
+    }
+}
+
+extension RolloutSummary {
+    /// The nodes that are in the middle of their turn.
+    var busyNodes: [Node] {
+        nodes.filter { [.draining, .installing, .restarting, .checking, .soaking, .reverting].contains($0.step) }
     }
 }

@@ -1,7 +1,7 @@
 /// The systems on the cluster's cards, and the running or latest update. It has no URL and no other secret.
-public struct UpdateStatus: Codable, Hashable, Sendable {
+struct UpdateStatus: Codable, Hashable, Sendable {
     /// What the cluster is doing.
-    public enum State: String, CaseIterable, Codable, Hashable, Sendable {
+    enum State: String, CaseIterable, Codable, Hashable, Sendable {
         /// There has been no update.
         case idle
         /// This node downloads or verifies the bundle.
@@ -20,16 +20,16 @@ public struct UpdateStatus: Codable, Hashable, Sendable {
         case unknown
 
         /// Whether the update has yet to end.
-        public var isActive: Bool { [.downloading, .running, .asking, .unknown].contains(self) }
+        var isActive: Bool { [.downloading, .running, .asking, .unknown].contains(self) }
 
         /// Decodes any text, because two versions run side by side during an update.
-        public init(from decoder: any Decoder) throws {
+        init(from decoder: any Decoder) throws {
             self = Self(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .unknown
         }
     }
 
     /// What one node is doing. The steps of an update are in their order.
-    public enum Phase: String, CaseIterable, Codable, Hashable, Sendable {
+    enum Phase: String, CaseIterable, Codable, Hashable, Sendable {
         /// It has no part in an update now.
         case idle
         /// It has no slots: it was installed from the package, or its card is from before there were updates.
@@ -60,30 +60,30 @@ public struct UpdateStatus: Codable, Hashable, Sendable {
         case unknown
 
         /// Decodes any text, because two versions run side by side during an update.
-        public init(from decoder: any Decoder) throws {
+        init(from decoder: any Decoder) throws {
             self = Self(rawValue: try decoder.singleValueContainer().decode(String.self)) ?? .unknown
         }
     }
 
     /// One member of the cluster.
-    public struct Node: Codable, Hashable, Sendable {
-        /// The node's ID, as in ``NodeStatus/id``.
-        public var id: String
+    struct Node: Codable, Hashable, Sendable {
+        /// The node's ID, as in `NodeStatus.id`.
+        var id: String
         /// The node's name.
-        public var name: String
+        var name: String
         /// What it is doing.
-        public var phase: Phase
+        var phase: Phase
         /// The version of the running system; nil if it has no slots or hasn't said.
-        public var version: String?
+        var version: String?
         /// The version in the other slot, which a rollback would start; nil if there is none.
-        public var other: String?
+        var other: String?
         /// How far `fetching` or `installing` is, from 0 to 100.
-        public var percent: Int?
+        var percent: Int?
         /// Why it waits or has failed, in full sentences.
-        public var detail: String?
+        var detail: String?
 
         /// Creates an entry.
-        public init(
+        init(
             id: String, name: String, phase: Phase, version: String? = nil, other: String? = nil, percent: Int? = nil,
             detail: String? = nil
         ) {
@@ -93,45 +93,45 @@ public struct UpdateStatus: Codable, Hashable, Sendable {
     }
 
     /// The progress of a download.
-    public struct Download: Codable, Hashable, Sendable {
+    struct Download: Codable, Hashable, Sendable {
         /// The bytes so far.
-        public var bytes: UInt64
+        var bytes: UInt64
         /// The bundle's size; nil if the server doesn't say.
-        public var total: UInt64?
+        var total: UInt64?
 
         /// Creates the progress.
-        public init(bytes: UInt64, total: UInt64?) { (self.bytes, self.total) = (bytes, total) }
+        init(bytes: UInt64, total: UInt64?) { (self.bytes, self.total) = (bytes, total) }
     }
 
     /// A version that no node installs.
-    public struct Blocked: Codable, Hashable, Sendable {
+    struct Blocked: Codable, Hashable, Sendable {
         /// The version.
-        public var version: String
+        var version: String
         /// Why it is blocked, in full sentences.
-        public var reason: String
+        var reason: String
 
         /// Creates an entry.
-        public init(version: String, reason: String) { (self.version, self.reason) = (version, reason) }
+        init(version: String, reason: String) { (self.version, self.reason) = (version, reason) }
     }
 
     /// What the cluster is doing.
-    public var state: State
+    var state: State
     /// The version that the update or the rollback leads to; nil if it isn't known yet.
-    public var version: String?
+    var version: String?
     /// Whether the running or latest rollout is a rollback.
-    public var isRollback = false
+    var isRollback = false
     /// In full sentences: the reason for `failed`, what a yes causes for `asking`, or what a rollout waits for.
-    public var message: String?
+    var message: String?
     /// The progress in the state `downloading`.
-    public var download: Download?
+    var download: Download?
     /// All members, by name.
-    public var nodes: [Node] = []
+    var nodes: [Node] = []
     /// The blocked versions, latest first.
-    public var blocked: [Blocked] = []
+    var blocked: [Blocked] = []
     /// A later version that `[update] from` offers and that isn't blocked.
-    public var available: String?
+    var available: String?
     /// Why the last look at `[update] from` has failed, in full sentences.
-    public var feedProblem: String?
+    var feedProblem: String?
 
     enum CodingKeys: String, CodingKey {
         case state, version, message, download, nodes, blocked, available
@@ -140,7 +140,7 @@ public struct UpdateStatus: Codable, Hashable, Sendable {
     }
 
     /// Creates a status.
-    public init(_ state: State, version: String? = nil, message: String? = nil, nodes: [Node] = []) {
+    init(_ state: State, version: String? = nil, message: String? = nil, nodes: [Node] = []) {
         (self.state, self.version, self.message, self.nodes) = (state, version, message, nodes)
     }
 }

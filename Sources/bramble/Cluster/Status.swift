@@ -67,6 +67,7 @@ extension StatusRenderer {
     /// Creates a renderer that also shows the features' tables, the last feature's first.
     init(withFeatures report: StatusReport, terminal: TerminalInfo) {
         let blocks = Features.all.reversed().compactMap { $0.statusLines(of: report, terminal: terminal) }
-        self.init(report, terminal: terminal, featureBlocks: blocks)
+        let rows = Features.all.compactMap { $0.statusRow(of: report) }.map { ($0.label, $0.text) }
+        self.init(report, terminal: terminal, featureBlocks: blocks, featureRows: rows)
     }
 }

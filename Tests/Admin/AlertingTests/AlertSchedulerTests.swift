@@ -17,9 +17,10 @@ struct AlertSchedulerTests {
     }
 
     @Test("an available version is announced once, isn't urgent, and doesn't stop the heartbeat")
-    func notice() {
+    func notice() throws {
         var sender = Sender()
-        sender.set("2.0", .failing, kind: .updateAvailable)
+        let available = try #require(Condition.Code(rawValue: "update_available"))
+        sender.set("2.0", .failing, kind: available)
         #expect(sender.run(600) == ["phone: Version 2.0 is available."] && sender.scheduler.isAllWell(sender.ledger))
         #expect(!AlertMessage([Alert(sender.conditions[0], .raised)], home: nil).isUrgent)
         sender.conditions = []

@@ -3,7 +3,7 @@ import Releases
 import Synchronization
 import Testing
 
-@testable import BrambleDaemon
+@testable import SystemUpdates
 @testable import TestSupport
 
 @Suite("Storing and copying bundles")

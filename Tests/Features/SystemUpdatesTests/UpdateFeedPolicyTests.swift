@@ -4,7 +4,7 @@ import Settings
 import Testing
 import Updates
 
-@testable import BrambleDaemon
+@testable import SystemUpdates
 
 @Suite("What the daily look offers and installs")
 struct UpdateFeedPolicyTests {
@@ -15,14 +15,14 @@ struct UpdateFeedPolicyTests {
     private let new: SystemVersion
     private let policy: FeedPolicy
     private let state: UpdateFeedState
-    private let settings: Configuration.Update
+    private let settings: UpdateSettings
 
     init() throws {
         let old = try #require(SystemVersion("1.9"))
         self.old = old
         new = try #require(SystemVersion("1.10"))
         policy = FeedPolicy(systems: [SlotStatus(version: old, compatible: "pi")], nodeCount: 3, servingCount: 3)
-        var (state, settings) = (UpdateFeedState(nil, url: Self.url), Configuration.Update())
+        var (state, settings) = (UpdateFeedState(nil, url: Self.url), UpdateSettings())
         state.offers = [.init(version: "1.10", compatible: "pi", digest: Self.digest)]
         (settings.feedURL, settings.installs) = (Self.url, true)
         self.state = state
@@ -35,8 +35,7 @@ struct UpdateFeedPolicyTests {
         return policy
     }
 
-    private func installs(_ policy: FeedPolicy, at minute: Int? = 300, _ settings: Configuration.Update? = nil) -> Bool
-    {
+    private func installs(_ policy: FeedPolicy, at minute: Int? = 300, _ settings: UpdateSettings? = nil) -> Bool {
         policy.mayInstall(new, for: "pi", settings: settings ?? self.settings, minuteOfDay: minute)
     }
 
@@ -54,7 +53,7 @@ struct UpdateFeedPolicyTests {
     @Test("an update starts only with install, and in the window, which needs the time")
     func window() {
         #expect([239, 240, 359, 360, nil].map { installs(policy, at: $0) } == [false, true, true, false, false])
-        #expect(!installs(policy, Configuration.Update()))
+        #expect(!installs(policy, UpdateSettings()))
         var always = settings
         always.window = nil
         #expect(installs(policy, at: nil, always))

@@ -1,6 +1,8 @@
 import Outside
 import Testing
 
+@testable import SystemUpdates
+
 @Suite("The file update.json")
 struct UpdateFeedTests {
     private static let digest = String(repeating: "0f", count: 32)

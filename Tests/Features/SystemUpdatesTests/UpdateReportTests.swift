@@ -4,7 +4,7 @@ import Testing
 import Updates
 import Wire
 
-@testable import BrambleDaemon
+@testable import SystemUpdates
 
 @Suite("The conditions of a rollout")
 struct UpdateReportTests {

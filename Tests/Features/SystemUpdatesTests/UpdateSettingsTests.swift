@@ -2,10 +2,11 @@ import NodeCore
 import Testing
 
 @testable import Settings
+@testable import SystemUpdates
 
 @Suite("The settings under [update]")
 struct UpdateSettingsTests {
-    private func parse(_ lines: String) -> (update: Configuration.Update?, problems: [String]) {
+    private func parse(_ lines: String) -> (update: UpdateSettings?, problems: [String]) {
         let result = Configuration.parse("[update]\n" + lines, file: "f", hostName: "pi")
         return (result.configuration?.update, result.problems.map(\.description))
     }

@@ -1,7 +1,8 @@
 import ControlAPI
+import OperatorTools
 import Testing
 
-@testable import OperatorTools
+@testable import SystemUpdates
 
 @Suite("The text and the progress of an update")
 struct UpdateTextTests {

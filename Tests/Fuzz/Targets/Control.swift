@@ -1,6 +1,7 @@
 @testable import BrambleDaemon
 @testable import ControlAPI
 @testable import Settings
+@testable import SystemUpdates
 @testable import LinuxPlatform
 
 extension FuzzTarget {
@@ -36,7 +37,8 @@ extension FuzzTarget {
 
     private static let parser = OperationParser(
         OperationRouter.routes.map(\.type) + [
-            DrillRequest.self, UpdateRequest.self, RestoreRequest.self, NightlyRequest.self,
+            DrillRequest.self, RestoreRequest.self, NightlyRequest.self, GetUpdateStatus.self, StartUpdate.self,
+            ContinueUpdate.self, CancelUpdate.self, RollBackUpdate.self,
         ])
 
     /// Checks that a line round-trips as a request and as JSON, or is rejected with a printable error.

@@ -1,5 +1,7 @@
 import Outside
 
+@testable import SystemUpdates
+
 extension FuzzTarget {
     /// The `update.json` that `[update] from` names.
     static let updateFeed = FuzzTarget("update-feed", maxLength: 2000) {

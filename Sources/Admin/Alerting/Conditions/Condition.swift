@@ -107,3 +107,8 @@ extension ExtensibleEnum {
 
     var position: Int { Self.allCases.prefix { $0 != self }.count }
 }
+
+extension Condition {
+    /// A copy that adds nothing to the status's `warnings`, for what another field of the status says.
+    package var withoutWarning: Self { with(\.warnings, []) }
+}

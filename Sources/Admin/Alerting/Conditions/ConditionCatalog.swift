@@ -170,10 +170,6 @@ extension Condition.Code {
         causes: [.backup])
     package static let appStateLost = Self("app_state_lost", .risk, .restore, "The apps' state of % is missing")
     package static let restoreFailed = Self("restore_failed", .risk, .restore, "The apps' data isn't restored")
-    package static let update = Self(
-        "update", .risk, .updates, "The update to version % has failed", recovery: "Updates need no more attention")
-    package static let updateSlots = Self(
-        "update_slots", .risk, .updates, "% can't be updated", of: .node, traits: .local)
     package static let alertDelivery = Self(
         "alert_delivery", .risk, .alerts, "Alerts to % don't arrive", of: .alertTarget, delay: 20,
         causes: [.offline, .isolated])
@@ -196,14 +192,6 @@ extension Condition.Code {
     package static let cardReadOnly = Self(
         "card_read_only", .risk, .nodes, "% can't write to its card", of: .node, fix: .identify, traits: .local,
         ownCauses: [.cardFailing])
-
-    // MARK: - New versions
-
-    package static let updateFeed = Self(
-        "update_feed", .risk, .updates, "Bramble can't get updates", of: .updateFeed, causes: [.offline],
-        recovery: "Bramble gets updates again")
-    package static let updateAvailable = Self(
-        "update_available", .advice, .updates, "Version % is available", traits: .notice)
 
     // MARK: - Advice
 

@@ -55,8 +55,8 @@ extension Condition {
             .dnsFailover, .nodeOffline, .publicDown, .homeSync, .homeCertificate,
         ]
         private static let afterFeatures: [Self] = [
-            .backup, .backupKey, .appStateLost, .restoreFailed, .update, .updateSlots, .alertDelivery, .heartbeat,
-            .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updateFeed, .updateAvailable, .updating,
+            .backup, .backupKey, .appStateLost, .restoreFailed, .alertDelivery, .heartbeat,
+            .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating,
             .drained, .joinRequest, .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStopped,
             .appStateUnsaved, .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused,
             .releaseConflict, .changeConflict, .settingsTrial, .portForwarding, .dnsRecord, .homeAddress,

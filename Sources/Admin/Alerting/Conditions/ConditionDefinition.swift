@@ -16,7 +16,6 @@ public struct ConditionDefinition: Sendable {
         package static let alertTarget = Self("alert")
         /// There is at most one, with an empty ID.
         package static let backup = Self("backup")
-        package static let updateFeed = Self("update feed")
     }
 
     /// How a condition differs from most.

@@ -48,8 +48,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     @Boxed public var backup: NightlyStatus?
     /// What a new card would erase, in full sentences, by node ID; nil if no app has state.
     public var cardWarnings: [String: String]?
-    /// The cards' systems and their update; nil if no member has slots.
-    @Boxed public var update: UpdateStatus?
     /// Whether the node is able to serve.
     public var health: HealthStatus
     /// The counts of dropped datagrams.
@@ -96,7 +94,7 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
-        case forwarding, backup, update
+        case forwarding, backup
         case tunnels, addresses
         case problems = "troubles"
         case dns, dashboard, alerts, restore, conditions

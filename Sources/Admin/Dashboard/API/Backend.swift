@@ -22,8 +22,6 @@ public struct Backend: Sendable {
     let backupDownloads = BackupDownloads()
     /// Takes the files of restores.
     public var restores: (any RestoreReceiver)?
-    /// Takes the bundles of updates.
-    public var bundles: (any BundleReceiver)?
     /// Signs in and out, and sets the passwords.
     public var passwords: PasswordService?
     /// Downloads the programs of tunnels.

@@ -14,7 +14,7 @@ extension Route {
         SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
         TelemetryRoutes.all,
         BackupRoutes.all,
-        RestoreRoutes.all, UpdateRoutes.all,
+        RestoreRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,
     ]
 }

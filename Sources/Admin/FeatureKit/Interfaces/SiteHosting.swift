@@ -14,4 +14,7 @@ package protocol SiteHosting: Sendable {
     /// Returns the address at which visitors open a site, without a slash at its end. The main site (nil) has the first
     /// public name that no other site or app has and that isn't `reserved`, or else `localURL`.
     func publicURL(of site: HostName?, reserved: [HostName]) -> String
+
+    /// Says which pages of a live release were private and stay closed; nil if there are none.
+    func closedPagesNote() -> String?
 }

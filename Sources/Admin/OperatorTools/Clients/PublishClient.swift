@@ -1,6 +1,6 @@
 public import ControlAPI
 internal import Glibc
-internal import LinuxPlatform
+package import LinuxPlatform
 internal import Releases
 internal import Settings
 internal import SystemPackage
@@ -110,7 +110,7 @@ public struct PublishClient: Sendable {
     }
 
     /// Connects to the publish socket at `path`.
-    static func connect(to path: String) throws(Failure) -> UnixChannel {
+    package static func connect(to path: String) throws(Failure) -> UnixChannel {
         do throws(SystemError) { return try UnixChannel(path: path) } catch { throw .unreachable("\(error)") }
     }
 }

@@ -9,11 +9,17 @@ public struct StatusRenderer: Sendable {
     private let terminal: TerminalInfo
     /// The features' tables, each as its lines.
     private let featureBlocks: [[String]]
+    /// The features' rows among the details, each as its label and its text.
+    private let featureRows: [(String, String)]
 
     /// Creates a renderer whose output fits `terminal`.
-    public init(_ report: StatusReport, terminal: TerminalInfo, featureBlocks: [[String]] = []) {
+    public init(
+        _ report: StatusReport, terminal: TerminalInfo, featureBlocks: [[String]] = [],
+        featureRows: [(String, String)] = []
+    ) {
         self.report = report
         self.featureBlocks = featureBlocks
+        self.featureRows = featureRows
         self.terminal = terminal
     }
 
@@ -203,7 +209,7 @@ public struct StatusRenderer: Sendable {
         }
         if let dns = report.dns.flatMap({ DNSRenderer($0, terminal: terminal).summary }) { rows.append(("dns", dns)) }
         if let backup = report.backup { rows.append(("backup", NightlyText.summary(backup))) }
-        if let update = report.update { rows.append(("system", UpdateText.summary(update))) }
+        rows += featureRows
         let dismissed = Set((report.conditions ?? []).filter(\.isDismissed).map(\.code.rawValue)).sorted()
         if !dismissed.isEmpty { rows.append(("dismissed", dismissed.joined(separator: ", "))) }
         if report.drops.total > 0 { rows.append(("dropped", droppedDatagramsText)) }

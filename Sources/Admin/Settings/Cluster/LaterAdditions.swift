@@ -35,8 +35,8 @@ public struct LaterAdditions: Sendable {
         guard let definition = key.definition, ![.string, .list, .stringOrList].contains(definition.type) else {
             return false
         }
-        return !key.canLockOut && definition.key != "port"
-            && !["dns", "backup", "internet", "update"].contains(definition.section)
+        return !key.canLockOut && definition.key != "port" && definition.lossText == nil
+            && !["dns", "backup", "internet"].contains(definition.section)
     }
 
     /// Parses a value; nil if it is missing or only states the default.

@@ -31,7 +31,8 @@ enum LossText {
     }
 
     private static func setting(_ key: SettingKey, losing lost: TOMLNode, isWhole: Bool) -> String {
-        switch key.description {
+        if let text = key.definition?.lossText { return text }
+        return switch key.description {
         case "https.names": "HTTPS for \(list(lost)) loses its certificate, so browsers warn visitors there."
         case "floating.addresses" where lost != .array([]):
             "The cluster no longer answers at \(list(lost).replacing("auto", with: "the address from your router"))."
@@ -44,8 +45,6 @@ enum LossText {
         case "http.trusted_proxies": "Proxies at \(list(lost)) are no longer trusted."
         case "alerts.heartbeat": "The heartbeat stops, so its service reports an outage."
         case "backup.to": "Nightly backups stop."
-        case "update.from": "The cluster no longer looks for updates."
-        case "update.install": "Updates are no longer installed automatically."
         case "git.build": "Your site is no longer built after a git push."
         case _ where key.isSecret: "The setting \(key) is removed."
         case _ where isWhole:

@@ -39,7 +39,7 @@ package enum PastedSettings {
         case "dns.names", "https.names": return Pasted.domain
         case "app.routes": return Pasted.route
         case "alert.url", "alerts.heartbeat": return Pasted.alertURL
-        case "update.from", "https.issuer", "internet.echo_servers": return Pasted.url
+        case "https.issuer", "internet.echo_servers": return Pasted.url
         case "floating.mdns": return Pasted.mdnsLabel
         case "dns.homes": return home
         case "app.backup": return { $0.contains(".") || $0.contains(":") ? Pasted.url($0) : Pasted.name($0) }

@@ -65,6 +65,8 @@ public struct SettingDefinition: Sendable {
     private(set) var rootOnlyReason: String?
     /// What it is called while it waits for the confirmation after a restore; nil if it needn't wait.
     private(set) var heldName: String?
+    /// What stops working when it is removed, as a sentence; nil if a general one will do.
+    private(set) var lossText: String?
     /// Converts the names and addresses that people paste into the fields of its section.
     private(set) var convertPasted: (@Sendable (inout [String: TOMLNode]) -> Void)?
     /// For a feature's repeated section: how its entries are stored and ordered.
@@ -96,6 +98,13 @@ public struct SettingDefinition: Sendable {
     package func heldAfterRestore(as name: String) -> Self {
         var setting = self
         setting.heldName = name
+        return setting
+    }
+
+    /// Returns the setting, without which something stops working. `text` is a sentence that says what.
+    package func whenRemoved(_ text: String) -> Self {
+        var setting = self
+        setting.lossText = text
         return setting
     }
 
@@ -152,7 +161,6 @@ extension SettingDefinition {
     public static let all: [SettingDefinition] = Array(
         [
             cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, alerts, backup,
-            update,
             features.elements,
             lights,
             log,

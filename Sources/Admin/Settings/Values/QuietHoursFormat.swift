@@ -4,7 +4,7 @@ public import NodeCore
 /// Parses and formats quiet hours, in which the status lights stay off: `22:00-07:00`, or `never`.
 public enum QuietHoursFormat {
     /// Parses the setting; nil for `never`.
-    static func parse(_ node: TOMLNode) throws(SettingProblem) -> QuietHours? {
+    package static func parse(_ node: TOMLNode) throws(SettingProblem) -> QuietHours? {
         let requirement = "must be two times, such as \"22:00-07:00\", or \"never\""
         guard case .string(let text) = node else {
             throw SettingProblem("\(requirement); this is \(node.typeDescription)")

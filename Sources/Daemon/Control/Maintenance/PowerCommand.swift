@@ -6,7 +6,6 @@ internal import Membership
 internal import NodeCore
 internal import Settings
 internal import Synchronization
-internal import Updates
 internal import Wire
 
 /// `bramble reboot` and `bramble poweroff`.
@@ -46,8 +45,7 @@ final class PowerCommand: Sendable {
     }
 
     private func messages(_ action: PowerRequest.Action, _ member: Member) -> PowerMessages {
-        let step = daemonState.updates?.summary(daemonState.snapshot)?.nodes.first { $0.id == member.id }?.step
-        let isUpdating = [.draining, .installing, .restarting, .checking, .soaking, .reverting].contains(step)
+        let isUpdating = daemonState.snapshot.rollingRestarts.contains { $0.busyNodes.contains(member.id) }
         return PowerMessages(
             isReboot: action == .reboot, member: member, isUpdating: isUpdating,
             cards: daemonState.snapshot.node.map(CardStateReport.init))

@@ -107,3 +107,25 @@ final class HomeLinks: HomeAccess {
         return try await requests.request(kind, body, to: home)
     }
 }
+
+extension HomeLinks: HomeMessaging {
+    var linkedHomes: (own: LinkedHome, others: [LinkedHome])? {
+        homes.map { (LinkedHome($0.own), $0.others.map(LinkedHome.init)) }
+    }
+
+    func answer(kind: UInt8, with handler: @escaping @Sendable (LinkedHome, [UInt8]) async -> [UInt8]) {
+        onRequest(LinkRequestKind(rawValue: kind)) { await handler(LinkedHome($0), $1) }
+    }
+
+    func whileLinked(_ handler: @escaping @Sendable (LinkedHome) async -> Void) {
+        onSession { home, _ in await handler(LinkedHome(home)) }
+    }
+
+    func ask(_ home: LinkedHome, kind: UInt8, _ body: [UInt8], timeout: Duration) async -> [UInt8]? {
+        try? await request(LinkRequestKind(rawValue: kind), body, to: HomeID(home.id), timeout: timeout)
+    }
+}
+
+extension LinkedHome {
+    fileprivate init(_ home: Home) { self.init(id: home.id.value, name: home.name, followsOnly: home.followsOnly) }
+}

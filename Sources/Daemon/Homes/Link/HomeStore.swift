@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import ClusterState
 internal import Homes
@@ -89,11 +90,4 @@ actor HomeStore {
         }
         throw .other("Nothing was changed, because this node doesn't have the cluster's settings yet. Use another one.")
     }
-}
-
-extension NodeSnapshot {
-    /// Whether the node no longer waits for the settings of its peers.
-    var hasCaughtUp: Bool { ![.awaitingPeers, .settingsBehind].contains(siteAccess) }
-    /// Whether the node has caught up, and its state is intact.
-    var hasCurrentSettings: Bool { hasCaughtUp && !hasLostState }
 }

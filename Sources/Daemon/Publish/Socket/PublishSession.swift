@@ -55,8 +55,8 @@ struct PublishSession {
     let backUp: @Sendable (UnixChannel) -> Void
     /// Takes over the connection of `bramble restore`.
     let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
-    /// Takes over the connection of `bramble update FILE`.
-    let update: @Sendable (UnixChannel) -> Void
+    /// Offers the connection and its first line to the jobs, and returns whether one has taken it over.
+    let takeOver: @Sendable (UnixChannel, String) -> Bool
     let translator: @Sendable (HostName?, ObjectStore) -> NetlifyImport
     /// Returns a message that suggests what to remove from a full disk.
     let freeSpaceAdvice: @Sendable () -> String?
@@ -82,7 +82,7 @@ struct PublishSession {
             if let upload = try? JSONCoding.decode(RestoreUpload.self, from: line.utf8) {
                 return restore(upload, channel)
             }
-            if (try? JSONCoding.decode(BundleUpload.self, from: line.utf8)) == .init() { return update(channel) }
+            if takeOver(channel, line) { return }
             let header = try decodeHeader(in: line)
             guard let source = channel.takeFile() else { throw .protocolError }
             var assembler = SiteAssembler(

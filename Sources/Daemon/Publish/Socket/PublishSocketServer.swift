@@ -22,7 +22,7 @@ final class PublishSocketServer: ThreadService {
     private let publish: PublishHandler
     private let backUp: @Sendable (UnixChannel) -> Void
     private let restore: @Sendable (RestoreUpload, UnixChannel) -> Void
-    private let update: @Sendable (UnixChannel) -> Void
+    private let takeOver: @Sendable (UnixChannel, String) -> Bool
     private let translator: @Sendable (HostName?, ObjectStore) -> NetlifyImport
     private let compare: CompareHandler
     private let freeSpaceAdvice: @Sendable () -> String?
@@ -41,7 +41,7 @@ final class PublishSocketServer: ThreadService {
         path: String, store: ObjectStore, logger: Logger, freeSpaceAdvice: @escaping @Sendable () -> String? = { nil },
         backUp: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
         restore: @escaping @Sendable (RestoreUpload, UnixChannel) -> Void = { $1.close() },
-        update: @escaping @Sendable (UnixChannel) -> Void = { $0.close() },
+        takeOver: @escaping @Sendable (UnixChannel, String) -> Bool = { _, _ in false },
         translator: @escaping @Sendable (HostName?, ObjectStore) -> NetlifyImport = {
             NetlifyImport(store: $1, host: $0)
         },
@@ -50,7 +50,7 @@ final class PublishSocketServer: ThreadService {
         self.freeSpaceAdvice = freeSpaceAdvice
         self.backUp = backUp
         self.restore = restore
-        self.update = update
+        self.takeOver = takeOver
         self.translator = translator
         self.compare = compare
         self.path = path
@@ -101,7 +101,7 @@ final class PublishSocketServer: ThreadService {
         }
         let session = PublishSession(
             channel: channel, store: store, publish: publish, compare: compare, backUp: backUp, restore: restore,
-            update: update, translator: translator, freeSpaceAdvice: freeSpaceAdvice, logger: logger)
+            takeOver: takeOver, translator: translator, freeSpaceAdvice: freeSpaceAdvice, logger: logger)
         guard isAccepted else { return session.rejectAsBusy() }
         do throws(SystemError) {
             _ = try NamedThread(name: "bramble-visit") {

@@ -15,14 +15,14 @@ struct BundleCommandSession {
 
     func run() async {
         defer { channel.close() }
-        let reply: ControlReply
+        let reply: BundleUpload.Reply
         if let refusal = Permission.updates.refusal(ofUser: channel.peerUserID) {
             reply = .failure(refusal)
         } else if let file = channel.takeFile() {
             let descriptor = file.rawValue
             do throws(BundleError) {
                 let bundle = try await service.receive { try copy(descriptor, to: $0) }
-                reply = .update(UpdateReply(digest: bundle.digest))
+                reply = .stored(bundle.digest)
             } catch {
                 reply = .failure("\(error) Nothing was changed.")
             }
@@ -31,7 +31,8 @@ struct BundleCommandSession {
         } else {
             return
         }
-        try? channel.send(line: reply.lineOrError, until: MonotonicClock.now().advanced(by: Self.replyTimeout))
+        guard let line = try? JSONCoding.string(reply) else { return }
+        try? channel.send(line: line, until: MonotonicClock.now().advanced(by: Self.replyTimeout))
     }
 
     /// Reads a file or a pipe, for as long as the command waits.

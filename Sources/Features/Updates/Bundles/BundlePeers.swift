@@ -1,7 +1,6 @@
 internal import ControlAPI
 internal import Exchange
-internal import HomeLink
-internal import Homes
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Releases
@@ -32,7 +31,7 @@ struct BundleRequest: Codable, Sendable {
     /// The name of the service in `PeerStreams`.
     static let service = "bundle"
     /// The kind of the requests to a linked home.
-    static let linkKind = LinkRequestKind(rawValue: 6)
+    static let linkKind: UInt8 = 6
     /// The max `count` on a link. Probes and DNS failover share the channel, and wait for one response at most.
     static let maxLinkCount: UInt64 = 256 << 10
 
@@ -71,11 +70,15 @@ struct BundlePeers: Sendable {
     /// How long a linked home may take for one response.
     private static let linkTimeout = Duration.seconds(60)
 
-    let daemonState: DaemonState
+    private let node: any NodeAccess
+    private let peers: any PeerAccess
+    private let links: any HomeMessaging
+
+    init(_ context: FeatureContext) { (node, peers, links) = (context.node, context.peers, context.links) }
 
     /// The other members that are present, in random order.
     var nodes: [Node] {
-        guard let node = daemonState.snapshot.node else { return [] }
+        guard let node = node.view.node else { return [] }
         return node.members.shuffled().compactMap { member in
             guard member.id != node.session.node, member.state.isPresent, member.info.replicatesSite,
                 let address = member.address
@@ -91,7 +94,7 @@ struct BundlePeers: Sendable {
         async throws -> BundleRequest.Trailer?
     {
         do {
-            let bytes = try await daemonState.exchange.value?.streams.read(
+            let bytes = try await peers.streams?.read(
                 BundleRequest.service, request: request.bytes, from: node.peer, timeout: timeout
             ) { try await sink(Array($0)) }
             return bytes.flatMap { try? JSONCoding.decode(BundleRequest.Trailer.self, from: $0) }
@@ -103,27 +106,28 @@ struct BundlePeers: Sendable {
     /// Returns the members that have a bundle.
     func members(having digest: ObjectID) async -> [any BundleSource] {
         let probe = BundleRequest(digest: digest.description)
-        return await NodeRPC.map(nodes) { node -> MemberSource? in
-            guard let size = try? await send(probe, to: node, timeout: NodeRPC.defaultTimeout)?.size else { return nil }
+        return await nodes.concurrentMap(limit: PeerLimits.maxConcurrentRequests) { node -> MemberSource? in
+            guard let size = try? await send(probe, to: node, timeout: PeerLimits.defaultTimeout)?.size else {
+                return nil
+            }
             return MemberSource(peers: self, node: node, digest: digest, size: size)
         }.compactMap { $0 }
     }
 
     /// Returns the linked homes that have a bundle. Follow-only homes aren't trusted, and could stall the transfer.
     func homes(having digest: ObjectID) async -> [any BundleSource] {
-        let homes = (daemonState.homeLinks.homes?.others ?? []).filter { !$0.followsOnly }
-        return await NodeRPC.map(homes) { home -> HomeSource? in
-            guard let size = await read(digest, from: home.id, offset: 0, count: 0)?.size else { return nil }
+        let homes = (links.linkedHomes?.others ?? []).filter { !$0.followsOnly }
+        return await homes.concurrentMap(limit: PeerLimits.maxConcurrentRequests) { home -> HomeSource? in
+            guard let size = await read(digest, from: home, offset: 0, count: 0)?.size else { return nil }
             return HomeSource(peers: self, home: home, digest: digest, size: size)
         }.compactMap { $0 }
     }
 
-    fileprivate func read(_ digest: ObjectID, from home: HomeID, offset: UInt64, count: UInt64) async -> (
+    fileprivate func read(_ digest: ObjectID, from home: LinkedHome, offset: UInt64, count: UInt64) async -> (
         size: UInt64, bytes: [UInt8]
     )? {
         let request = BundleRequest(digest: digest.description, offset: offset, count: count)
-        let response = try? await daemonState.homeLinks.request(
-            BundleRequest.linkKind, request.bytes, to: home, timeout: Self.linkTimeout)
+        let response = await links.ask(home, kind: BundleRequest.linkKind, request.bytes, timeout: Self.linkTimeout)
         var reader = ByteReader(response ?? [])
         guard let size = try? reader.readInteger(UInt64.self), size > 0 else { return nil }
         return (size, Array(reader.readRemainingBytes()))
@@ -146,7 +150,7 @@ private struct MemberSource: BundleSource {
 
 private struct HomeSource: BundleSource {
     let peers: BundlePeers
-    let home: Home
+    let home: LinkedHome
     let digest: ObjectID
     let size: UInt64
 
@@ -154,7 +158,7 @@ private struct HomeSource: BundleSource {
 
     /// Makes one request, so the caller continues after it.
     func read(from offset: UInt64, to sink: BundleSink) async throws {
-        let response = await peers.read(digest, from: home.id, offset: offset, count: BundleRequest.maxLinkCount)
+        let response = await peers.read(digest, from: home, offset: offset, count: BundleRequest.maxLinkCount)
         try await sink(response?.bytes ?? [])
     }
 }

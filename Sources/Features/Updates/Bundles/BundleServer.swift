@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Exchange
+internal import FeatureKit
 internal import Releases
 internal import Synchronization
 internal import Wire
@@ -39,7 +40,7 @@ final class BundleServer: Sendable {
         var size = try? await read(request) { data += $0 }
         for node in peers.nodes where size == nil {
             data = []
-            size = try? await peers.send(request, to: node, timeout: NodeRPC.defaultTimeout) { [request] bytes in
+            size = try? await peers.send(request, to: node, timeout: PeerLimits.defaultTimeout) { [request] bytes in
                 data += bytes.prefix(Int(request.count) - data.count)
             }?.size
         }

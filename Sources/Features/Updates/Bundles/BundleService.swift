@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Dashboard
 internal import Exchange
 internal import FeatureKit
 internal import LinuxPlatform
@@ -20,25 +21,25 @@ final class BundleService: Job {
     private static let downloadTimeout = Duration.seconds(6 * 3600)
     private static let keepaliveInterval = Duration.seconds(5)
 
-    private let context: JobContext
+    private let context: FeatureContext
     private let store: BundleStore
     private let peers: BundlePeers
     private let server: BundleServer
     private let helper = UpdateHelper()
     private let uploads = AsyncStream.makeStream(of: UnixChannel.self)
 
-    init(_ context: JobContext) {
-        let hasReserve = UpdateHelper() != nil && !SystemNotices().isDataInMemory
-        let folder = BundleFolder(path: context.files.directory + "/updates", hasReserve: hasReserve) {
-            context.releaseManager.freeSpaceAdvice()
+    init(_ context: FeatureContext) {
+        let hasReserve = UpdateHelper() != nil && !context.data.isDataInMemory
+        let folder = BundleFolder(path: context.data.dataPath + "/updates", hasReserve: hasReserve) {
+            context.data.freeSpaceAdvice()
         }
-        (self.context, store, peers) = (context, BundleStore(folder), BundlePeers(daemonState: context.daemonState))
+        (self.context, store, peers) = (context, BundleStore(folder), BundlePeers(context))
         server = BundleServer(folder, peers: peers)
-        context.daemonState.homeLinks.onRequest(BundleRequest.linkKind) { [server] in await server.respond(toHome: $1) }
+        context.links.answer(kind: BundleRequest.linkKind) { [server] in await server.respond(toHome: $1) }
     }
 
     func run() async {
-        let streams = context.daemonState.exchange.value?.streams
+        let streams = context.peers.streams
         streams?.setHandler(for: BundleRequest.service) { [self] request, send in
             try JSONCoding.encode(
                 try await respond(to: JSONCoding.decode(BundleRequest.self, from: request), send: send))
@@ -54,8 +55,13 @@ final class BundleService: Job {
 
     // MARK: A new bundle
 
-    /// Takes over a connection to the publish socket that has sent a `BundleUpload`. Doesn't block.
-    func receive(on channel: UnixChannel) { uploads.continuation.yield(channel) }
+    var routes: [Route] { [UpdateRoutes.upload(to: self)] }
+
+    func takeOver(_ channel: UnixChannel, firstLine: String) -> Bool {
+        guard (try? JSONCoding.decode(BundleUpload.self, from: firstLine.utf8)) == BundleUpload() else { return false }
+        uploads.continuation.yield(channel)
+        return true
+    }
 
     /// Stores and checks the bundle that `fill` writes, on a thread that may block. It is kept for an hour.
     func receive(progress: @escaping BundleProgress.Handler = { _ in }, fill: (BundleWriter) async throws -> Void)
@@ -128,7 +134,7 @@ final class BundleService: Job {
     func downloadLatest(retries: Bool = false, progress: @escaping BundleProgress.Handler = { _ in })
         async throws(BundleError) -> CheckedBundle
     {
-        let snapshot = context.daemonState.snapshot
+        let snapshot = context.node.view
         let url = snapshot.configuration.update.feedURL
         guard !url.isEmpty else {
             throw BundleError(
@@ -187,11 +193,11 @@ final class BundleService: Job {
             if try await copier.copy(from: await peers.members(having: digest)) { return }
             let homes = await peers.homes(having: digest)
             // The worker fetches for all, so that the bundle crosses the Internet once.
-            let workerID = context.daemonState.worker.value.worker
+            let workerID = context.changes.worker.worker
             if asksWorker, !homes.isEmpty, let worker = peers.nodes.first(where: { $0.peer.node == workerID }) {
                 _ = try await peers.send(BundleRequest(action: .fetch, digest: digest.description), to: worker) { _ in
                     // During a takeover, two nodes may each wait for the other.
-                    guard context.daemonState.worker.value.worker != workerID else { return }
+                    guard context.changes.worker.worker != workerID else { return }
                     throw BundleError(.unavailable, "Another node has taken over the link to the other homes.")
                 }
                 if try await copier.copy(from: await peers.members(having: digest)) { return }
@@ -273,9 +279,4 @@ final class BundleService: Job {
             return .init(error: error)
         }
     }
-}
-
-extension DaemonState {
-    /// The job that stores bundles; nil until the jobs are created.
-    var bundles: BundleService? { snapshot.jobs.lazy.compactMap { $0 as? BundleService }.first }
 }

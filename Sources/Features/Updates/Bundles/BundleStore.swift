@@ -20,6 +20,8 @@ final class BundleStore: Sendable {
     }
 
     private static let holdTime = Duration.seconds(3600)
+    /// How often to look whether a disk that was full has room for the reserve again.
+    private static let refillInterval = Duration.seconds(60)
     private static let lockPollInterval = Duration.milliseconds(200)
 
     let folder: BundleFolder
@@ -42,7 +44,7 @@ final class BundleStore: Sendable {
             group.addTask { [folder] in
                 while folder.hasReserve {
                     try? await Self.onThread { folder.fillReserve() }
-                    guard await sleepUnlessCancelled(StateReserve.refillInterval) else { return }
+                    guard await sleepUnlessCancelled(Self.refillInterval) else { return }
                 }
             }
             for await _ in pruneRequests.values() { try? await Self.onThread { prune() } }

@@ -1,14 +1,13 @@
 internal import Dashboard
 
 /// Stores the bundles that the dashboard uploads.
-struct DashboardBundles: BundleReceiver {
-    let daemonState: DaemonState
+struct DashboardBundles {
+    let service: BundleService
 
+    /// Stores a bundle, and returns its SHA-256. A refusal is an `APIError`.
+    ///
     /// The body is read to its end even after a failure, because a browser doesn't see an earlier response.
     func receive(body readBody: Upload.BodyReader) async throws -> String {
-        guard let service = daemonState.bundles else {
-            throw APIError.unavailable("This node isn't ready. Try again in a few seconds.")
-        }
         let limit = Int(BundleFolder.maxSize)
         var (hasStarted, bodyError) = (false, (any Error)?.none)
         do throws(BundleError) {

@@ -64,7 +64,7 @@ struct FeedPolicy {
     }
 
     /// Whether an update to a version that is needed may start now without a command.
-    func mayInstall(_ version: SystemVersion, for compatible: String, settings: Configuration.Update, minuteOfDay: Int?)
+    func mayInstall(_ version: SystemVersion, for compatible: String, settings: UpdateSettings, minuteOfDay: Int?)
         -> Bool
     {
         settings.allowsInstall(atMinuteOfDay: minuteOfDay)

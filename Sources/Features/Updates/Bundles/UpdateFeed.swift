@@ -1,38 +1,39 @@
 internal import FoundationEssentials
+internal import Outside
 
 /// The file `update.json`, which names the latest version and its bundles.
 ///
 /// It isn't signed, so it only says what to download. A bundle's own signature and version decide what is installed.
-public struct UpdateFeed: Codable, Hashable, Sendable {
+struct UpdateFeed: Codable, Hashable, Sendable {
     /// The bundle for one kind of hardware.
-    public struct Bundle: Codable, Hashable, Sendable {
+    struct Bundle: Codable, Hashable, Sendable {
         /// The hardware, as RAUC names it.
-        public var compatible: String
+        var compatible: String
         /// Where the bundle is. After parsing, the URL is absolute.
-        public var url: String
+        var url: String
         /// Its SHA-256, as 64 lowercase hexadecimal digits.
-        public var sha256: String
+        var sha256: String
         /// Its size in bytes.
-        public var size: UInt64
+        var size: UInt64
     }
 
     /// The max size of the file, in bytes.
-    public static let maxSize = 64 << 10
+    static let maxSize = 64 << 10
     /// The max number of bundles.
-    public static let maxBundles = 16
+    static let maxBundles = 16
     /// The max size of a version or a `compatible`, in bytes.
-    public static let maxNameSize = 64
+    static let maxNameSize = 64
 
     /// The version of the system in the bundles.
-    public let version: String
+    let version: String
     /// The bundles.
-    public let bundles: [Bundle]
+    let bundles: [Bundle]
 
     /// Parses the file from `url`. Unknown keys are ignored.
     ///
     /// Relative URLs are resolved against `url` and not against the target of its redirects, because GitHub redirects
     /// each file of a release to a signed URL of its own.
-    public init(_ bytes: [UInt8], url: String) throws(OutsideHTTPError) {
+    init(_ bytes: [UInt8], url: String) throws(OutsideHTTPError) {
         guard bytes.count <= Self.maxSize else { throw Self.tooLarge }
         guard let feed = try? JSONDecoder().decode(Self.self, from: Data(bytes)) else {
             throw OutsideHTTPError("the answer isn't an update.json with a version and a list of bundles")
@@ -57,7 +58,7 @@ public struct UpdateFeed: Codable, Hashable, Sendable {
     }
 
     /// Downloads and parses the file at `url`. `client` needs an idle timeout.
-    public static func read(_ url: String, client: OutsideHTTPClient) async throws(OutsideHTTPError) -> UpdateFeed {
+    static func read(_ url: String, client: OutsideHTTPClient) async throws(OutsideHTTPError) -> UpdateFeed {
         var download = HTTPDownload(url, client: client, timeout: .seconds(120))
         var bytes: [UInt8] = []
         while let chunk = try await download.next() {

@@ -6,12 +6,15 @@ internal import Wire
 
 /// `[update] from`: one node of the home looks for a new version every day, and may start the update.
 final class UpdateFeedJob: Job {
-    private let context: JobContext
-    private let settings: LatestValue<Configuration.Update>
+    private let context: FeatureContext
+    private let bundles: BundleService
+    private let updates: UpdateJob
+    private let settings: LatestValue<UpdateSettings>
     private let isCard = UpdateHelper() != nil
 
-    init(_ context: JobContext) {
-        (self.context, settings) = (context, LatestValue(context.daemonState.snapshot.configuration.update))
+    init(_ context: FeatureContext, bundles: BundleService, updates: UpdateJob) {
+        (self.bundles, self.updates) = (bundles, updates)
+        (self.context, settings) = (context, LatestValue(context.node.view.configuration.update))
     }
 
     var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.update) { self.settings.publish($0) }] }
@@ -24,16 +27,18 @@ final class UpdateFeedJob: Job {
 
     /// A change of the settings cancels a download, and ends a backoff.
     func work() async {
-        guard let bundles = context.daemonState.bundles else { return }
-        await settings.run(forEach: { $0.feedURL.isEmpty ? nil : $0 }) { [context] settings in
-            var worker = UpdateFeedWorker(context, bundles: bundles, settings: settings)
+        await settings.run(forEach: { $0.feedURL.isEmpty ? nil : $0 }) { [context, bundles, updates] settings in
+            var worker = UpdateFeedWorker(context, bundles: bundles, updates: updates, settings: settings)
             await worker.run()
         }
     }
 
+    func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] {
+        [.updateFeed: isEnabled(in: configuration) ? [""] : []]
+    }
+
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
-        let snapshot = context.daemonState.snapshot
-        guard let report = UpdateFeedReport(snapshot) else { return [] }
+        guard let report = UpdateFeedReport(view) else { return [] }
         guard !isCard, !report.hasCards else { return report.conditions }
         let message =
             "update.from does nothing, because no node that is running is a card with two system slots. A node with the "

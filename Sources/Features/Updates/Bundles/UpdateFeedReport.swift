@@ -1,6 +1,5 @@
 internal import Alerting
 internal import ClusterState
-internal import Deploying
 internal import FeatureKit
 internal import JobCoordination
 internal import LinuxPlatform
@@ -24,15 +23,15 @@ struct UpdateFeedReport {
     let hasCards: Bool
 
     /// Returns nil unless `[update] from` is set.
-    init?(_ snapshot: DaemonState.Snapshot) {
-        let settings = snapshot.configuration.update
-        guard !settings.feedURL.isEmpty, let node = snapshot.node else { return nil }
+    init?(_ view: NodeView) {
+        let settings = view.configuration.update
+        guard !settings.feedURL.isEmpty, let node = view.node else { return nil }
         self.init(
             UpdateFeedState(node.records.jobState(UpdateFeedState.key), url: settings.feedURL), settings: settings,
             policy: FeedPolicy(node), minuteOfDay: WallClock.minuteOfDay())
     }
 
-    init(_ state: UpdateFeedState, settings: Configuration.Update, policy: FeedPolicy, minuteOfDay: Int?) {
+    init(_ state: UpdateFeedState, settings: UpdateSettings, policy: FeedPolicy, minuteOfDay: Int?) {
         let (found, refusal) = (state.available(under: policy), state.refusal(under: policy))
         let obstacle = found.flatMap { version, offer in
             policy.obstacle(to: version, for: offer.compatible, window: settings.window, minuteOfDay: minuteOfDay)

@@ -13,18 +13,19 @@ struct UpdateFeedWorker {
     /// When the daily look is if there is no window, in minutes since local midnight.
     private static let defaultMinute = 4 * 60
 
-    private let context: JobContext
+    private let context: FeatureContext
     private let bundles: BundleService
-    private let settings: Configuration.Update
+    private let updates: UpdateJob
+    private let settings: UpdateSettings
     private let startedAt = ContinuousClock.now
     /// This copy decides, so that a state that can't be stored doesn't cause one request after another.
     private var state: UpdateFeedState
     private var lastLook: ContinuousClock.Instant?
     private var retryAt: ContinuousClock.Instant?
 
-    init(_ context: JobContext, bundles: BundleService, settings: Configuration.Update) {
-        (self.context, self.bundles, self.settings) = (context, bundles, settings)
-        state = UpdateFeedState(context.records.state(UpdateFeedState.key), url: settings.feedURL)
+    init(_ context: FeatureContext, bundles: BundleService, updates: UpdateJob, settings: UpdateSettings) {
+        (self.context, self.bundles, self.updates, self.settings) = (context, bundles, updates, settings)
+        state = UpdateFeedState(context.node.state(UpdateFeedState.key), url: settings.feedURL)
     }
 
     /// Runs until the task is cancelled.
@@ -38,18 +39,18 @@ struct UpdateFeedWorker {
                 (state.failures, state.problem) = (0, nil)
             } catch {
                 guard !Task.isCancelled else { return }
-                let problem = NightlyState.shorten(error.description)
+                let problem = StateText.shorten(error.description)
                 if state.problem == nil { record(problem, level: .warning) }
                 (state.failures, state.problem) = (min(state.failures, 999) + 1, problem)
             }
             retryAt = .now + NightlySchedule.backoff(afterFailures: state.failures)
-            await context.records.setState(state.bytes, for: UpdateFeedState.key)
+            await context.node.setState(state.bytes, for: UpdateFeedState.key)
         } while await sleepUnlessCancelled(Self.pollInterval)
     }
 
     /// Nil while this node may be behind the others.
     private var policy: FeedPolicy? {
-        guard let node = context.daemonState.snapshot.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else {
+        guard let node = context.node.view.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else {
             return nil
         }
         return FeedPolicy(node)
@@ -88,13 +89,13 @@ struct UpdateFeedWorker {
         guard let offer = installable(under: policy, at: minute),
             let bundle = listed.first(where: { $0.sha256 == offer.digest })
         else { return }
-        await context.records.setState(state.bytes, for: UpdateFeedState.key)
+        await context.node.setState(state.bytes, for: UpdateFeedState.key)
         let checked: CheckedBundle
         do throws(BundleError) {
             checked = try await bundles.obtain(bundle, version: offer.version)
         } catch {
             guard error.kind == .refused, let index = state.offers.firstIndex(of: offer) else { throw error }
-            let refusal = NightlyState.shorten("Version \(version) isn't installed. \(error)")
+            let refusal = StateText.shorten("Version \(version) isn't installed. \(error)")
             state.offers[index].refusal = refusal
             return record(refusal, level: .warning)
         }
@@ -103,7 +104,7 @@ struct UpdateFeedWorker {
             return
         }
         do {
-            try await context.daemonState.updates?.start(
+            try await updates.start(
                 checked, allowsDowntime: policy.allowsDowntime, retries: false, isUnattended: true)
         } catch {
             throw BundleError(.failed, "Version \(version) isn't installed. \(error)")
@@ -111,6 +112,6 @@ struct UpdateFeedWorker {
     }
 
     private func record(_ text: String, level: ClusterEvent.Level = .info) {
-        context.daemonState.events.record(.update, text, level: level)
+        context.events.record(.update, text, level: level)
     }
 }

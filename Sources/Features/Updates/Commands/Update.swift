@@ -1,8 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 struct Update: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -29,11 +29,8 @@ struct Update: ParsableCommand {
         """
 
     /// Sends a request, and returns the status after it.
-    static func send(_ request: UpdateRequest, _ options: SettingsOptions) throws -> UpdateStatus {
-        guard let status = try options.daemon.send(request, timeout: timeout).update?.status else {
-            throw ControlClient.Failure.malformedResponse(path: options.daemon.controlPath).report()
-        }
-        return status
+    static func send(_ request: some UpdateOperation, _ options: SettingsOptions) throws -> UpdateStatus {
+        try options.daemon.send(request, timeout: timeout)
     }
 
     /// Prints a status as a table or as JSON.
@@ -53,7 +50,7 @@ struct Update: ParsableCommand {
 
         /// Fails with advice if no node has slots.
         func requireSlots() throws {
-            guard try send(UpdateRequest(.status), options).nodes.allSatisfy({ $0.phase == .unsupported }) else {
+            guard try send(GetUpdateStatus(), options).nodes.allSatisfy({ $0.phase == .unsupported }) else {
                 return
             }
             let text = "no node has two system slots, so nothing was changed. " + UpdateText.withoutSlots
@@ -61,7 +58,7 @@ struct Update: ParsableCommand {
         }
 
         /// Sends the request, and follows the rollout unless `--no-wait` is given.
-        func start(_ request: UpdateRequest) throws {
+        func start(_ request: some RolloutOperation) throws {
             var request = request
             request.allowsDowntime = yes
             let status = try send(request, options)
@@ -94,7 +91,7 @@ struct Update: ParsableCommand {
 
         func run() throws {
             let early = wait ? UpdateMonitor(options: options).pollStatus(timeout: .seconds(15)) : nil
-            let status = try early ?? send(UpdateRequest(.status), options)
+            let status = try early ?? send(GetUpdateStatus(), options)
             if wait { try UpdateMonitor(options: options).follow(from: status) } else { try show(status, options) }
         }
     }
@@ -114,7 +111,7 @@ struct Update: ParsableCommand {
 
         @OptionGroup var options: SettingsOptions
 
-        func run() throws { try show(try send(UpdateRequest(.proceed), options), options) }
+        func run() throws { try show(try send(ContinueUpdate(), options), options) }
     }
 
     struct Cancel: ParsableCommand {
@@ -131,7 +128,7 @@ struct Update: ParsableCommand {
 
         @OptionGroup var options: SettingsOptions
 
-        func run() throws { try show(try send(UpdateRequest(.cancel), options), options) }
+        func run() throws { try show(try send(CancelUpdate(), options), options) }
     }
 
     struct Rollback: ParsableCommand {
@@ -156,9 +153,7 @@ struct Update: ParsableCommand {
 
         func run() throws {
             try rollout.requireSlots()
-            var request = UpdateRequest(.rollback)
-            request.force = force
-            try rollout.start(request)
+            try rollout.start(RollBackUpdate(force: force))
         }
     }
 }

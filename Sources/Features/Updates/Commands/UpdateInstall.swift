@@ -1,9 +1,9 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import LinuxPlatform
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import LinuxPlatform
+internal import OperatorTools
+internal import Settings
 
 struct UpdateInstall: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -42,8 +42,8 @@ struct UpdateInstall: ParsableCommand {
     }
 
     func run() throws {
-        var request = UpdateRequest(.start, url: bundle.flatMap { UpdateRequest.isURL($0) ? $0 : nil })
-        if let problem = request.problem ?? bundle.flatMap(UpdateRequest.mistake(inName:)) {
+        var request = StartUpdate(url: bundle.flatMap { StartUpdate.isURL($0) ? $0 : nil })
+        if let problem = request.problem ?? bundle.flatMap(StartUpdate.mistake(inName:)) {
             throw Output.report(ValidationError("\(problem). Nothing was changed."))
         }
         try rollout.requireSlots()

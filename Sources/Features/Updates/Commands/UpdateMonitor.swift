@@ -1,8 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 /// Follows an update until it ends, also through a restart of the local daemon, and asks its question.
 struct UpdateMonitor {
@@ -37,7 +37,7 @@ struct UpdateMonitor {
             throw try failure(TerminalText.escape(UpdateText.headline(status)), status, code: 3)
         }
         let isAllowed = ConfirmationPrompt.confirm(UpdateText.confirmation(status), "Continue anyway?")
-        return try Update.send(UpdateRequest(isAllowed ? .proceed : .cancel), options)
+        return try isAllowed ? Update.send(ContinueUpdate(), options) : Update.send(CancelUpdate(), options)
     }
 
     /// Polls until the daemon answers. One that is starting may also refuse.
@@ -45,7 +45,7 @@ struct UpdateMonitor {
         let client = ControlClient(path: options.daemon.controlPath, timeout: Update.timeout)
         let deadline = ContinuousClock.now + timeout
         repeat {
-            if let status = (try? client.send(UpdateRequest(.status)))?.update?.status { return status }
+            if let status = try? client.send(GetUpdateStatus()) { return status }
             onSilence()
             usleep(Self.pollMicroseconds)
         } while ContinuousClock.now < deadline

@@ -1,10 +1,9 @@
-public import ControlAPI
 internal import Settings
 
 /// Turns the polled statuses of one update into lines of a log, and decides how it has ended.
-public struct UpdateProgress: Sendable {
+struct UpdateProgress: Sendable {
     /// Why there is nothing more to wait for.
-    public enum Outcome: Hashable, Sendable {
+    enum Outcome: Hashable, Sendable {
         /// All nodes that are on have the version.
         case done
         /// The update waits for the owner's answer.
@@ -16,13 +15,13 @@ public struct UpdateProgress: Sendable {
     private var last: UpdateStatus?
     private var hasLostDaemon = false
     /// Nil while the update is running.
-    public private(set) var outcome: Outcome?
+    private(set) var outcome: Outcome?
 
     /// Creates a tracker that has seen no status.
-    public init() {}
+    init() {}
 
     /// Takes the next status, and returns an escaped line for each change.
-    public mutating func observe(_ status: UpdateStatus) -> [String] {
+    mutating func observe(_ status: UpdateStatus) -> [String] {
         defer { (last, hasLostDaemon) = (status, false) }
         if let last, !status.state.isActive, isOther(status, than: last) {
             outcome = .failed("The update was interrupted. `sudo bramble update status` shows what the nodes run.")
@@ -49,13 +48,13 @@ public struct UpdateProgress: Sendable {
     }
 
     /// Records that the daemon hasn't answered, and returns a line the first time.
-    public mutating func observeSilence() -> [String] {
+    mutating func observeSilence() -> [String] {
         defer { hasLostDaemon = true }
         return hasLostDaemon ? [] : ["This node doesn't answer, which is normal while it restarts. Waiting for it."]
     }
 
     /// The escaped text of the progress line: what changes too often for the log.
-    public var activity: String {
+    var activity: String {
         guard let last, !hasLostDaemon else { return "" }
         if last.state == .downloading { return "downloading" + UpdateText.amount(of: last.download) }
         let busy = last.nodes.filter { $0.percent != nil }.map { "\($0.name): \(UpdateText.activity(of: $0))" }

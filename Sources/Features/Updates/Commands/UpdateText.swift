@@ -1,15 +1,15 @@
-public import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Formats updates for `bramble status` and `bramble update`.
-public enum UpdateText {
+enum UpdateText {
     /// The advice for nodes without slots.
-    public static let withoutSlots =
+    static let withoutSlots =
         "A node that was installed from the package gets its updates from apt: `sudo apt update && sudo apt upgrade`. "
         + "A card with only one system needs to be flashed once more."
 
     /// What `bramble update status` prints.
-    public static func report(_ status: UpdateStatus, terminal: TerminalInfo) -> String {
+    static func report(_ status: UpdateStatus, terminal: TerminalInfo) -> String {
         var table = TextTable(header: ["node", "system", "other slot", "state"])
         for node in status.nodes {
             let cells = [node.name, node.version ?? "-", node.other ?? "-"].map { StyledText($0) }
@@ -34,7 +34,7 @@ public enum UpdateText {
     }
 
     /// The state in full sentences, not escaped.
-    public static func headline(_ status: UpdateStatus) -> String {
+    static func headline(_ status: UpdateStatus) -> String {
         let name = "The " + name(of: status)
         let first =
             switch status.state {
@@ -52,7 +52,7 @@ public enum UpdateText {
     }
 
     /// The escaped text before the question whether the last healthy node may restart.
-    public static func confirmation(_ status: UpdateStatus) -> String {
+    static func confirmation(_ status: UpdateStatus) -> String {
         let effect = status.isRollback ? "The current version will be blocked." : nil
         let sentences = ["The \(name(of: status)) waits for you.", effect, status.message]
         return TerminalText.escape(sentences.compactMap { $0 }.joined(separator: " "))

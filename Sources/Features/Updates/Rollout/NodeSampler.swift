@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Outside
@@ -21,33 +22,32 @@ struct NodeSampler: Sendable {
         let httpsPort: UInt16
     }
 
-    private let context: JobContext
+    private let context: FeatureContext
 
-    init(_ context: JobContext) { self.context = context }
+    init(_ context: FeatureContext) { self.context = context }
 
     /// Takes one round of samples, and compares them.
     func examine(_ probe: Probe) async -> Updates.Finding {
-        let snapshot = context.daemonState.snapshot
+        let snapshot = context.node.view
         guard let node = snapshot.node, let member = node.members.first(where: { $0.id == probe.node }) else {
             return .inconclusive
         }
         let ownID = node.session.node
-        guard probe.node != ownID else { return await examineOwn(probe, SampledPage.all(snapshot, site: context.site)) }
+        guard probe.node != ownID else { return await examineOwn(probe, SampledPage.all(snapshot, in: context)) }
         // The next update needs the connections between the nodes, too.
-        let reply = await context.daemonState.nodeRPC.send(
-            UpdateRequest(.local), to: probe.node, timeout: Self.timeout)
-        guard let answer = (try? reply.get())?.update, let addresses = answer.webAddresses else {
+        guard let answer = await context.peers.output(of: GetWebAddresses(), on: probe.node, timeout: Self.timeout)
+        else {
             return .unavailable("didn't answer the other nodes' requests")
         }
-        guard let address = Self.address(of: member, listeningAt: addresses) else {
+        guard let address = Self.address(of: member, listeningAt: answer.addresses) else {
             return examineFromAfar(probe, judge: ownID)
         }
         // Until the first publish, each card serves the placeholder of the image that it was flashed with.
         let isShared =
             node.site.served != nil
             || node.members.contains { $0.id == ownID && $0.info.release == member.info.release }
-        let pages = SampledPage.all(snapshot, site: context.site, includesMainSite: isShared)
-        let own = Self.ownServer(snapshot)
+        let pages = SampledPage.all(snapshot, in: context, includesMainSite: isShared)
+        let own = ownServer(snapshot)
         let other = Server(ip: address, httpPort: member.info.httpPort, httpsPort: answer.httpsPort ?? own.httpsPort)
         let before = await sample(pages, of: ownID, from: own)
         let theirs = await sample(pages, of: probe.node, from: other)
@@ -59,14 +59,14 @@ struct NodeSampler: Sendable {
     private func examineOwn(_ probe: Probe, _ pages: [SampledPage]) async -> Updates.Finding {
         var (before, sample) = (state(of: probe.node), state(of: probe.node))
         before.apps = [:]
-        let snapshot = context.daemonState.snapshot
+        let snapshot = context.node.view
         let redirectsHTTP = snapshot.configuration.https.redirectsHTTP
-        for (page, response) in await request(pages, from: Self.ownServer(snapshot)) {
+        for (page, response) in await request(pages, from: ownServer(snapshot)) {
             sample.pages[page.key] = response.map(page.describe)
             before.pages[page.key] = page.expectation(given: response, redirectsHTTP: redirectsHTTP)
         }
         // The pages were chosen from the releases of a moment ago.
-        guard pages.map(\.release) == SampledPage.all(context.daemonState.snapshot, site: context.site).map(\.release)
+        guard pages.map(\.release) == SampledPage.all(context.node.view, in: context).map(\.release)
         else { return .inconclusive }
         return probe.compare(sample, before: before, after: before)
     }
@@ -75,15 +75,15 @@ struct NodeSampler: Sendable {
     private func examineFromAfar(_ probe: Probe, judge: NodeID) -> Updates.Finding {
         func sample(_ node: NodeID) -> Sample {
             var sample = state(of: node)
-            let isServing = context.daemonState.snapshot.node?.members.contains { $0.id == node && $0.info.isServing }
+            let isServing = context.node.view.node?.members.contains { $0.id == node && $0.info.isServing }
             sample.pages["/"] = Sample.Page(status: isServing == true ? 200 : 503, contentType: "", digest: [])
             return sample
         }
         return probe.compare(sample(probe.node), before: sample(judge), after: sample(judge))
     }
 
-    private static func ownServer(_ snapshot: DaemonState.Snapshot) -> Server {
-        Server(ip: loopback, httpPort: snapshot.httpPort, httpsPort: snapshot.configuration.https.port)
+    private func ownServer(_ snapshot: NodeView) -> Server {
+        Server(ip: Self.loopback, httpPort: context.service.httpPort, httpsPort: snapshot.configuration.https.port)
     }
 
     /// Returns the member's gossip address if its web server listens there. `addresses` is its `[http] addresses`.
@@ -94,11 +94,11 @@ struct NodeSampler: Sendable {
 
     /// Returns a sample without pages, from what the node has gossiped.
     private func state(of node: NodeID) -> Sample {
-        let snapshot = context.daemonState.snapshot
+        let snapshot = context.node.view
         let release = snapshot.node?.members.first { $0.id == node }?.info.release ?? 0
         return Sample(
             revision: snapshot.node?.site.served == nil ? "" : "\(release)", pages: [:],
-            apps: snapshot.apps.health(on: node))
+            apps: context.service.appHealth(on: node))
     }
 
     private func sample(_ pages: [SampledPage], of node: NodeID, from server: Server) async -> Sample {
@@ -109,7 +109,7 @@ struct NodeSampler: Sendable {
     }
 
     private func request(_ pages: [SampledPage], from server: Server) async -> [(SampledPage, OutsideHTTPResponse?)] {
-        await NodeRPC.map(pages) { page in
+        await pages.concurrentMap(limit: PeerLimits.maxConcurrentRequests) { page in
             let address = SocketAddress(ip: server.ip, port: page.request.isSecure ? server.httpsPort : server.httpPort)
             return (page, try? await page.request.send(to: address, timeout: Self.timeout).get())
         }

@@ -33,9 +33,10 @@ actor RolloutDriver {
     private static let restartTimeout = Duration.seconds(300)
 
     let slots = LatestValue(Slots())
-    private let context: JobContext
+    private let context: FeatureContext
     private let helper: UpdateHelper?
     private let homes: UpdateHomes
+    private let bundles: BundleService
     private let task = LatestValue<RolloutTask?>(nil)
     private let probes = LatestValue([Probe]())
     private let percent = LatestValue(0)
@@ -49,19 +50,20 @@ actor RolloutDriver {
     /// The digest of the records in the last notification. The published snapshot can lag behind it.
     private let announcedDigest = LatestValue<UInt64?>(nil)
 
-    init(_ context: JobContext, helper: UpdateHelper?, homes: UpdateHomes) {
-        (self.context, self.helper, self.homes) = (context, helper, homes)
-        events = UpdateEvents(recorder: context.daemonState.events, logger: context.logger)
+    init(_ context: FeatureContext, helper: UpdateHelper?, homes: UpdateHomes, bundles: BundleService) {
+        (self.context, self.helper, self.homes, self.bundles) = (context, helper, homes, bundles)
+        events = UpdateEvents(recorder: context.events, logger: context.logger)
         guard helper != nil else { return }
         // A card may be in a trial. The node thread gets this message before it knows its interfaces.
-        context.mailbox.post(.setDrainedForUpdate(true))
+        context.service.setDrained(true)
         drainedSince = MonotonicClock.now()
     }
 
     /// Returns what this node knows; nil until the node thread has started.
-    nonisolated func view(_ snapshot: DaemonState.Snapshot) -> RolloutView? {
+    nonisolated func view(_ snapshot: NodeView) -> RolloutView? {
         let slots = slots.value
-        var view = RolloutView(snapshot, worker: context.daemonState.worker.value.jobWorker, system: slots.system)
+        var view = RolloutView(
+            snapshot, service: context.service, worker: context.changes.worker.jobWorker, system: slots.system)
         let reports = view.flatMap { homes.reports(in: $0.records) }
         view?.trialEndsAt = slots.trialEndsAt
         view?.percent = percent.value
@@ -71,15 +73,15 @@ actor RolloutDriver {
 
     /// Runs until the task is cancelled.
     func run() async {
-        let (state, wake) = (context.daemonState, wakeUps.continuation)
+        let (changes, wake) = (context.changes, wakeUps.continuation)
         await withDiscardingTaskGroup { [announcedDigest, ticks, probes] group in
             group.addTask {
-                await state.recordFeed.observe {
+                await changes.observeRecords {
                     announcedDigest.publish($0.digest)
                     wake.yield()
                 }
             }
-            group.addTask { for await _ in state.worker.values() { wake.yield() } }
+            group.addTask { await changes.observeWorker { wake.yield() } }
             group.addTask {
                 await ticks.run(forEach: { $0 }) { interval in
                     while await sleepUnlessCancelled(interval) { wake.yield() }
@@ -95,19 +97,19 @@ actor RolloutDriver {
     }
 
     private func step() {
-        let (snapshot, now) = (context.daemonState.snapshot, MonotonicClock.now())
+        let (snapshot, now) = (context.node.view, MonotonicClock.now())
         guard var view = view(snapshot) else { return ticks.publish(Self.tickInterval) }
         guard helper == nil || view.system != nil else { return waitForHelper(view, at: now) }
         if nodeID != view.node { (nodeID, rollout) = (view.node, Rollout()) }
         view.isDrainFinished = isDrainFinished(snapshot, at: now)
 
         let actions = rollout.step(view, at: now)
-        if !actions.changes.isEmpty { context.mailbox.post(.updateRecords { actions.changes.apply(to: &$0) }) }
+        if !actions.changes.isEmpty { context.changes.post { actions.changes.apply(to: &$0) } }
         if let report = actions.homeReport { homes.store(own: report) }
         let kept = Set([actions.keptBundle?.digest].compactMap { $0 })
-        if view.isSynced || !kept.isEmpty { context.daemonState.bundles?.keep(kept) }
+        if view.isSynced || !kept.isEmpty { bundles.keep(kept) }
         setDrained(actions.isDrained, at: now)
-        if isUpdating != actions.isUpdating { context.mailbox.post(.setUpdating(actions.isUpdating)) }
+        if isUpdating != actions.isUpdating { context.service.setUpdating(actions.isUpdating) }
         isUpdating = actions.isUpdating
         task.publish(actions.task)
         probes.publish(actions.probes)
@@ -132,15 +134,14 @@ actor RolloutDriver {
     private func setDrained(_ isDrained: Bool, at now: Instant) {
         guard isDrained != (drainedSince != nil) else { return }
         drainedSince = isDrained ? now : nil
-        context.mailbox.post(.setDrainedForUpdate(isDrained))
+        context.service.setDrained(isDrained)
     }
 
-    private func isDrainFinished(_ snapshot: DaemonState.Snapshot, at now: Instant) -> Bool {
+    private func isDrainFinished(_ snapshot: NodeView, at now: Instant) -> Bool {
         guard let drainedSince, drainedSince.duration(to: now) >= Self.minDrainDuration, let node = snapshot.node
         else { return false }
         return node.isDraining && !node.floatingAddresses.contains { $0.state == .active }
-            && snapshot.readTraffic?().requestsInFlight ?? 0 == 0
-            && context.daemonState.exchange.value?.tunnelCount() ?? 0 == 0
+            && !context.service.hasOpenRequests
     }
 
     private func sample(_ probe: Probe) async {
@@ -224,13 +225,13 @@ actor RolloutDriver {
     /// Gets and checks a bundle. Returns why that has failed.
     private func fetch(_ bundle: UpdateBundle, _ helper: UpdateHelper) async -> String? {
         do {
-            try await context.daemonState.bundles?.fetch(bundle.digest) { [percent] progress in
+            try await bundles.fetch(bundle.digest) { [percent] progress in
                 percent.publish(Int(100 * Double(min(progress.bytes, bundle.size)) / Double(max(bundle.size, 1))))
             }
             let info = try await helper.check(bundle.digest)
             return info.version == bundle.version.text ? nil : "The bundle doesn't have version \(bundle.version)."
         } catch {
-            return Self.sentence("\(error)")
+            return "\(error)".asSentence
         }
     }
 
@@ -255,14 +256,10 @@ actor RolloutDriver {
         } catch {
             // The answer to a restart can get lost.
             guard !error.isReported, task == .restart || task == .revert else {
-                return Self.sentence(error.description)
+                return error.description.asSentence
             }
         }
         _ = await sleepUnlessCancelled(Self.restartTimeout)
         return "The machine didn't restart."
-    }
-
-    private static func sentence(_ text: String) -> String {
-        text.prefix(1).uppercased() + text.dropFirst() + (text.hasSuffix(".") ? "" : ".")
     }
 }

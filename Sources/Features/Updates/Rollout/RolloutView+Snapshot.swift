@@ -1,21 +1,20 @@
-internal import Balancing
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
-internal import ReverseProxy
 internal import Settings
 internal import Updates
 internal import Wire
 
 extension RolloutView {
-    /// Creates the view from the daemon's state; nil until the node thread has started.
-    init?(_ snapshot: DaemonState.Snapshot, worker: NodeID?, system: SlotStatus?) {
+    /// Creates the view from this node's state; nil until the node thread has started.
+    init?(_ snapshot: NodeView, service: any ServiceAccess, worker: NodeID?, system: SlotStatus?) {
         guard let node = snapshot.node else { return nil }
         let ownID = node.session.node
         // A node without an address passes its self-check, which uses the loopback interface.
         let hasNetwork =
             node.members.contains { $0.id != ownID && $0.state == .alive }
-            || snapshot.interfaceAddresses.contains { !$0.isHostOrLinkLocal }
+            || service.interfaceAddresses.contains { !$0.isHostOrLinkLocal }
         let members = node.members.filter { !$0.info.isForgotten }.map { member in
             RolloutMember(
                 id: member.id, name: member.info.name,
@@ -29,17 +28,7 @@ extension RolloutView {
         self.init(
             node: ownID, members: members + unseen, records: node.records,
             isSynced: node.siteAccess != .awaitingPeers && !node.hasUnsyncedPeers, worker: worker, system: system)
-        healthyApps = Set(snapshot.apps.health(on: ownID).filter(\.value).keys)
+        healthyApps = Set(service.appHealth(on: ownID).filter(\.value).keys)
         mayInstallUnattended = snapshot.configuration.update.allowsInstall(atMinuteOfDay: WallClock.minuteOfDay())
-    }
-}
-
-extension AppsSnapshot {
-    /// Returns for each app whether its check passes on a node, as that node has last reported.
-    func health(on node: NodeID) -> [String: Bool] {
-        let entries = statuses.map { app in
-            (app.route.name, app.upstreams.contains { $0.state.node == node && $0.state.problem == nil })
-        }
-        return Dictionary(entries) { first, _ in first }
     }
 }

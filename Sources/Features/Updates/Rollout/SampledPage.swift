@@ -53,9 +53,9 @@ struct SampledPage: Sendable {
     }
 
     /// Chooses the requests from what this node serves: a few files of each site, and the apps' checks.
-    static func all(_ snapshot: DaemonState.Snapshot, site: ServedSite, includesMainSite: Bool = true) -> [Self] {
-        let configuration = snapshot.configuration
-        let hasHTTPS = configuration.https.isEnabled && snapshot.certificate != nil
+    static func all(_ snapshot: NodeView, in context: FeatureContext, includesMainSite: Bool = true) -> [Self] {
+        let (configuration, site) = (snapshot.configuration, context.sites.served)
+        let hasHTTPS = configuration.https.isEnabled && context.service.hasCertificate
         let isSecure = hasHTTPS && configuration.https.redirectsHTTP
         let main = includesMainSite ? files(of: site, host: nil, count: 5, isSecure: isSecure, configuration) : []
         var pages = [Self(.server, host: nil, path: "/.bramble/health", isSecure: isSecure)] + main

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Logging
 internal import Settings
 internal import Updates
@@ -6,11 +7,11 @@ internal import Wire
 
 /// Turns the changes of a rollout into events and log lines.
 struct UpdateEvents: Sendable {
-    private let recorder: EventRecorder
+    private let recorder: any EventSink
     private let logger: Logger
     private var last: RolloutSummary?
 
-    init(recorder: EventRecorder, logger: Logger) { (self.recorder, self.logger) = (recorder, logger) }
+    init(recorder: any EventSink, logger: Logger) { (self.recorder, self.logger) = (recorder, logger) }
 
     /// Records what has changed since the last call. Each node reports its own steps.
     mutating func record(_ summary: RolloutSummary, on node: NodeID) {

@@ -23,7 +23,7 @@ public enum URLEncoding {
 
     /// Resolves a reference from the server at `base` (RFC 3986 §5). Returns nil unless the result is an `https` URL, or
     /// an `http` URL where `base` is one too.
-    static func resolve(_ reference: String, against base: String) -> String? {
+    package static func resolve(_ reference: String, against base: String) -> String? {
         guard (1...maxURLSize).contains(reference.utf8.count),
             reference.utf8.allSatisfy({ (0x21...0x7E).contains($0) }), let base = URL(string: base),
             let url = URL(string: reference, relativeTo: base)?.absoluteString

@@ -30,9 +30,10 @@ struct Layer: Sendable {
             name: "bramble", folder: "bramble",
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization", "SystemPackage"]),
         Layer(
-            name: "BrambleDaemon", folder: "Daemon", butNot: ["OperatorTools", "FeatureList"],
+            name: "BrambleDaemon", folder: "Daemon", butNot: ["OperatorTools", "FeatureList", "Updates"],
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
         Layer(name: "FeatureList", folder: "Features/List"),
+        .feature("SystemUpdates", folder: "Updates", others: ["FoundationEssentials"]),
         .feature("Mirrors"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         Layer(

@@ -1,6 +1,7 @@
 import Alerting
 import ClusterState
 import Deploying
+import FeatureKit
 import Homes
 import JobCoordination
 import Membership

@@ -1,4 +1,6 @@
 import ControlAPI
+import Dashboard
+import FeatureKit
 import LinuxPlatform
 import Logging
 import Releases
@@ -15,6 +17,12 @@ enum OperationFixture {
         let folder = try TemporaryFolder()
         let context = try makeContext(in: folder.path)
         return withExtendedLifetime((folder, Jobs(context))) { context.daemonState.control.operations }
+    }
+
+    /// The jobs' routes that follow from no endpoint.
+    static func jobRoutes() throws -> [Route] {
+        let folder = try TemporaryFolder()
+        return try withExtendedLifetime(folder) { Jobs(try makeContext(in: folder.path)).all.flatMap(\.routes) }
     }
 
     private static func makeContext(in path: String) throws -> JobContext {

@@ -7,7 +7,7 @@ import Testing
 struct RouteDeclarationTests {
     private let routes: [Route]
 
-    init() throws { routes = Route.all(for: try OperationFixture.all()) }
+    init() throws { routes = try Route.all(for: OperationFixture.all()) + OperationFixture.jobRoutes() }
 
     @Test("no two routes have the same method and path")
     func routesAreDistinct() {

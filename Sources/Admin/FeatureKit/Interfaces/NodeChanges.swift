@@ -1,0 +1,21 @@
+package import ClusterState
+package import NodeCore
+package import Wire
+
+/// Follows this node's state, for a job that reacts to changes instead of polling.
+package protocol NodeChanges: Sendable {
+    /// Which node does the home's outside work.
+    var worker: WorkerStatus { get }
+    /// When the node thread has last published its state.
+    var publishedAt: Instant { get }
+
+    /// Calls `handler` now and after each change of `worker`, until the task is cancelled.
+    func observeWorker(_ handler: () -> Void) async
+    /// Calls `handler` with the records now and after each change, until the task is cancelled. `NodeAccess.view` can
+    /// lag behind them.
+    func observeRecords(_ handler: (SharedRecords) -> Void) async
+    /// Queues a change of the shared records. Doesn't block.
+    func post(_ change: @escaping @Sendable (inout RecordReplica) -> Void)
+    /// Lets a command wait for a node that has just started. Returns nil after 15 seconds, or on cancellation.
+    func node(once isReady: @Sendable (NodeSnapshot) -> Bool) async -> NodeSnapshot?
+}

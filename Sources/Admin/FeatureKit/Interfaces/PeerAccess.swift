@@ -1,0 +1,22 @@
+package import ControlAPI
+package import Exchange
+package import Wire
+
+/// Talks to the other nodes of this home.
+package protocol PeerAccess: Sendable {
+    /// Responses of any length, from and to the other nodes; nil while this node has no connection to them.
+    var streams: PeerStreams? { get }
+
+    /// Sends a request with the permission `peers` to a member. Returns nil unless it has succeeded in time. The output
+    /// comes from the network, so escape its text.
+    func output<Request: ControlOperation>(of request: Request, on node: NodeID, timeout: Duration) async
+        -> Request.Output?
+}
+
+/// The limits of requests to other nodes.
+package enum PeerLimits {
+    /// How long to wait for each node by default.
+    package static let defaultTimeout = Duration.seconds(4)
+    /// The maximum number of requests in flight for one broadcast.
+    package static let maxConcurrentRequests = 16
+}

@@ -1,0 +1,20 @@
+package import Wire
+
+/// How this node serves visitors, and the switches that take it out of service for a while. No call blocks.
+package protocol ServiceAccess: Sendable {
+    /// The port on which the web server listens for HTTP, or else the configured one.
+    var httpPort: UInt16 { get }
+    /// Whether the web server has a certificate.
+    var hasCertificate: Bool { get }
+    /// The addresses of all network interfaces.
+    var interfaceAddresses: [IPAddress] { get }
+    /// Whether a request is in flight, here or through a tunnel from another node.
+    var hasOpenRequests: Bool { get }
+
+    /// Returns for each app whether its check passes on a node, as that node has last reported.
+    func appHealth(on node: NodeID) -> [String: Bool]
+    /// Drains this node, or ends that. This drain isn't stored, and leaves an operator's drain as it is.
+    func setDrained(_ isDrained: Bool)
+    /// Tells the node whether its system is being replaced, which its lights show.
+    func setUpdating(_ isUpdating: Bool)
+}
