@@ -6,7 +6,9 @@ import Testing
 @testable import BrambleDaemon
 
 struct DNSSecretRuleTests {
-    @Test("only root decides which server gets the DNS secret", arguments: ["provider", "server", "names", "secret"])
+    @Test(
+        "only root decides which server gets the DNS secret",
+        arguments: ["newer", "provider", "server", "names", "secret"])
     func server(key: String) {
         let edits = [SettingEdit(SettingKey(["dns", key]), to: nil)]
         #expect(SettingPermissions.refusal(of: edits, by: 0) == nil)

@@ -35,9 +35,11 @@ extension SettingKey {
     static let eabHMACKey = SettingKey(["https", "eab_hmac_key"])
 
     /// Why only root may change the value, as a sentence; nil if the group `bramble` may. A key without a row of its
-    /// own follows its section.
+    /// own needs root if its whole section does.
     public var rootOnlyReason: String? {
-        (definition ?? SettingDefinition.all.first { $0.section == parts.first })?.rootOnlyReason
+        if let definition { return definition.rootOnlyReason }
+        let reasons = SettingDefinition.all.filter { $0.section == parts.first }.map(\.rootOnlyReason)
+        return reasons.contains(nil) ? nil : reasons.first ?? nil
     }
 
     /// Whether the value is one entry of a repeated section, such as an `[[alert]]`.
