@@ -118,6 +118,12 @@ extension OperationRoute {
         Self(type) { request, _, setup, respond in
             setup.mailbox.post(
                 .command { node in
+                    // The router has checked the published records, which may be older.
+                    if let refusal = FollowerRule(node.daemonState)?.refusal(
+                        of: request, records: node.driver.node.records)
+                    {
+                        return respond(.failure(refusal))
+                    }
                     do { respond(try handler(node, request)) } catch { respond(.failure("\(error)")) }
                 })
         }
