@@ -23,7 +23,6 @@ final class Jobs: Service, SettingsSubscriber {
             DrillJob(context),
             OfflineJob(context),
             ForwardingAdviceJob(context),
-            VisitCollector(daemonState: context.daemonState),
         ]
     }
 
@@ -35,7 +34,8 @@ final class Jobs: Service, SettingsSubscriber {
     private let homes: JobHomes
     /// The indices of the enabled jobs.
     private let enabled = LatestValue(Set<Int>())
-    private let calls = AsyncStream.makeStream(of: InProcessControl.Call.self)
+    private let userCalls = AsyncStream.makeStream(of: InProcessControl.Call.self)
+    private let remoteCalls = AsyncStream.makeStream(of: InProcessControl.Call.self)
 
     init(_ context: JobContext) {
         let homes = JobHomes(context)
@@ -58,6 +58,7 @@ final class Jobs: Service, SettingsSubscriber {
 
     /// Queues a request for its job. Doesn't block.
     func submit(_ call: InProcessControl.Call) {
+        let calls = if case .user = call.caller { userCalls } else { remoteCalls }
         if case .terminated = calls.continuation.yield(call) { call.respond(InProcessControl.unavailable) }
     }
 
@@ -66,10 +67,25 @@ final class Jobs: Service, SettingsSubscriber {
         await cancelWhenGracefulShutdown {
             await withDiscardingTaskGroup { group in
                 // The control socket and the dashboard limit the number of calls.
-                for await call in self.calls.stream { group.addTask { call.respond(await self.execute(call)) } }
+                for await call in self.userCalls.stream { group.addTask { call.respond(await self.execute(call)) } }
                 for task in tasks.reversed() {
                     task.cancel()
                     await task.value
+                }
+            }
+        }
+    }
+
+    /// Executes the requests of peers and homes. It outlasts `run`, because they ask a node until it has left.
+    struct RemoteCallService: Service {
+        let jobs: Jobs
+
+        func run() async {
+            await cancelWhenGracefulShutdown {
+                await withDiscardingTaskGroup { group in
+                    for await call in jobs.remoteCalls.stream {
+                        group.addTask { call.respond(await jobs.execute(call)) }
+                    }
                 }
             }
         }
@@ -93,8 +109,8 @@ final class Jobs: Service, SettingsSubscriber {
     private func execute(_ call: InProcessControl.Call) async -> ControlReply {
         for job in all {
             guard let handler = job.handlers.first(where: { $0.type == type(of: call.request) }) else { continue }
-            // A job that isn't enabled has no worker.
-            if call.request.placement == .worker, job.isEnabled(in: context.daemonState.snapshot.configuration),
+            if let refusal = handler.refusal(call.request) { return .failure(refusal) }
+            if call.request.placement == .worker,
                 let reply = await JobForwarder(daemonState: context.daemonState).forward(call, scope: job.scope)
             {
                 return reply

@@ -253,6 +253,7 @@ struct Bootstrap {
             .named(settingsCommands),
             .named(homeLinks),
             .named(settingsService),
+            .named(Jobs.RemoteCallService(jobs: jobs)),
             .named(nodeThread),
             .named(KeptAliveService(ButtonService(daemonState, mailbox: mailbox, logger: logger))),
             // Stops while the node and the settings still work, because a job may be waiting for them.

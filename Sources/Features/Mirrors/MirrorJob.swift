@@ -39,19 +39,29 @@ final class MirrorJob: Job {
 
     var handlers: [OperationHandler] {
         [
-            OperationHandler(SyncMirrors.self) { try await self.wait(for: $0, startsSync: true) },
-            OperationHandler(AwaitMirrors.self) { try await self.wait(for: $0, startsSync: false) },
+            OperationHandler(SyncMirrors.self, check: { _ = try self.find($0.name) }) {
+                try await self.wait(for: $0, startsSync: true)
+            },
+            OperationHandler(AwaitMirrors.self, check: { _ = try self.find($0.name) }) {
+                try await self.wait(for: $0, startsSync: false)
+            },
         ]
+    }
+
+    /// Returns the mirror with a name, or all for nil.
+    private func find(_ name: String?) throws(Refusal) -> [MirrorSettings] {
+        let mirrors = settings.value.filter { name == nil || $0.name == name }
+        guard !mirrors.isEmpty else {
+            let subject = name == nil ? "no mirror yet" : "no mirror with this name"
+            throw Refusal("there is \(subject). `bramble mirror add` makes one")
+        }
+        return mirrors
     }
 
     private func wait<Request: MirrorOperation>(for request: Request, startsSync: Bool) async throws(Refusal)
         -> [MirrorStatus]
     {
-        let mirrors = settings.value.filter { request.name == nil || $0.name == request.name }
-        guard !mirrors.isEmpty else {
-            let subject = request.name == nil ? "no mirror yet" : "no mirror with this name"
-            throw Refusal("there is \(subject). `bramble mirror add` makes one")
-        }
+        let mirrors = try find(request.name)
         if startsSync { requestSync(of: mirrors) }
         let deadline = ContinuousClock.now + Request.maxWait
         while mirrors.contains(where: isBusy), ContinuousClock.now < deadline {

@@ -12,7 +12,7 @@ struct SourceHandlers {
 
     var all: [OperationHandler] {
         [
-            OperationHandler(PollSource.self) { try poll($0.name) },
+            OperationHandler(PollSource.self, check: { _ = try find($0.name) }) { try poll($0.name) },
             OperationHandler(DeploySource.self) { try await deploy($0.name, skipsChecks: $0.force == true) },
             OperationHandler(GetBuildLog.self) {
                 try log(.log, of: $0.name, missing: "no build of \($0.name) has ended yet")

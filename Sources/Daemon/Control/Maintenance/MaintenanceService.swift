@@ -4,19 +4,21 @@ internal import Logging
 internal import ServiceLifecycle
 internal import Synchronization
 
-/// Executes the requests for logs, for the support file, and to restart or switch off. Idle without a request.
+/// Executes the requests for logs, visits and the support file, and to restart or switch off. Idle without a request.
 ///
 /// Requests run concurrently, because one about all nodes sends another to this node.
 final class MaintenanceService: Service {
     /// The kinds of requests, each with its own concurrency limit so that none starves another.
     private enum Queue {
-        case localLogs, mergedLogs, power, support
+        case localLogs, mergedLogs, power, support, visits
 
         var maxConcurrent: Int {
             switch self {
             case .localLogs: 8
             case .mergedLogs, .power: 4
             case .support: 2
+            // The control socket and the dashboard limit them.
+            case .visits: .max
             }
         }
     }
@@ -46,6 +48,11 @@ final class MaintenanceService: Service {
             }
         },
         .init(PowerRequest.self) { $2.maintenance.enqueue($0, respond: $3) },
+        .init(GetVisits.self) { _, _, setup, respond in
+            setup.maintenance.enqueue(.visits, respond) { respond in
+                respond(GetVisits.reply(await VisitCollector.report(setup.daemonState)))
+            }
+        },
         .init(GetSupportFile.self) { _, _, setup, respond in
             setup.maintenance.enqueue(.support, respond) { respond in respond(await setup.maintenance.support.reply()) }
         },
