@@ -48,6 +48,6 @@ def test_each_row_is_in_a_table():
     assert len(re.findall(r"^@Working\(", source, re.MULTILINE)) == len(WORKING) >= 15
 
 
-def test_each_form_of_case_is_found():
-    source = '// In case of x.\ncase a // y\n  case bC = "b_c", d,\n  e\nstatic let f = a'
-    assert cases(source) == {"a": "a", "b_c": "bC", "d": "d", "e": "e"}
+def test_each_code_of_the_manual_is_found():
+    manual = Path(PROJECT, "docs/reference/troubleshooting.md").read_text()
+    assert set(re.findall(r"(?m)^\| [^|]+ \| `(\w+)` \| (?:never|\d+ s|\d+ min) \|", manual)) == CODES.keys()
