@@ -1,6 +1,7 @@
 """How long a test may take."""
 
 import signal
+import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -13,6 +14,10 @@ def ends_within(seconds: float) -> Iterator[None]:
     def over(*_: object) -> None:
         pytest.fail(f"no end after {seconds} s")
 
+    # An xdist worker sometimes runs its tests on another thread, which can't take signals. The suite's timeout remains.
+    if threading.current_thread() is not threading.main_thread():
+        yield
+        return
     signal.signal(signal.SIGALRM, over)
     signal.setitimer(signal.ITIMER_REAL, seconds, 10)
     yield
