@@ -70,7 +70,7 @@ let layers: [Target] = [
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            "Backups", "Deploying", "Imager", "FeatureList", "FeatureKit", arguments,
+            "Backups", "Deploying", "Imager", "FeatureList", "FeatureKit", "Registry", arguments,
         ],
         swiftSettings: small,
         // Swift exports every function, so none can be left out. Nobody links to this program.
@@ -99,7 +99,7 @@ let layers: [Target] = [
         dependencies: [
             "ControlAPI", "Settings", "Outside", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
             "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes",
-            "Alerting", "Wire", "Deploying", "Imager",
+            "Alerting", "Wire", "Deploying", "Imager", "Registry",
             crypto, arguments,
             system, .product(name: "Subprocess", package: "swift-subprocess"),
         ], path: "Sources/Admin/OperatorTools",

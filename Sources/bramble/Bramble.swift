@@ -3,6 +3,7 @@ import ControlAPI
 import FeatureKit
 import FeatureList
 import OperatorTools
+import Registry
 
 /// Every command sets its `commandName`. A default name is derived by reflection, for all commands at each start.
 @main
@@ -20,25 +21,60 @@ struct Bramble: AsyncParsableCommand {
               sudo bramble key new --write /etc/bramble/bramble.toml
             """,
         version: "bramble \(Version.current)",
-        subcommands: firstCommands.flatMap { [$0] + featureCommands(after: $0.configuration.commandName) }
-            + featureCommands(after: nil) + lastCommands)
+        subcommands: helpOrder.sorted(coreCommands + Features.all.flatMap { $0.commands }) {
+            $0.configuration.commandName ?? ""
+        })
 
-    private static let firstCommands: [any ParsableCommand.Type] = [
-        Run.self, Status.self, Check.self, Config.self, Publish.self, Releases.self, Rollback.self, Diff.self,
+    private static let coreCommands: [any ParsableCommand.Type] = [
+        Run.self,
+        Status.self,
+        Check.self,
+        Config.self,
+        Publish.self,
+        Releases.self,
+        Rollback.self,
+        Diff.self,
         Checkout.self,
-        Sites.self, App.self, Tunnel.self, Certificate.self, Token.self, Password.self, SSHKey.self, Serve.self,
-        Logs.self, Support.self, Backup.self, Restore.self, Reboot.self, Poweroff.self,
+        Sites.self,
+        App.self,
+        Tunnel.self,
+        Certificate.self,
+        Token.self,
+        Password.self,
+        SSHKey.self,
+        Serve.self,
+        Logs.self,
+        Support.self,
+        Backup.self,
+        Restore.self,
+        Reboot.self,
+        Poweroff.self,
+        Vitals.self,
+        Traffic.self,
+        Events.self,
+        Identify.self,
+        Drain.self,
+        Resume.self,
+        Resign.self,
+        Forget.self,
+        Dismiss.self,
+        Key.self,
+        Pair.self,
+        Admit.self,
+        Drill.self,
+        Home.self,
+        DNS.self,
+        AlertCommand.self,
+        Image.self,
+        Tidy.self,
+        PrintGitSettings.self,
     ]
-    private static let lastCommands: [any ParsableCommand.Type] = [
-        Vitals.self, Traffic.self, Events.self,
-        Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Dismiss.self, Key.self, Pair.self,
-        Admit.self, Drill.self,
-        Home.self, DNS.self, AlertCommand.self, Image.self, Tidy.self, PrintGitSettings.self,
+    private static let helpOrder: ListOrder = [
+        "run", "status", "check", "config", "publish", "releases", "rollback", "diff", "checkout", "source", "sites",
+        "app", "tunnel", "certificate", "token", "password", "ssh-key", "serve", "logs", "support", "backup", "restore",
+        "update", "reboot", "poweroff", "*", "vitals", "traffic", "events", "identify", "drain", "resume", "resign",
+        "forget", "dismiss", "key", "pair", "admit", "drill", "home", "dns", "alert", "image", "tidy",
     ]
-
-    private static func featureCommands(after name: String?) -> [any ParsableCommand.Type] {
-        Features.all.filter { $0.precedingCommand == name }.flatMap { $0.commands }
-    }
 
     static func main() async {
         registerFeatures()

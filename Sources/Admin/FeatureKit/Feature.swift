@@ -21,8 +21,6 @@ package protocol Feature: Sendable {
     static var statusFields: [any AnyStatusField] { get }
     /// Its subcommands of `bramble`.
     static var commands: [any ParsableCommand.Type] { get }
-    /// The subcommand that its own follow in the help; nil for the usual place.
-    static var precedingCommand: String? { get }
     /// The files of its dashboard pages, by name. The dashboard imports `index.js`.
     static var pages: [String: [UInt8]] { get }
 
@@ -44,7 +42,6 @@ extension Feature {
     package static var conditions: [Condition.Code] { [] }
     package static var statusFields: [any AnyStatusField] { [] }
     package static var commands: [any ParsableCommand.Type] { [] }
-    package static var precedingCommand: String? { nil }
     package static var pages: [String: [UInt8]] { [:] }
     package static func makeJobs(_ context: FeatureContext) -> [any Job] { [] }
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? { nil }

@@ -20,7 +20,6 @@ package enum SourcesFeature: Feature {
     package static var conditions: [Condition.Code] { [.source] }
     package static var statusFields: [any AnyStatusField] { [StatusField.sources] }
     package static var commands: [any ParsableCommand.Type] { [SourceCommand.self] }
-    package static var precedingCommand: String? { "checkout" }
 
     package static var pages: [String: [UInt8]] {
         [

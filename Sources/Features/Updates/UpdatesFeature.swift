@@ -11,7 +11,6 @@ package enum UpdatesFeature: Feature {
     package static var conditions: [Condition.Code] { [.update, .updateSlots, .updateFeed, .updateAvailable] }
     package static var statusFields: [any AnyStatusField] { [StatusField.update] }
     package static var commands: [any ParsableCommand.Type] { [Update.self] }
-    package static var precedingCommand: String? { "restore" }
 
     package static func makeJobs(_ context: FeatureContext) -> [any Job] {
         let bundles = BundleService(context)

@@ -3,6 +3,7 @@ import ControlAPI
 import FeatureKit
 import Glibc
 import OperatorTools
+import Registry
 
 struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -64,10 +65,12 @@ struct Status: ParsableCommand {
 }
 
 extension StatusRenderer {
-    /// Creates a renderer that also shows the features' tables, the last feature's first.
+    /// Creates a renderer that also shows the features' tables and rows.
     init(withFeatures report: StatusReport, terminal: TerminalInfo) {
-        let blocks = Features.all.reversed().compactMap { $0.statusLines(of: report, terminal: terminal) }
-        let rows = Features.all.compactMap { $0.statusRow(of: report) }.map { ($0.label, $0.text) }
+        let order: ListOrder = ["apps", "*", "mirrors", "sources", "homes", "tunnels"]
+        let features = order.sorted(Features.all) { $0.name }
+        let blocks = features.compactMap { $0.statusLines(of: report, terminal: terminal) }
+        let rows = features.compactMap { $0.statusRow(of: report) }.map { ($0.label, $0.text) }
         self.init(report, terminal: terminal, featureBlocks: blocks, featureRows: rows)
     }
 }

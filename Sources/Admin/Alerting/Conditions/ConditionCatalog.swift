@@ -233,3 +233,22 @@ extension Condition.Code {
 
     package static let unknown = Self("unknown", .risk, .nodes, "A Pi has a problem", fix: .logs)
 }
+
+extension Condition.Code {
+    /// The codes that belong to no feature.
+    static let catalog: [Self] = [
+        .offline, .isolated, .homeGone, .nodeGone, .nodeHangs, .notServing, .noNodeServes, .networkFault, .badLink,
+        .interfaceDown, .duplicateCard, .oldVersion, .keyProblem, .systemNotice, .nodeFault, .hookFailed, .noLease,
+        .addressConflict, .macConflict, .addressUnusable, .addressDown, .appDown, .appDegraded, .appRejected,
+        .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped, .webPort,
+        .accessLog, .certificate, .visitFailed, .appVisitFailed, .settingsFile, .editRefused, .settingsRemoved,
+        .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
+        .tunnelDown, .tunnelDegraded, .publicAddress, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline, .publicDown,
+        .homeSync, .homeCertificate, .backup, .backupKey, .appStateLost, .restoreFailed, .alertDelivery, .heartbeat,
+        .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
+        .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStopped, .appStateUnsaved,
+        .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused, .releaseConflict,
+        .changeConflict, .settingsTrial, .portForwarding, .dnsRecord, .homeAddress, .homeDuplicate, .restoreWaiting,
+        .unknown,
+    ]
+}

@@ -16,7 +16,7 @@ extension Condition {
         /// The codes that the features declare.
         package static let features = FeatureRegistry<Self>()
         /// All codes. Conditions of the same severity are listed in this order.
-        public static let allCases = beforeFeatures + features.elements + afterFeatures
+        public static let allCases = order.sorted(catalog + features.elements, by: \.rawValue)
         /// The value for a code of a newer version.
         public static let fallback = unknown
         private static let byRawValue = Dictionary(allCases.map { ($0.rawValue, $0) }) { first, _ in first }
@@ -44,23 +44,22 @@ extension Condition {
         /// What all conditions with this code have in common.
         public var definition: ConditionDefinition { storage.definition }
 
-        private static let beforeFeatures: [Self] = [
-            .offline, .isolated, .homeGone, .nodeGone, .nodeHangs, .notServing, .noNodeServes, .networkFault, .badLink,
-            .interfaceDown, .duplicateCard, .oldVersion, .keyProblem, .systemNotice, .nodeFault, .hookFailed, .noLease,
-            .addressConflict, .macConflict, .addressUnusable, .addressDown, .appDown, .appDegraded, .appRejected,
-            .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped,
-            .webPort, .accessLog, .certificate, .visitFailed, .appVisitFailed, .settingsFile, .editRefused,
-            .settingsRemoved, .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost,
-            .stateRepaired, .sharedFile, .tunnelDown, .tunnelDegraded, .publicAddress, .dnsProvider, .dnsName,
-            .dnsFailover, .nodeOffline, .publicDown, .homeSync, .homeCertificate,
-        ]
-        private static let afterFeatures: [Self] = [
-            .backup, .backupKey, .appStateLost, .restoreFailed, .alertDelivery, .heartbeat,
-            .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating,
-            .drained, .joinRequest, .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStopped,
-            .appStateUnsaved, .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused,
-            .releaseConflict, .changeConflict, .settingsTrial, .portForwarding, .dnsRecord, .homeAddress,
-            .homeDuplicate, .restoreWaiting, .unknown,
+        private static let order: ListOrder = [
+            "offline", "isolated", "home_gone", "node_gone", "node_hangs", "not_serving", "no_node_serves",
+            "network_fault", "bad_link", "interface_down", "duplicate_card", "old_version", "key_problem",
+            "system_notice", "node_fault", "hook_failed", "no_lease", "address_conflict", "mac_conflict",
+            "address_unusable", "address_down", "app_down", "app_degraded", "app_rejected", "app_missing",
+            "service_down", "release_behind", "release_port", "release_damaged", "site_folder", "files_skipped",
+            "web_port", "access_log", "certificate", "visit_failed", "app_visit_failed", "settings_file",
+            "edit_refused", "settings_removed", "settings_conflict", "settings_behind", "settings_differ",
+            "settings_damaged", "state_lost", "state_repaired", "shared_file", "tunnel_down", "tunnel_degraded",
+            "public_address", "dns_provider", "dns_name", "dns_failover", "node_offline", "public_down", "home_sync",
+            "home_certificate", "*", "backup", "backup_key", "app_state_lost", "restore_failed", "alert_delivery",
+            "heartbeat", "undervoltage", "heat", "card_full", "card_failing", "card_read_only", "updating", "drained",
+            "join_request", "awaiting_admission", "foreign_traffic", "name_taken", "node_limited", "app_stopped",
+            "app_state_unsaved", "backup_inconsistent", "pages_closed", "netlify_rules", "site_content",
+            "setting_unused", "release_conflict", "change_conflict", "settings_trial", "port_forwarding", "dns_record",
+            "home_address", "home_duplicate", "restore_waiting", "unknown",
         ]
     }
 }

@@ -1,6 +1,7 @@
 internal import Alerting
 public import ControlAPI
 internal import NodeCore
+internal import Registry
 internal import Settings
 
 /// Renders a status report for `bramble status`, with the most important line first.
@@ -11,6 +12,12 @@ public struct StatusRenderer: Sendable {
     private let featureBlocks: [[String]]
     /// The features' rows among the details, each as its label and its text.
     private let featureRows: [(String, String)]
+
+    private static let rowOrder: ListOrder = [
+        "this node", "address", "MAC address", "answering", "name", "router", "pairing", "dashboard", "lights", "site",
+        "left out", "http", "services", "cluster key", "node thread", "visitors", "dns", "backup", "*", "dismissed",
+        "dropped",
+    ]
 
     /// Creates a renderer whose output fits `terminal`.
     public init(
@@ -186,24 +193,24 @@ public struct StatusRenderer: Sendable {
             ),
             ("node thread", report.realTime ? "real-time priority" : "normal priority"),
         ]
-        if let dashboard = report.dashboard { rows.insert(("dashboard", dashboard.url), at: 1) }
-        if let pairing = report.pairing?.text { rows.insert(("pairing", pairing), at: 1) }
-        if let forwarding = report.forwarding { rows.insert(("router", forwarding.text), at: 1) }
-        if let mdns = report.mdns { rows.insert(("name", mdns.text), at: 1) }
-        if let sharing = report.sharing { rows.insert(("answering", sharing.text), at: 1) }
+        if let dashboard = report.dashboard { rows.append(("dashboard", dashboard.url)) }
+        if let pairing = report.pairing?.text { rows.append(("pairing", pairing)) }
+        if let forwarding = report.forwarding { rows.append(("router", forwarding.text)) }
+
+        if let mdns = report.mdns { rows.append(("name", mdns.text)) }
+
+        if let sharing = report.sharing { rows.append(("answering", sharing.text)) }
         if let lease = report.lease {
             let mac = "\(lease.hardwareAddress), to reserve the address in your router"
-            rows.insert(contentsOf: [("address", lease.text), ("MAC address", mac)], at: 1)
+            rows += [("address", lease.text), ("MAC address", mac)]
         }
-        if let services = report.services, let httpRow = rows.firstIndex(where: { $0.0 == "http" }) {
+        if let services = report.services {
             let descriptions = services.map { service in
                 "port \(service.port) on \(service.nodes.isEmpty ? "no node" : HumanFormat.list(service.nodes))"
             }
-            rows.insert(("services", descriptions.joined(separator: "; ")), at: httpRow + 1)
+            rows.append(("services", descriptions.joined(separator: "; ")))
         }
-        if let skippedFiles = report.site.skippedFiles?.text, let siteRow = rows.firstIndex(where: { $0.0 == "site" }) {
-            rows.insert(("left out", skippedFiles), at: siteRow + 1)
-        }
+        if let skippedFiles = report.site.skippedFiles?.text { rows.append(("left out", skippedFiles)) }
         if let addresses = report.addresses, !addresses.isEmpty {
             rows.append(("visitors", addresses.map(\.text).joined(separator: ", ")))
         }
@@ -213,7 +220,7 @@ public struct StatusRenderer: Sendable {
         let dismissed = Set((report.conditions ?? []).filter(\.isDismissed).map(\.code.rawValue)).sorted()
         if !dismissed.isEmpty { rows.append(("dismissed", dismissed.joined(separator: ", "))) }
         if report.drops.total > 0 { rows.append(("dropped", droppedDatagramsText)) }
-        return rows.flatMap { label, text in
+        return Self.rowOrder.sorted(rows, by: \.0).flatMap { label, text in
             wrapped("\(label)\(String(repeating: " ", count: 13 - label.count))\(text)", .plain, indent: 13)
         }
     }
