@@ -25,7 +25,7 @@ package protocol Feature: Sendable {
     static var pages: [String: [UInt8]] { get }
 
     /// Creates its parts in the daemon. It must start nothing: the daemon runs the jobs.
-    static func makeJobs(_ context: FeatureContext) -> [any Job]
+    static func makeJobs(_ context: any FeatureContext) -> [any Job]
     /// Returns its table in `bramble status`; nil for none.
     static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]?
     /// Returns its row among the details in `bramble status`; nil for none. A label has at most 12 characters.
@@ -43,7 +43,7 @@ extension Feature {
     package static var statusFields: [any AnyStatusField] { [] }
     package static var commands: [any ParsableCommand.Type] { [] }
     package static var pages: [String: [UInt8]] { [:] }
-    package static func makeJobs(_ context: FeatureContext) -> [any Job] { [] }
+    package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [] }
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? { nil }
     package static func statusRow(of report: StatusReport) -> (label: String, text: String)? { nil }
     package static func outsideServers(in configuration: Configuration) -> [String] { [] }

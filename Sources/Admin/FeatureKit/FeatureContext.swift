@@ -1,30 +1,37 @@
 package import Logging
 
 /// What the daemon offers a feature: a narrow interface for each topic. A job passes on only those that a part needs.
-package struct FeatureContext: Sendable {
-    package let node: any NodeAccess
-    package let operations: any OperationClient
-    package let sites: any SiteHosting
-    package let publisher: any SitePublisher
-    package let settings: any ClusterSettingsAccess
-    package let homes: any HomeAccess
-    package let events: any EventSink
-    package let changes: any NodeChanges
-    package let peers: any PeerAccess
-    package let links: any HomeMessaging
-    package let service: any ServiceAccess
-    package let data: any DataFolder
-    package let logger: Logger
+package protocol FeatureContext: Sendable {
+    var node: any NodeAccess { get }
+    var changes: any NodeChanges { get }
+    var reports: any ReportAccess { get }
+    var operations: any OperationClient { get }
+    var sites: any SiteHosting { get }
+    var publisher: any SitePublisher { get }
+    var settings: any ClusterSettingsAccess { get }
+    var homes: any HomeAccess { get }
+    var links: any HomeMessaging { get }
+    var events: any EventSink { get }
+    var peers: any PeerAccess { get }
+    var service: any ServiceAccess { get }
+    var data: any DataFolder { get }
+    var logger: Logger { get }
+    /// The jobs that exist so far. During `Feature.makeJobs`, these include the jobs of the feature's dependencies.
+    var jobs: [any Job] { get }
+}
 
-    package init(
-        node: any NodeAccess, operations: any OperationClient, sites: any SiteHosting, publisher: any SitePublisher,
-        settings: any ClusterSettingsAccess, homes: any HomeAccess, events: any EventSink, changes: any NodeChanges,
-        peers: any PeerAccess, links: any HomeMessaging, service: any ServiceAccess, data: any DataFolder,
-        logger: Logger
-    ) {
-        (self.node, self.operations, self.sites) = (node, operations, sites)
-        (self.publisher, self.settings) = (publisher, settings)
-        (self.homes, self.events, self.logger) = (homes, events, logger)
-        (self.changes, self.peers, self.links, self.service, self.data) = (changes, peers, links, service, data)
+extension FeatureContext {
+    /// Returns a job of a feature that the caller lists in `Feature.dependencies`.
+    package func dependency<Dependency: Job>(_ type: Dependency.Type) -> Dependency {
+        guard let job = jobs.first(type) else { preconditionFailure("\(type) belongs to no dependency") }
+        return job
+    }
+}
+
+extension [any Job] {
+    /// Returns the first job of a type, or the first that conforms to a protocol.
+    package func first<Match>(_ type: Match.Type) -> Match? {
+        for case let job as Match in self { return job }
+        return nil
     }
 }

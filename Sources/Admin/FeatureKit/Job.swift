@@ -24,6 +24,10 @@ package protocol Job: SettingsSubscriber {
     func work() async throws
     /// Runs on every node, enabled or not, until the task is cancelled.
     func run() async throws
+    /// When the job stops during a shutdown.
+    var stopStage: StopStage { get }
+    /// Finishes what must not be cut off. The daemon then cancels `run` and `work`.
+    func stop() async
 
     /// The keys of the job's states; see `NodeAccess.setState`. States under other keys are deleted.
     func stateKeys(in configuration: Configuration) -> [String]
@@ -59,6 +63,8 @@ extension Job {
     package func isEnabled(in configuration: Configuration) -> Bool { false }
     package func work() async {}
     package func run() async {}
+    package var stopStage: StopStage { .beforeNode }
+    package func stop() async {}
     package func stateKeys(in configuration: Configuration) -> [String] { [] }
     package var handlers: [OperationHandler] { [] }
     package var routes: [Route] { [] }
@@ -79,4 +85,14 @@ package enum JobScope: Sendable {
     case home
     /// One node of one home, the working home. The job's states are the same in all homes.
     case allHomes
+}
+
+/// The steps of a shutdown at which jobs stop. Within a step, a feature stops before its dependencies.
+package enum StopStage: Sendable {
+    /// While the node and the settings still work, for which a job may be waiting.
+    case beforeNode
+    /// After the node has left the cluster, while its files can still be written.
+    case afterNode
+    /// After the web server has answered its last request.
+    case afterWebServer
 }

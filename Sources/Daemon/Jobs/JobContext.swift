@@ -25,15 +25,6 @@ struct JobContext: Sendable {
 
     /// Reads and writes the shared records.
     var records: RecordWriter { RecordWriter(daemonState: daemonState, mailbox: mailbox) }
-
-    /// The interfaces that a feature gets.
-    var forFeatures: FeatureContext {
-        FeatureContext(
-            node: records, operations: daemonState.control, sites: self, publisher: self, settings: settings,
-            homes: daemonState.homeLinks, events: daemonState.events, changes: records, peers: daemonState.nodeRPC,
-            links: daemonState.homeLinks, service: NodeService(daemonState: daemonState, mailbox: mailbox), data: self,
-            logger: logger)
-    }
 }
 
 extension JobContext: SiteHosting {

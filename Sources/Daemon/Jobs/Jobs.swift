@@ -8,7 +8,7 @@ internal import ServiceLifecycle
 internal import Settings
 
 /// Runs the jobs, and passes control requests to them. It is idle while no job is enabled.
-final class Jobs: Service, SettingsSubscriber {
+final class Jobs: SettingsSubscriber {
     /// Creates the jobs that belong to no feature.
     private static func makeJobs(_ context: JobContext) -> [any Job] {
         [
@@ -30,6 +30,8 @@ final class Jobs: Service, SettingsSubscriber {
     let all: [any Job]
     /// The daemon's own jobs, and then each feature's, in the order of their dependencies.
     private let groups: [(name: String, jobs: Range<Int>)]
+    /// Each operation's handler, with its job's scope.
+    private let handlers: [ObjectIdentifier: (handler: OperationHandler, scope: JobScope)]
     private let context: JobContext
     private let homes: JobHomes
     /// The indices of the enabled jobs.
@@ -43,12 +45,14 @@ final class Jobs: Service, SettingsSubscriber {
         var groups = [(name: "jobs", jobs: all.indices)]
         for feature in Features.all {
             let start = all.count
-            all += feature.makeJobs(context.forFeatures)
+            all += feature.makeJobs(DaemonInterfaces(parts: context))
             groups.append((feature.name, start..<all.count))
+            context.daemonState.update { [all] in $0.jobs = all }
         }
+        let handlers = all.flatMap { job in job.handlers.map { (handler: $0, scope: job.scope) } }
+        self.handlers = Dictionary(uniqueKeysWithValues: handlers.map { (ObjectIdentifier($0.handler.type), $0) })
         (self.all, self.groups, self.context, self.homes) = (all, groups, context, homes)
-        context.daemonState.update { [all] in $0.jobs = all }
-        context.daemonState.control.register(all.flatMap(\.handlers).map(\.type))
+        context.daemonState.control.register(handlers.map(\.handler.type))
         apply(context.daemonState.snapshot.configuration)
     }
 
@@ -56,68 +60,62 @@ final class Jobs: Service, SettingsSubscriber {
         all.flatMap(\.subscriptions) + [SettingsSubscription(to: \.self) { self.apply($0) }]
     }
 
+    /// Executes users' requests. It stops while the node still works.
+    var userCallService: CallService { CallService(jobs: self, calls: userCalls.stream) }
+    /// Executes the requests of peers and homes, who ask a node until it has left.
+    var remoteCallService: CallService { CallService(jobs: self, calls: remoteCalls.stream) }
+
     /// Queues a request for its job. Doesn't block.
     func submit(_ call: InProcessControl.Call) {
         let calls = if case .user = call.caller { userCalls } else { remoteCalls }
         if case .terminated = calls.continuation.yield(call) { call.respond(InProcessControl.unavailable) }
     }
 
-    func run() async {
-        let tasks = groups.map { group in Task { await self.run(group.jobs, of: group.name) } }
-        await cancelWhenGracefulShutdown {
-            await withDiscardingTaskGroup { group in
-                // The control socket and the dashboard limit the number of calls.
-                for await call in self.userCalls.stream { group.addTask { call.respond(await self.execute(call)) } }
-                for task in tasks.reversed() {
-                    task.cancel()
-                    await task.value
+    /// Returns the service that runs the jobs which stop at a stage.
+    func runner(stopping stage: StopStage) -> JobRunner {
+        JobRunner(
+            features: groups.map { name, indices in
+                indices.filter { all[$0].stopStage == stage }.map { index in
+                    JobRunner.Entry(job: all[index]) { await self.run(index, of: name) }
                 }
-            }
-        }
+            })
     }
 
-    /// Executes the requests of peers and homes. It outlasts `run`, because they ask a node until it has left.
-    struct RemoteCallService: Service {
+    /// Executes each request in a task of its own. The control socket and the dashboard limit their number.
+    struct CallService: Service {
         let jobs: Jobs
+        let calls: AsyncStream<InProcessControl.Call>
 
         func run() async {
             await cancelWhenGracefulShutdown {
                 await withDiscardingTaskGroup { group in
-                    for await call in jobs.remoteCalls.stream {
-                        group.addTask { call.respond(await jobs.execute(call)) }
-                    }
+                    for await call in calls { group.addTask { call.respond(await jobs.execute(call)) } }
                 }
             }
         }
     }
 
-    private func run(_ indices: Range<Int>, of feature: String) async {
-        await withDiscardingTaskGroup { [all, enabled, context] group in
-            for index in indices {
-                let supervisor = JobSupervisor(
-                    feature: feature, daemonState: context.daemonState, logger: context.logger)
-                group.addTask { await supervisor.run { try await all[index].run() } }
-                group.addTask {
-                    await enabled.run(forEach: { $0.contains(index) ? true : nil }) { _ in
-                        await self.work(on: all[index], under: supervisor)
-                    }
-                }
-            }
+    private func run(_ index: Int, of feature: String) async {
+        let job = all[index]
+        let supervisor = JobSupervisor(feature: feature, daemonState: context.daemonState, logger: context.logger)
+        async let always: Void = supervisor.run { try await job.run() }
+        await enabled.run(forEach: { $0.contains(index) ? true : nil }) { _ in
+            await self.work(on: job, under: supervisor)
         }
+        await always
     }
 
     private func execute(_ call: InProcessControl.Call) async -> ControlReply {
-        for job in all {
-            guard let handler = job.handlers.first(where: { $0.type == type(of: call.request) }) else { continue }
-            if let refusal = handler.refusal(call.request) { return .failure(refusal) }
-            if call.request.placement == .worker,
-                let reply = await JobForwarder(daemonState: context.daemonState).forward(call, scope: job.scope)
-            {
-                return reply
-            }
-            return await handler.execute(call.request)
+        guard let (handler, scope) = handlers[ObjectIdentifier(type(of: call.request))] else {
+            return .failure("nothing on this node handles this request")
         }
-        return .failure("nothing on this node handles this request")
+        if let refusal = handler.refusal(call.request) { return .failure(refusal) }
+        if call.request.placement == .worker,
+            let reply = await JobForwarder(daemonState: context.daemonState).forward(call, scope: scope)
+        {
+            return reply
+        }
+        return await handler.execute(call.request)
     }
 
     private func work(on job: any Job, under supervisor: JobSupervisor) async {

@@ -224,6 +224,7 @@ struct Bootstrap {
             .named(KeptAliveService(mdns)),
             .named(KeptAliveService(MemoryCleanup())),
             .named(KeptAliveService(siteSettingsMonitor)),
+            .named(jobs.runner(stopping: .afterWebServer)),
             .named(web),
             .named(dashboard),
             .named(KeptAliveService(apps)),
@@ -243,6 +244,7 @@ struct Bootstrap {
             .named(fileWriter),
             // Stops before `fileWriter`, which writes its last events.
             .named(KeptAliveService(telemetry)),
+            .named(jobs.runner(stopping: .afterNode)),
             .named(releasePortMonitor),
             .named(selfCheckLoop),
             .named(KeptAliveService(fileWatcher)),
@@ -253,11 +255,11 @@ struct Bootstrap {
             .named(settingsCommands),
             .named(homeLinks),
             .named(settingsService),
-            .named(Jobs.RemoteCallService(jobs: jobs)),
+            .named(jobs.remoteCallService),
             .named(nodeThread),
             .named(KeptAliveService(ButtonService(daemonState, mailbox: mailbox, logger: logger))),
-            // Stops while the node and the settings still work, because a job may be waiting for them.
-            .named(KeptAliveService(jobs)),
+            .named(jobs.userCallService),
+            .named(jobs.runner(stopping: .beforeNode)),
             // Stops first, while the node still answers the connectors' last requests.
             .named(KeptAliveService(tunnels)),
             .named(restart, onSuccess: .gracefullyShutdownGroup),

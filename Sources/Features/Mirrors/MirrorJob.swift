@@ -10,11 +10,11 @@ final class MirrorJob: Job {
     /// The delay factor of the alert about a mirror that hasn't failed, but doesn't get its release either.
     private static let stalledFactor = 30
 
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let settings: LatestValue<[MirrorSettings]>
     private let requests = LatestValue<[String: MirrorWorker.Requests]>([:])
 
-    init(_ context: FeatureContext) {
+    init(_ context: any FeatureContext) {
         self.context = context
         settings = LatestValue(context.node.view.configuration.mirrors)
     }

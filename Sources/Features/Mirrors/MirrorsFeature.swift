@@ -28,7 +28,7 @@ package enum MirrorsFeature: Feature {
         ]
     }
 
-    package static func makeJobs(_ context: FeatureContext) -> [any Job] { [MirrorJob(context)] }
+    package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [MirrorJob(context)] }
 
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? {
         report[.mirrors].map { MirrorTable($0, terminal: terminal).lines }

@@ -7,7 +7,7 @@ internal import Wire
 
 /// Executes the requests of `bramble source`. Only a poll goes to the worker; the others use shared state.
 struct SourceHandlers {
-    let context: FeatureContext
+    let context: any FeatureContext
     let signals: SourceSignals
 
     var all: [OperationHandler] {

@@ -10,11 +10,11 @@ internal import Wire
 
 /// Follows each `[[source]]` on one node of one home, and handles `bramble source` on every node.
 final class SourceJob: Job {
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let sources: LatestValue<[SourceSettings]>
     private let signals = SourceSignals()
 
-    init(_ context: FeatureContext) {
+    init(_ context: any FeatureContext) {
         self.context = context
         sources = LatestValue(context.node.view.configuration.sources)
     }

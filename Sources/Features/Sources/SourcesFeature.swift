@@ -29,7 +29,7 @@ package enum SourcesFeature: Feature {
         ]
     }
 
-    package static func makeJobs(_ context: FeatureContext) -> [any Job] {
+    package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         [SourceJob(context), WebhookReceiver(context)]
     }
 

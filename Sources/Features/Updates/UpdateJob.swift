@@ -32,13 +32,13 @@ final class UpdateJob: Job {
     /// How long a reply to `start` waits for the bundle.
     private static let replyDelay = Duration.seconds(2)
 
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let bundles: BundleService
     private let homes: UpdateHomes
     private let driver: RolloutDriver
     private let order = LatestValue<Order?>(nil)
 
-    init(_ context: FeatureContext, bundles: BundleService) {
+    init(_ context: any FeatureContext, bundles: BundleService) {
         (self.context, self.bundles, homes) = (context, bundles, UpdateHomes(context))
         driver = RolloutDriver(context, helper: UpdateHelper(), homes: homes, bundles: bundles)
     }

@@ -12,7 +12,7 @@ package enum UpdatesFeature: Feature {
     package static var statusFields: [any AnyStatusField] { [StatusField.update] }
     package static var commands: [any ParsableCommand.Type] { [Update.self] }
 
-    package static func makeJobs(_ context: FeatureContext) -> [any Job] {
+    package static func makeJobs(_ context: any FeatureContext) -> [any Job] {
         let bundles = BundleService(context)
         let updates = UpdateJob(context, bundles: bundles)
         return [bundles, UpdateFeedJob(context, bundles: bundles, updates: updates), updates]

@@ -11,6 +11,9 @@ package protocol NodeChanges: Sendable {
 
     /// Calls `handler` now and after each change of `worker`, until the task is cancelled.
     func observeWorker(_ handler: () -> Void) async
+    /// Runs `body` whenever this node has the role, and cancels it when the node loses it. Returns when the task is
+    /// cancelled. Call it only while there is work: it writes a shared record. Most jobs use `Job.work` instead.
+    func whileWorker(_ hasRole: @Sendable (WorkerStatus) -> Bool, body: @escaping @Sendable () async -> Void) async
     /// Calls `handler` with the records now and after each change, until the task is cancelled. `NodeAccess.view` can
     /// lag behind them.
     func observeRecords(_ handler: (SharedRecords) -> Void) async

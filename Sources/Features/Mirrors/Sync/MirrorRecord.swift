@@ -26,7 +26,7 @@ struct MirrorRecord: Codable, Hashable, Sendable {
     static func key(of mirror: MirrorSettings) -> String { "mirror/" + mirror.name }
 
     /// The status as of now: a bucket that had the last release isn't current once there is a new one.
-    func status(of mirror: MirrorSettings, in context: FeatureContext) -> MirrorStatus {
+    func status(of mirror: MirrorSettings, in context: any FeatureContext) -> MirrorStatus {
         var status = status
         let current = MirrorTarget(of: mirror, in: context)?.fingerprint(in: mirror.bucket)
         if status.state != .failing, let current, current != target { (status.state, status.problem) = (.syncing, nil) }

@@ -17,7 +17,7 @@ struct MirrorTarget: Hashable, Sendable {
     let isBehindOtherHome: Bool
 
     /// Takes the target from what this node serves; nil while it may lack the latest release or settings.
-    init?(of mirror: MirrorSettings, in context: FeatureContext) {
+    init?(of mirror: MirrorSettings, in context: any FeatureContext) {
         let site = Self.site(of: mirror, in: context)
         guard context.sites.served.suspensionReason == nil, site?.notServingReason == nil else { return nil }
         (release, options) = (site?.release, site?.options ?? SiteOptions())
@@ -31,18 +31,18 @@ struct MirrorTarget: Hashable, Sendable {
     }
 
     /// Returns the public part of the site that this node serves now; nil if there is none.
-    static func export(of mirror: MirrorSettings, in context: FeatureContext) -> SiteExport? {
+    static func export(of mirror: MirrorSettings, in context: any FeatureContext) -> SiteExport? {
         site(of: mirror, in: context).flatMap { site in
             SiteExport(of: site, host: mirror.site) { paths(of: mirror, release: $0, in: context) }
         }
     }
 
-    private static func site(of mirror: MirrorSettings, in context: FeatureContext) -> ServedSite? {
+    private static func site(of mirror: MirrorSettings, in context: any FeatureContext) -> ServedSite? {
         guard let host = mirror.site else { return context.sites.served }
         return AppSite.app(of: host) == nil ? context.sites.served.virtualHostSite(serving: host.description) : nil
     }
 
-    private static func paths(of mirror: MirrorSettings, release: ReleaseID?, in context: FeatureContext)
+    private static func paths(of mirror: MirrorSettings, release: ReleaseID?, in context: any FeatureContext)
         -> (privatePaths: [String], appPaths: [String])
     {
         context.node.view.configuration.pathsWithoutFiles(on: mirror.site, release: release)

@@ -25,13 +25,13 @@ struct MirrorWorker {
     private static let progressDelays = (first: Duration.seconds(2), later: Duration.seconds(10))
 
     private let mirror: MirrorSettings
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let requests: LatestValue<[String: Requests]>
     private let sync: MirrorSync
     private var schedule: MirrorSchedule
     private var record: MirrorRecord
 
-    init(_ mirror: MirrorSettings, context: FeatureContext, requests: LatestValue<[String: Requests]>) {
+    init(_ mirror: MirrorSettings, context: any FeatureContext, requests: LatestValue<[String: Requests]>) {
         (self.mirror, self.context, self.requests) = (mirror, context, requests)
         sync = MirrorSync(
             client: S3Client(settings: mirror.bucket), prefix: mirror.bucket.prefix, store: context.sites.store
@@ -81,7 +81,7 @@ struct MirrorWorker {
     }
 
     private static func run(
-        _ sync: MirrorSync, of mirror: MirrorSettings, _ target: MirrorTarget, _ context: FeatureContext,
+        _ sync: MirrorSync, of mirror: MirrorSettings, _ target: MirrorTarget, _ context: any FeatureContext,
         isThorough: Bool, isCurrent: @escaping @Sendable () -> Bool
     ) async -> Result<(MirrorContent?, MirrorSync.Findings), MirrorFailure> {
         let export = MirrorTarget.export(of: mirror, in: context)
@@ -160,7 +160,7 @@ struct MirrorWorker {
 
     /// Stores the progress of a long sync that changes the bucket, until the task is cancelled.
     private static func reportProgress(
-        of sync: MirrorSync, _ record: MirrorRecord, _ mirror: MirrorSettings, _ context: FeatureContext
+        of sync: MirrorSync, _ record: MirrorRecord, _ mirror: MirrorSettings, _ context: any FeatureContext
     ) async {
         var (record, delay) = (record, progressDelays.first)
         while await sleepUnlessCancelled(delay) {
@@ -175,7 +175,7 @@ struct MirrorWorker {
         }
     }
 
-    private static func store(_ record: MirrorRecord, of mirror: MirrorSettings, in context: FeatureContext) async {
+    private static func store(_ record: MirrorRecord, of mirror: MirrorSettings, in context: any FeatureContext) async {
         guard let bytes = try? JSONCoding.encode(record) else { return }
         await context.node.setState(bytes, for: MirrorRecord.key(of: mirror))
     }

@@ -14,14 +14,14 @@ internal import Wire
 /// With a marker, the head is the marker's version. Without one, it is a digest of the listing, once that has settled.
 final class BucketSource: SourceProvider {
     private let source: SourceSettings
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let client: S3Client
     private let cache: BucketCache
     private let settling = Mutex(BucketSettling())
     /// Whether the published release was examined, and its revision if it has undecoded objects.
     private let undecoded = Mutex<(isKnown: Bool, id: String?)>((false, nil))
 
-    init(_ source: SourceSettings, context: FeatureContext) {
+    init(_ source: SourceSettings, context: any FeatureContext) {
         (self.source, self.context, client) = (source, context, S3Client(settings: source.bucket))
         cache = BucketCache(store: context.sites.store)
     }

@@ -14,10 +14,10 @@ final class SourceBuilder: Sendable {
     private let build: SourceBuild
     private let source: SourceSettings
     private let provider: any SourceProvider
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let output = Mutex(BuildLog())
 
-    init(_ build: SourceBuild, of source: SourceSettings, provider: any SourceProvider, context: FeatureContext) {
+    init(_ build: SourceBuild, of source: SourceSettings, provider: any SourceProvider, context: any FeatureContext) {
         (self.build, self.source, self.provider, self.context) = (build, source, provider, context)
     }
 

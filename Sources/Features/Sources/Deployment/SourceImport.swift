@@ -19,14 +19,14 @@ final class SourceImport: Sendable {
     }
 
     private let source: SourceSettings
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let isCancelled = Atomic(false)
     private let readFailure = LockedOptional<Failure>()
     private let imported = LockedOptional<ReleaseID>()
     private let options = LockedOptional<PublishOptions>()
     private let thread = LockedOptional<NamedThread<PublishReport?>>()
 
-    init(_ source: SourceSettings, context: FeatureContext) { (self.source, self.context) = (source, context) }
+    init(_ source: SourceSettings, context: any FeatureContext) { (self.source, self.context) = (source, context) }
 
     /// Why `read` has failed; nil if it hasn't.
     var failure: Failure? { readFailure.value }

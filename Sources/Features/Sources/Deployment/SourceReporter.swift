@@ -10,7 +10,7 @@ internal import Telemetry
 /// Writes a worker's log lines and events.
 struct SourceReporter {
     let source: SourceSettings
-    let context: FeatureContext
+    let context: any FeatureContext
 
     /// Logs the start of a build, and returns the first line of its log.
     func start(_ build: SourceBuild) -> String {

@@ -15,14 +15,14 @@ internal import Wire
 struct SourceWorker {
     private let source: SourceSettings
     private let provider: any SourceProvider
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let signals: SourceSignals
     private var scheduler: SourceScheduler
 
     /// How often the worker looks for webhooks and changed records.
     private static let tick = Duration.milliseconds(250)
 
-    init(_ source: SourceSettings, provider: any SourceProvider, context: FeatureContext, signals: SourceSignals) {
+    init(_ source: SourceSettings, provider: any SourceProvider, context: any FeatureContext, signals: SourceSignals) {
         (self.source, self.provider, self.context, self.signals) = (source, provider, context, signals)
         let home = context.homes.ownHomeID ?? 0
         scheduler = SourceScheduler(source.schedulerSettings(home: home), at: MonotonicClock.now())

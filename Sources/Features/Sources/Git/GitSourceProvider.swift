@@ -6,10 +6,10 @@ internal import Settings
 /// Reads a `[[source]]` that is a git repository, with the cluster's deploy keys and host keys.
 struct GitSourceProvider: SourceProvider {
     private let source: SourceSettings
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let credentials: GitCredentialStore
 
-    init(_ source: SourceSettings, context: FeatureContext) {
+    init(_ source: SourceSettings, context: any FeatureContext) {
         (self.source, self.context, credentials) = (source, context, GitCredentialStore(settings: context.settings))
     }
 

@@ -30,7 +30,7 @@ struct SourceSetup {
     private let source: SourceSettings
     private let state: SourceState
     private let record: Record
-    private let context: FeatureContext
+    private let context: any FeatureContext
 
     /// Stands in place of the record of a source that was restored without its job states.
     private static let restoredMarker: [UInt8] = [0]
@@ -44,7 +44,7 @@ struct SourceSetup {
     }
 
     /// Returns nil unless the source is new.
-    init?(_ source: SourceSettings, context: FeatureContext) {
+    init?(_ source: SourceSettings, context: any FeatureContext) {
         let stored = StoredSource(source: source, node: context.node.view.node)
         let isNew = stored[.setup].map { $0 != Self.restoredMarker } ?? (stored.state.published == nil)
         guard stored.node != nil, isNew else { return nil }

@@ -15,7 +15,7 @@ internal import Wire
 ///
 /// Only the build sandbox unpacks an archive.
 struct HugoStore {
-    let context: FeatureContext
+    let context: any FeatureContext
 
     /// The variable is for tests.
     private static let releases = getenv("BRAMBLE_HUGO_RELEASES").map { String(cString: $0) } ?? HugoVersion.releases

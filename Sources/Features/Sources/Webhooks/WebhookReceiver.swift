@@ -36,11 +36,11 @@ final class WebhookReceiver: Job {
     /// The minimum time between two triggers of a source by this node.
     private static let triggerInterval = Duration.seconds(1)
 
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let state = Mutex(State())
     private let deliveries = AsyncStream.makeStream(of: Delivery.self)
 
-    init(_ context: FeatureContext) { self.context = context }
+    init(_ context: any FeatureContext) { self.context = context }
 
     /// Accepts or rejects a request, based on its head. Called on an event loop.
     func decide(_ request: WebhookRequest) -> UploadDecision? {

@@ -74,7 +74,7 @@ struct BundlePeers: Sendable {
     private let peers: any PeerAccess
     private let links: any HomeMessaging
 
-    init(_ context: FeatureContext) { (node, peers, links) = (context.node, context.peers, context.links) }
+    init(_ context: any FeatureContext) { (node, peers, links) = (context.node, context.peers, context.links) }
 
     /// The other members that are present, in random order.
     var nodes: [Node] {

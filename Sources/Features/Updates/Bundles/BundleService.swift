@@ -21,14 +21,14 @@ final class BundleService: Job {
     private static let downloadTimeout = Duration.seconds(6 * 3600)
     private static let keepaliveInterval = Duration.seconds(5)
 
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let store: BundleStore
     private let peers: BundlePeers
     private let server: BundleServer
     private let helper = UpdateHelper()
     private let uploads = AsyncStream.makeStream(of: UnixChannel.self)
 
-    init(_ context: FeatureContext) {
+    init(_ context: any FeatureContext) {
         let hasReserve = UpdateHelper() != nil && !context.data.isDataInMemory
         let folder = BundleFolder(path: context.data.dataPath + "/updates", hasReserve: hasReserve) {
             context.data.freeSpaceAdvice()

@@ -6,13 +6,13 @@ internal import Wire
 
 /// `[update] from`: one node of the home looks for a new version every day, and may start the update.
 final class UpdateFeedJob: Job {
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let bundles: BundleService
     private let updates: UpdateJob
     private let settings: LatestValue<UpdateSettings>
     private let isCard = UpdateHelper() != nil
 
-    init(_ context: FeatureContext, bundles: BundleService, updates: UpdateJob) {
+    init(_ context: any FeatureContext, bundles: BundleService, updates: UpdateJob) {
         (self.bundles, self.updates) = (bundles, updates)
         (self.context, settings) = (context, LatestValue(context.node.view.configuration.update))
     }

@@ -13,7 +13,7 @@ struct UpdateFeedWorker {
     /// When the daily look is if there is no window, in minutes since local midnight.
     private static let defaultMinute = 4 * 60
 
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let bundles: BundleService
     private let updates: UpdateJob
     private let settings: UpdateSettings
@@ -23,7 +23,7 @@ struct UpdateFeedWorker {
     private var lastLook: ContinuousClock.Instant?
     private var retryAt: ContinuousClock.Instant?
 
-    init(_ context: FeatureContext, bundles: BundleService, updates: UpdateJob, settings: UpdateSettings) {
+    init(_ context: any FeatureContext, bundles: BundleService, updates: UpdateJob, settings: UpdateSettings) {
         (self.context, self.bundles, self.updates, self.settings) = (context, bundles, updates, settings)
         state = UpdateFeedState(context.node.state(UpdateFeedState.key), url: settings.feedURL)
     }

@@ -22,9 +22,9 @@ struct NodeSampler: Sendable {
         let httpsPort: UInt16
     }
 
-    private let context: FeatureContext
+    private let context: any FeatureContext
 
-    init(_ context: FeatureContext) { self.context = context }
+    init(_ context: any FeatureContext) { self.context = context }
 
     /// Takes one round of samples, and compares them.
     func examine(_ probe: Probe) async -> Updates.Finding {

@@ -33,7 +33,7 @@ actor RolloutDriver {
     private static let restartTimeout = Duration.seconds(300)
 
     let slots = LatestValue(Slots())
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private let helper: UpdateHelper?
     private let homes: UpdateHomes
     private let bundles: BundleService
@@ -50,7 +50,7 @@ actor RolloutDriver {
     /// The digest of the records in the last notification. The published snapshot can lag behind it.
     private let announcedDigest = LatestValue<UInt64?>(nil)
 
-    init(_ context: FeatureContext, helper: UpdateHelper?, homes: UpdateHomes, bundles: BundleService) {
+    init(_ context: any FeatureContext, helper: UpdateHelper?, homes: UpdateHomes, bundles: BundleService) {
         (self.context, self.helper, self.homes, self.bundles) = (context, helper, homes, bundles)
         events = UpdateEvents(recorder: context.events, logger: context.logger)
         guard helper != nil else { return }

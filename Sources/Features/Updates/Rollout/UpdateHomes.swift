@@ -12,10 +12,10 @@ struct UpdateHomes: Sendable {
     private static let requestKind: UInt8 = 5
     private static let timeout = Duration.seconds(15)
 
-    private let context: FeatureContext
+    private let context: any FeatureContext
     private var links: any HomeMessaging { context.links }
 
-    init(_ context: FeatureContext) {
+    init(_ context: any FeatureContext) {
         self.context = context
         links.answer(kind: Self.requestKind) { [self] home, bytes in
             await receive(bytes, from: home) ? [1] : []

@@ -1,0 +1,35 @@
+internal import Alerting
+internal import ControlAPI
+internal import FeatureKit
+internal import Logging
+internal import Wire
+
+/// Gives the features the daemon's parts behind their interfaces.
+struct DaemonInterfaces: FeatureContext {
+    let parts: JobContext
+
+    var node: any NodeAccess { parts.records }
+    var changes: any NodeChanges { parts.records }
+    var reports: any ReportAccess { parts.daemonState }
+    var operations: any OperationClient { parts.daemonState.control }
+    var sites: any SiteHosting { parts }
+    var publisher: any SitePublisher { parts }
+    var settings: any ClusterSettingsAccess { parts.settings }
+    var homes: any HomeAccess { parts.daemonState.homeLinks }
+    var links: any HomeMessaging { parts.daemonState.homeLinks }
+    var events: any EventSink { parts.daemonState.events }
+    var peers: any PeerAccess { parts.daemonState.nodeRPC }
+    var service: any ServiceAccess { NodeService(daemonState: parts.daemonState, mailbox: parts.mailbox) }
+    var data: any DataFolder { parts }
+    var logger: Logger { parts.logger }
+    var jobs: [any Job] { parts.daemonState.snapshot.jobs }
+}
+
+extension DaemonState: ReportAccess {
+    func status(at now: Instant) -> StatusReport { StatusBuilder.report(snapshot, at: now) }
+
+    func conditions(at now: Instant) -> ConditionList? {
+        let snapshot = snapshot
+        return snapshot.node.map { ConditionCollector(snapshot, $0, at: now).list }
+    }
+}
