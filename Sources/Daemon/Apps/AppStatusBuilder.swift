@@ -49,6 +49,7 @@ enum AppStatusBuilder {
                 let lacksSpace = fullNodes.contains(upstreamState.node) && program?.release != release?.prefix
                 status.failedRelease = shortID(lacksSpace ? release?.prefix : program?.failedRelease)
                 if program?.restart == .failed { status.hasRejectedSettings = true }
+                if program?.restart == .inProgress { status.isRestarting = true }
                 status.setTraffic(apps.totals[UpstreamKey(app: route.name, node: upstreamState.node)])
                 return status
             }

@@ -28,7 +28,7 @@ struct RolloutMonitor {
         throw ExitCode(1)
     }
 
-    /// Shows the rollout's progress until it succeeds, fails or times out.
+    /// Shows the rollout's progress until it succeeds, times out, or has failed and the previous release runs again.
     func waitForRollout(_ release: String) throws {
         let progressLine = ProgressLine()
         let deadline = ContinuousClock.now + .seconds(timeout)
@@ -49,7 +49,7 @@ struct RolloutMonitor {
             let isUnconfirmed = progress.failedNodes.isEmpty || currentRelease == release
             if progress.state == .failed, isUnconfirmed, pollsLeftToConfirm > 0 {
                 pollsLeftToConfirm -= 1
-            } else if progress.state != .inProgress {
+            } else if progress.state != .inProgress, !progress.isRollingBack || deadline < .now + .seconds(1) {
                 progressLine.clear()
                 if json { try Output.writeJSON(progress, failure: progress.state == .live ? nil : progress.text) }
                 guard progress.state == .live else {

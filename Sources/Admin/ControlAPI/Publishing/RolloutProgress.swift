@@ -36,6 +36,8 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
     private let isFirstRelease: Bool
     /// The nodes that can't be reached. They are not part of the JSON.
     private var unreachableNodes: [String] = []
+    /// Whether a node that has rejected the release is still starting its previous one. It is not part of the JSON.
+    public private(set) var isRollingBack = false
 
     /// Reads the progress from a status report. `previous` is the release before the rollout, if any.
     public init(of app: String, _ release: String, after previous: String?, in report: StatusReport) {
@@ -52,6 +54,7 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
         port = status?.port ?? 0
         unconfiguredNodes = status?.unconfiguredNodes ?? []
         unreachableNodes = (status?.upstreams ?? []).filter { $0.isNodeUnreachable != nil }.map(\.name)
+        isRollingBack = upstreams.contains { $0.failedRelease == release && $0.isRestarting == true }
         if status?.release == release {
             state = pendingNodes.isEmpty ? updatedNodes.isEmpty ? .failed : .live : .inProgress
         } else {

@@ -36,6 +36,8 @@ public struct AppStatus: Codable, Hashable, Sendable {
         public var failedRelease: String?
         /// True if the program failed with the app's new `env`, `port` or `memory`, and runs with the old; otherwise nil.
         public var hasRejectedSettings: Bool?
+        /// True while the program is out of service for an update, or for the rollback of one; otherwise nil.
+        public var isRestarting: Bool?
         /// The statistics of the last hour, summed over all nodes; nil from an older version.
         public var lastHour: AppTrafficStats?
         /// The statistics of the last ten seconds.
@@ -58,6 +60,7 @@ public struct AppStatus: Codable, Hashable, Sendable {
             case requestsInFlight = "under_way"
             case failedRelease = "refused_release"
             case hasRejectedSettings = "refused_settings"
+            case isRestarting = "restarting"
         }
     }
 

@@ -43,6 +43,19 @@ struct RolloutProgressTests {
         #expect(try !JSONCoding.string(partial).contains("pi-elm"))
     }
 
+    @Test("a failed rollout isn't over until the previous release is back in service", arguments: [true, false])
+    func rollingBack(isRestarting: Bool) {
+        var instance = AppStatus.Upstream(node: SampleReports.oak, name: "pi-oak", state: .draining, sinceSeconds: 1)
+        (instance.release, instance.failedRelease) = ("aaaaaaaa", "bbbbbbbb")
+        instance.isRestarting = isRestarting ? true : nil
+        var app = AppStatus(name: "guestbook", routes: ["/guestbook"], port: 8000, upstreams: [instance])
+        app.release = "aaaaaaaa"
+        var report = SampleReports.healthy
+        report.apps = [app]
+        let progress = RolloutProgress(of: "guestbook", "bbbbbbbb", after: "aaaaaaaa", in: report)
+        #expect(progress.state == .failed && progress.isRollingBack == isRestarting)
+    }
+
     @Test("a release that fails by itself is not blamed on another program")
     func ownFault() {
         #expect(text(.down, running: nil).hasPrefix("release bbbbbbbb doesn't answer on pi-oak"))
