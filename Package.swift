@@ -91,7 +91,7 @@ let layers: [Target] = [
         name: "FeatureKit",
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
-            "Outside", "WebServer", "Exchange", "Membership",
+            "Outside", "WebServer", "Exchange", "Membership", "Publishing",
             "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(

@@ -1,4 +1,5 @@
 internal import Balancing
+internal import FeatureKit
 internal import HTTPCore
 internal import Logging
 internal import Releases

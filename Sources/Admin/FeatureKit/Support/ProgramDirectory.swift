@@ -1,7 +1,7 @@
 internal import Glibc
 internal import LinuxPlatform
 internal import Publishing
-internal import Releases
+package import Releases
 
 /// The files of an app's program on this node, which also tell systemd (`bramble-apps.service`) what to run.
 ///
@@ -12,30 +12,34 @@ internal import Releases
 ///
 /// That service records what it has started in `/run/bramble-apps`. Tunnels have the same layout below `tunnels`,
 /// without the symlinks.
-struct ProgramDirectory: Sendable {
+package struct ProgramDirectory: Sendable {
     /// What the program is for, and the folder that such programs are in.
-    enum Kind: String { case apps, tunnels }
+    package enum Kind: String { case apps, tunnels }
 
     /// The reason why a program could not be installed or started.
-    struct Failure: Error, CustomStringConvertible {
-        let description: String
+    package struct Failure: Error, CustomStringConvertible {
+        package let description: String
         /// Whether the release itself is broken, so that every node would fail in the same way.
-        var isReleaseAtFault = false
+        package var isReleaseAtFault: Bool
         /// Whether another program has the port, which only the owner can resolve.
-        var isPortInUse = false
+        package var isPortInUse: Bool
+
+        package init(description: String, isReleaseAtFault: Bool = false, isPortInUse: Bool = false) {
+            (self.description, self.isReleaseAtFault, self.isPortInUse) = (description, isReleaseAtFault, isPortInUse)
+        }
     }
 
-    let app: String
+    package let app: String
     private let root: String
     private let startedDirectory: String
     private let store: ObjectStore
 
     /// The folder that the program's sandbox can read.
-    var appDirectory: String { "\(root)/\(app)" }
+    package var appDirectory: String { "\(root)/\(app)" }
     private var environmentFile: String { "\(root)/\(app).env" }
 
     /// - Parameter dataDirectory: The node's data directory.
-    init(_ app: String, of kind: Kind = .apps, in dataDirectory: String, store: ObjectStore) {
+    package init(_ app: String, of kind: Kind = .apps, in dataDirectory: String, store: ObjectStore) {
         (self.app, root, self.store) = (app, "\(dataDirectory)/\(kind.rawValue)", store)
         // On machines without systemd, another supervisor can take its role.
         let started = getenv("BRAMBLE_STARTED_APPS").map { String(cString: $0) } ?? "/run/bramble-apps"
@@ -43,14 +47,14 @@ struct ProgramDirectory: Sendable {
     }
 
     /// The names of the apps that have an environment file.
-    static func installedApps(of kind: Kind = .apps, in dataDirectory: String) -> [String] {
+    package static func installedApps(of kind: Kind = .apps, in dataDirectory: String) -> [String] {
         Directory.names(in: "\(dataDirectory)/\(kind.rawValue)").filter { $0.hasSuffix(".env") }.map {
             String($0.dropLast(4))
         }
     }
 
     /// The last release that passed its health checks; nil if there is none.
-    var lastKnownGood: ReleaseID? { target(ofSymlink: "proven") }
+    package var lastKnownGood: ReleaseID? { target(ofSymlink: "proven") }
 
     private func target(ofSymlink name: String) -> ReleaseID? {
         var target = [UInt8](repeating: 0, count: 4096)
@@ -59,23 +63,25 @@ struct ProgramDirectory: Sendable {
     }
 
     /// Whether systemd has started the program with the current environment file.
-    var isStarted: Bool {
+    package var isStarted: Bool {
         Self.readFile(environmentFile).map { $0 == Self.readFile("\(startedDirectory)/\(app)") } ?? false
     }
 
     /// Whether systemd has applied the latest request, be it to start the program or to stop it.
-    var isInSync: Bool { Self.readFile(environmentFile) == Self.readFile("\(startedDirectory)/\(app)") }
+    package var isInSync: Bool { Self.readFile(environmentFile) == Self.readFile("\(startedDirectory)/\(app)") }
 
     /// The contents of the environment file; nil if there is none.
-    var environment: ProgramEnvironment? { Self.readFile(environmentFile).flatMap(ProgramEnvironment.init(fileText:)) }
+    package var environment: ProgramEnvironment? {
+        Self.readFile(environmentFile).flatMap(ProgramEnvironment.init(fileText:))
+    }
 
     /// Whether the environment file already specifies this release and this environment.
-    func isConfigured(_ release: ReleaseID, _ environment: ProgramEnvironment) -> Bool {
+    package func isConfigured(_ release: ReleaseID, _ environment: ProgramEnvironment) -> Bool {
         Self.readFile(environmentFile) == environment.fileText(for: release)
     }
 
     /// Extracts the first of these archives that a release has, unless that is already done. Blocks for a while.
-    func unpack(_ release: ReleaseID, archives: [String] = [AppSite.archiveName]) throws(Failure) {
+    package func unpack(_ release: ReleaseID, archives: [String] = [AppSite.archiveName]) throws(Failure) {
         let (destination, staging) = ("\(appDirectory)/\(release)", "\(appDirectory)/new")
         guard access(destination, F_OK) != 0 else {
             _ = try? repairFiles(of: release, archives: archives)
@@ -107,7 +113,7 @@ struct ProgramDirectory: Sendable {
     }
 
     /// Repairs the last known good release, and has systemd restart it if it was damaged. Returns whether it was.
-    func repair() throws(Failure) -> Bool {
+    package func repair() throws(Failure) -> Bool {
         guard let release = lastKnownGood else { return false }
         var wasDamaged = try repairFiles(of: release, archives: [AppSite.archiveName])
         if access("\(appDirectory)/current/run", F_OK) != 0 {
@@ -142,7 +148,7 @@ struct ProgramDirectory: Sendable {
     }
 
     /// Asks systemd to run this release.
-    func start(_ release: ReleaseID, environment: ProgramEnvironment) throws(Failure) {
+    package func start(_ release: ReleaseID, environment: ProgramEnvironment) throws(Failure) {
         try updateSymlink("current", to: release)
         do throws(Failure) { try writeEnvironmentFile(environment.fileText(for: release)) } catch {
             // Otherwise the program's next restart would run an unchecked release.
@@ -152,27 +158,27 @@ struct ProgramDirectory: Sendable {
     }
 
     /// Asks systemd to run the unit, which needs neither a release nor variables. Writes nothing if it has been asked.
-    func enable() throws(Failure) {
+    package func enable() throws(Failure) {
         guard access(environmentFile, F_OK) != 0 || access(appDirectory, F_OK) != 0 else { return }
         try create()
         try writeEnvironmentFile("TUNNEL=\(app)\n")
     }
 
     /// Marks a release as the last known good one, and deletes all others.
-    func markKnownGood(_ release: ReleaseID) throws(Failure) {
+    package func markKnownGood(_ release: ReleaseID) throws(Failure) {
         try updateSymlink("proven", to: release)
         removeReleases(except: [release])
     }
 
     /// Deletes all unpacked releases but these.
-    func removeReleases(except kept: [ReleaseID]) {
+    package func removeReleases(except kept: [ReleaseID]) {
         for name in Directory.names(in: appDirectory) {
             if let other = ReleaseID(name), !kept.contains(other) { try? remove("\(appDirectory)/\(name)") }
         }
     }
 
     /// Triggers systemd again, because it misses changes that are made while it is starting a program.
-    func retrigger() {
+    package func retrigger() {
         if let text = Self.readFile(environmentFile) {
             try? writeEnvironmentFile(text)
             return
@@ -182,7 +188,7 @@ struct ProgramDirectory: Sendable {
     }
 
     /// Asks systemd to stop the program, and deletes all its files.
-    func uninstall() {
+    package func uninstall() {
         unlink(environmentFile)
         try? remove(appDirectory)
     }

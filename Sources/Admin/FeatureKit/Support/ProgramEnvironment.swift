@@ -1,30 +1,30 @@
-internal import Releases
-internal import Settings
+package import Releases
+package import Settings
 
 /// The settings that a program is started with, in the format of systemd's `EnvironmentFile=`.
 ///
 /// Bramble's own variables come first and end with `RELEASE`. `run-apps` runs as root, and parses nothing after that
 /// line. The app's `env` follows, so the text is secret.
-struct ProgramEnvironment: Hashable, Sendable {
+package struct ProgramEnvironment: Hashable, Sendable {
     private let ownLines: String
     private let appLines: String
 
-    init(_ app: Configuration.App) {
+    package init(_ app: Configuration.App) {
         ownLines = "PORT=\(app.port)\nAPP=\(app.name)\n" + (app.memoryLimit.map { "MEMORY=\($0)\n" } ?? "")
         appLines = app.environment.sorted { $0.key < $1.key }.map { "\($0)=\(Self.quoted($1))\n" }.joined()
     }
 
     /// Parses the result of ``fileText(for:)``.
-    init?(fileText text: String) {
+    package init?(fileText text: String) {
         guard let release = text.firstRange(of: "RELEASE="), let end = text[release.upperBound...].firstIndex(of: "\n")
         else { return nil }
         (ownLines, appLines) = (String(text[..<release.lowerBound]), String(text[end...].dropFirst()))
     }
 
     /// The port that the program listens on.
-    var port: UInt16? { UInt16(ownLines.dropFirst("PORT=".count).prefix { $0 != "\n" }) }
+    package var port: UInt16? { UInt16(ownLines.dropFirst("PORT=".count).prefix { $0 != "\n" }) }
 
-    func fileText(for release: ReleaseID) -> String { ownLines + "RELEASE=\(release)\n" + appLines }
+    package func fileText(for release: ReleaseID) -> String { ownLines + "RELEASE=\(release)\n" + appLines }
 
     /// In double quotes, systemd keeps every character but the quote and the backslash, and expands nothing.
     private static func quoted(_ value: String) -> String {

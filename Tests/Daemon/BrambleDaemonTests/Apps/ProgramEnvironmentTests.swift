@@ -1,4 +1,5 @@
 import Balancing
+import FeatureKit
 import Releases
 import Settings
 import Testing
