@@ -11,6 +11,7 @@ package protocol FeatureContext: Sendable {
     var settings: any ClusterSettingsAccess { get }
     var homes: any HomeAccess { get }
     var links: any HomeMessaging { get }
+    var certificates: any CertificateAccess { get }
     var events: any EventSink { get }
     var peers: any PeerAccess { get }
     var service: any ServiceAccess { get }
