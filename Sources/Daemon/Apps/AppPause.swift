@@ -6,7 +6,7 @@ internal import Synchronization
 internal import Wire
 
 /// Keeps this node's copy of an app out of service, under the `RestartLock`, while its state is copied or replaced.
-struct AppPause: Sendable {
+struct AppPause: PausedApp {
     private let app: Configuration.App
     private let monitor: AppHealthMonitor
     private let owner = RestartLock.Owner.pause(.random(in: 0 ... .max))
@@ -61,5 +61,11 @@ struct AppPause: Sendable {
             guard .now - start < timeout, await sleepUnlessCancelled(Self.pollInterval) else { return false }
         }
         return true
+    }
+}
+
+extension AppHealthMonitor: AppStateAccess {
+    func pause(_ app: String, lockTimeout: Duration) async -> (any PausedApp)? {
+        await AppPause(app, monitor: self, lockTimeout: lockTimeout)
     }
 }

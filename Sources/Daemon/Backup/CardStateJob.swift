@@ -11,7 +11,7 @@ internal import Settings
 internal import Wire
 
 /// Keeps this node's `CardState` current, reports those of all cards, and handles `bramble dismiss app_state_lost`.
-final class CardStateJob: Job {
+final class CardStateJob: Job, AppStateRecorder {
     /// A change of this makes the node look at its state folders at once.
     private struct Trigger: Equatable {
         let apps: Set<String>
@@ -49,6 +49,10 @@ final class CardStateJob: Job {
             let maxBackoff = programs.isSubset(of: used ?? []) ? Self.maxBackoff.used : Self.maxBackoff.empty
             dueAt = .now + (apps.isSubset(of: used ?? []) ? maxBackoff : min((.now - changedAt) / 20, maxBackoff))
         }
+    }
+
+    func changeFolder(of app: String, _ change: @escaping @Sendable () throws -> Void) async throws {
+        try await context.backups.states.recorder.changeFolder(of: app, change)
     }
 
     func dismiss(_ code: Condition.Code) async -> ControlReply? {

@@ -22,6 +22,7 @@ struct DaemonInterfaces: FeatureContext {
     var peers: any PeerAccess { parts.daemonState.nodeRPC }
     var service: any ServiceAccess { NodeService(daemonState: parts.daemonState, mailbox: parts.mailbox) }
     var data: any DataFolder { parts }
+    var appState: any AppStateAccess { parts.backups.states.monitor }
     var logger: Logger { parts.logger }
     var jobs: [any Job] { parts.daemonState.snapshot.jobs }
 }
