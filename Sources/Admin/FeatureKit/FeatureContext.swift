@@ -12,6 +12,7 @@ package protocol FeatureContext: Sendable {
     var homes: any HomeAccess { get }
     var links: any HomeMessaging { get }
     var certificates: any CertificateAccess { get }
+    var publicAddress: any PublicAddressAccess { get }
     var events: any EventSink { get }
     var peers: any PeerAccess { get }
     var service: any ServiceAccess { get }

@@ -151,7 +151,7 @@ struct ACMEWorker: Sendable {
         _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result
     ) async throws(ACMEError) -> Result {
         let http = OutsideHTTPClient(
-            userAgent: "bramble/\(Version.current)", trustRootsFile: PublicAddressMonitor.trustRootsFile)
+            userAgent: "bramble/\(Version.current)", trustRootsFile: OutsideHTTPClient.customTrustRoots)
         return try await body(ACMEHTTPTransport.make(over: http))
     }
 

@@ -56,7 +56,7 @@ final class DNSWorker: Sendable {
             context.mailbox.post(.updateRecords { $0.write(owner, to: owner.key) })
         }
         await withDiscardingTaskGroup { group in
-            group.addTask { await self.context.addresses.watch { self.handle(.addresses(AddressPair($0.all))) } }
+            group.addTask { await self.context.addresses.watch { self.handle(.addresses(AddressPair($0))) } }
             group.addTask {
                 for await homes in self.context.daemonState.homeLinks.connected.values() {
                     self.handle(.connected(homes))

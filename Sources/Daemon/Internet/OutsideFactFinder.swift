@@ -33,10 +33,10 @@ struct OutsideFactFinder: Sendable {
     }
 
     private var configuration: Configuration { snapshot.configuration }
-    private var verifiedHTTPS: WebScheme { .verifiedHTTPS(trustRootsFile: PublicAddressMonitor.trustRootsFile) }
+    private var verifiedHTTPS: WebScheme { .verifiedHTTPS(trustRootsFile: OutsideHTTPClient.customTrustRoots) }
 
     func gather() async -> OutsideFacts {
-        async let lookup = monitor.lookUp()
+        async let lookup = monitor.askAllSources()
         async let resolved = resolveName()
         var facts = await localFacts()
         var (addresses, observations) = await lookup

@@ -49,15 +49,3 @@ extension ProbeResult {
         }
     }
 }
-
-extension Array where Element: Sendable {
-    /// Transforms all elements concurrently, and keeps their order.
-    func concurrentMap<Value: Sendable>(_ transform: @escaping @Sendable (Element) async -> Value) async -> [Value] {
-        await withTaskGroup(of: (Int, Value).self) { group in
-            for (index, element) in enumerated() { group.addTask { (index, await transform(element)) } }
-            var results: [(Int, Value)] = []
-            for await result in group { results.append(result) }
-            return results.sorted { $0.0 < $1.0 }.map(\.1)
-        }
-    }
-}

@@ -1,5 +1,4 @@
 internal import FeatureKit
-internal import Glibc
 internal import Homes
 internal import LinuxPlatform
 internal import Logging
@@ -9,7 +8,7 @@ internal import Synchronization
 internal import Wire
 
 /// Keeps the home's public addresses current while some task watches them. Otherwise it sends nothing.
-final class PublicAddressMonitor: Sendable {
+final class PublicAddressMonitor: PublicAddressAccess {
     private struct State {
         var watcherCount = 0
         var finder = PublicAddressFinder(sources: [])
@@ -20,34 +19,35 @@ final class PublicAddressMonitor: Sendable {
     }
 
     private let state = Mutex(State())
-    private let lookup = AddressLookup(trustRootsFile: PublicAddressMonitor.trustRootsFile)
+    private let lookup = AddressLookup(trustRootsFile: OutsideHTTPClient.customTrustRoots)
     private let daemonState: DaemonState
     private let logger: Logger
 
     /// How often a watcher reads the settings and the interfaces, and sees whether a check is due.
     private static let pollInterval = Duration.seconds(1)
 
-    /// The root certificates that replace the system's, as for ACME.
-    static var trustRootsFile: String? { getenv("SSL_CERT_FILE").map { String(cString: $0) } }
-
     init(daemonState: DaemonState, logger: Logger) { (self.daemonState, self.logger) = (daemonState, logger) }
 
-    /// The last known addresses; empty while nobody watches. They stay while the line is down.
-    var latest: PublicAddresses { state.withLock { $0.addresses } }
+    var watched: LatestValue<[IPAddress]> { daemonState.homeLinks.publicAddresses }
 
-    /// Records the address from which a linked home sees this one connect; nil when the link is down.
-    func record(seenAddress: IPAddress?, by home: HomeID) { lookup.record(seenAddress: seenAddress, by: home) }
+    var forwarding: (ports: [UInt16], problems: [String])? {
+        daemonState.snapshot.internet.forwarding.map { ($0.ports, $0.problems) }
+    }
 
-    /// Makes the next check due now, because the address may have changed. Does nothing while nobody watches.
+    func forwardsPorts(in configuration: Configuration) -> Bool { configuration.internet.forwardsPorts }
+
+    func record(seenAddress: IPAddress?, byHome id: UInt64) { lookup.record(seenAddress: seenAddress, by: HomeID(id)) }
+
+    func lookUp() async -> [IPAddress] { await askAllSources().addresses.all }
+
     func checkSoon() { state.withLock { $0.lastCheck = nil } }
 
-    /// Calls `onChange` after the first check and after each change, until the task is cancelled.
-    func watch(_ onChange: (PublicAddresses) async -> Void) async {
+    func watch(_ onChange: ([IPAddress]) async -> Void) async {
         state.withLock { $0.watcherCount += 1 }
-        var reported: PublicAddresses?
+        var reported: [IPAddress]?
         repeat {
             await refresh()
-            let addresses = latest
+            let addresses = state.withLock { $0.addresses.all }
             if addresses != reported, !Task.isCancelled { await onChange(addresses) }
             reported = addresses
         } while await sleepUnlessCancelled(Self.pollInterval)
@@ -61,7 +61,7 @@ final class PublicAddressMonitor: Sendable {
     }
 
     /// Asks all sources now, for a command. The router is asked even if the address is fixed.
-    func lookUp() async -> (addresses: PublicAddresses, observations: [AddressObservation]) {
+    func askAllSources() async -> (addresses: PublicAddresses, observations: [AddressObservation]) {
         let configuration = daemonState.snapshot.configuration
         let sources = Self.sources(configuration.internet)
         var finder = PublicAddressFinder(sources: sources.isEmpty ? [.router, .interface] : sources)

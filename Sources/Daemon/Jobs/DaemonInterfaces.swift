@@ -18,6 +18,7 @@ struct DaemonInterfaces: FeatureContext {
     var homes: any HomeAccess { parts.daemonState.homeLinks }
     var links: any HomeMessaging { parts.daemonState.homeLinks }
     var certificates: any CertificateAccess { parts.daemonState }
+    var publicAddress: any PublicAddressAccess { parts.publicAddress }
     var events: any EventSink { parts.daemonState.events }
     var peers: any PeerAccess { parts.daemonState.nodeRPC }
     var service: any ServiceAccess { NodeService(daemonState: parts.daemonState, mailbox: parts.mailbox) }

@@ -20,6 +20,7 @@ struct JobContext: Sendable {
     let backups: BackupCreator
     let site: ServedSite
     let siteMonitor: SiteSettingsMonitor
+    let publicAddress: any PublicAddressAccess
     let files: NodeFiles
     let logger: Logger
 

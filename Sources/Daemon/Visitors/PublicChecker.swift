@@ -183,7 +183,7 @@ actor PublicChecker {
         if let lookup, targets.isSubset(of: lookup.targets), lookup.at.duration(to: now) < Self.lookupLifetime {
             return lookup.own
         }
-        let own = await monitor.lookUp().addresses.all
+        let own = await monitor.lookUp()
         // A name may rotate through several addresses.
         lookup = (own, targets.union((lookup?.targets ?? []).prefix(64)), now)
         return own

@@ -1,8 +1,8 @@
 extension Array where Element: Sendable {
     /// Transforms the elements concurrently, at most `limit` at a time, and keeps their order.
-    package func concurrentMap<Value: Sendable>(limit: Int, _ transform: @escaping @Sendable (Element) async -> Value)
-        async -> [Value]
-    {
+    package func concurrentMap<Value: Sendable>(
+        limit: Int = .max, _ transform: @escaping @Sendable (Element) async -> Value
+    ) async -> [Value] {
         await withTaskGroup(of: (Int, Value).self) { group in
             var values = [Value?](repeating: nil, count: count)
             for (index, element) in enumerated() {

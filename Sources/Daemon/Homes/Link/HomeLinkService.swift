@@ -17,7 +17,7 @@ struct LinkContext: Sendable {
     let daemonState: DaemonState
     let store: HomeStore
     let mailbox: Mailbox
-    let addressMonitor: PublicAddressMonitor
+    let addressMonitor: any PublicAddressAccess
     let logger: Logger
 
     var links: HomeLinks { daemonState.homeLinks }
@@ -31,7 +31,7 @@ struct HomeLinkService: Service {
 
     init(
         settings: SettingsService, daemonState: DaemonState, mailbox: Mailbox, apps: AppRegistry,
-        addressMonitor: PublicAddressMonitor, logger: Logger
+        addressMonitor: any PublicAddressAccess, logger: Logger
     ) {
         context = LinkContext(
             daemonState: daemonState, store: HomeStore(settings: settings, daemonState: daemonState, logger: logger),

@@ -44,7 +44,7 @@ final class PeerSession: Sendable {
             connection.close()
             group.cancelAll()
         }
-        context.addressMonitor.record(seenAddress: nil, by: peer)
+        context.addressMonitor.record(seenAddress: nil, byHome: peer.value)
     }
 
     private func announce(on changes: AsyncStream<Void>) async {
@@ -73,7 +73,7 @@ final class PeerSession: Sendable {
             if isLinked {
                 let source = connection.sourceAddress.flatMap { $0.isPublic && !home.addresses.isEmpty ? $0 : nil }
                 reporter.setAddresses(reported: announcement.publicAddresses, seen: source.map(home.address))
-                context.addressMonitor.record(seenAddress: announcement.seenAddress, by: peer)
+                context.addressMonitor.record(seenAddress: announcement.seenAddress, byHome: peer.value)
             } else {
                 reporter.setProblem("It says that this home was removed.")
             }
