@@ -35,7 +35,7 @@ let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl
 /// What every feature may import.
 let featureBase: [Target.Dependency] = [
     "FeatureKit", "JobCoordination", "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Outside",
-    "WebServer",
+    "WebServer", "Homes",
     "LinuxPlatform", "NodeCore", "Publishing", "Membership", "Releases", "ClusterState", "Wire", arguments, crypto,
     logging,
 ]
@@ -53,7 +53,7 @@ func feature(
 
 let features: [Target] = [
     feature(
-        "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Homes", "Exchange", "VRRP"],
+        "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Exchange", "VRRP"],
         exclude: ["Logic"]),
     feature(
         "DeploySources", folder: "Sources",
@@ -91,7 +91,7 @@ let layers: [Target] = [
         name: "FeatureKit",
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
-            "Outside", "WebServer", "Exchange", "Membership", "Publishing",
+            "Outside", "WebServer", "Exchange", "Membership", "Publishing", "Homes",
             "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(

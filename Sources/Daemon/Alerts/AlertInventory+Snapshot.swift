@@ -2,6 +2,7 @@ internal import Alerting
 internal import ClusterState
 internal import FeatureKit
 internal import Homes
+internal import JobCoordination
 internal import NodeCore
 internal import Settings
 
@@ -10,7 +11,7 @@ extension AlertInventory {
     init(_ configuration: Configuration, _ node: NodeSnapshot, homes: LinkedHomes?, jobs: [any Job]) {
         self.init()
         let records = node.records
-        let isWorkElsewhere = JobHomes.otherWorkingHome(homes, records) != nil
+        let isWorkElsewhere = records[WorkingHome.key].flatMap { homes?.other($0.home) } != nil
         add(node.members, unseen: node.unseenPeers, records: records)
         add(.app, configuration.apps.map(\.name))
         add(.tunnel, configuration.tunnels.map(\.name))

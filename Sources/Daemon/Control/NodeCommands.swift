@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import LinuxPlatform
 internal import NodeCore
@@ -119,7 +120,7 @@ extension OperationRoute {
             setup.mailbox.post(
                 .command { node in
                     // The router has checked the published records, which may be older.
-                    if let refusal = FollowerRule(node.daemonState)?.refusal(
+                    if let refusal = node.daemonState.homeLinks.followerRule?.refusal(
                         of: request, records: node.driver.node.records)
                     {
                         return respond(.failure(refusal))

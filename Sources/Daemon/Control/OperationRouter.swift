@@ -54,7 +54,7 @@ struct OperationRouter {
     func submit(_ request: any ControlOperation, from caller: Caller, respond: @escaping Respond) {
         let node = setup.daemonState.snapshot.node
         if let refusal = request.refusal(of: caller, settings: node?.settings)
-            ?? FollowerRule(setup.daemonState)?.refusal(of: request, records: node?.records)
+            ?? setup.daemonState.homeLinks.followerRule?.refusal(of: request, records: node?.records)
         {
             return respond(.failure(refusal))
         }

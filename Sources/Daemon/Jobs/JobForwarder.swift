@@ -17,7 +17,7 @@ struct JobForwarder: Sendable {
     func forward(_ call: InProcessControl.Call, scope: JobScope) async -> ControlReply? {
         let (request, caller) = (call.request, call.caller)
         if scope == .allHomes, case .user = caller, let records = daemonState.snapshot.node?.records,
-            let home = JobHomes.otherWorkingHome(daemonState.homeLinks.homes, records)
+            let home = daemonState.homeLinks.otherWorkingHome(in: records)
         {
             return await send(request, to: home)
         }

@@ -32,11 +32,6 @@ final class JobHomes: Job {
         context.daemonState.homeLinks.onSession { [self] in await exchange(on: $1, with: $0) }
     }
 
-    /// Returns the home that does the work of the scope `allHomes`, if that is another one.
-    static func otherWorkingHome(_ homes: LinkedHomes?, _ records: SharedRecords) -> Home? {
-        records[WorkingHome.key].flatMap { homes?.other($0.home) }
-    }
-
     /// Tells whether any job of the scope `allHomes` is enabled.
     func setNeeded(_ isNeeded: Bool) { self.isNeeded.publish(isNeeded) }
 

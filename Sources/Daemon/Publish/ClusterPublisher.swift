@@ -53,7 +53,7 @@ struct ClusterPublisher: Sendable {
 
     /// Publishes a release on all nodes, without waiting for the result.
     func publish(_ manifest: Manifest, origin: String) {
-        guard FollowerRule(daemonState) == nil, lossRefusal == nil else { return }
+        guard daemonState.homeLinks.followerRule == nil, lossRefusal == nil else { return }
         releaseManager.pin(manifest.id)
         guard ClosedPageInheritance(publisher: self).apply(to: manifest, of: nil) else {
             releaseManager.logger.error("\(ClosedPageInheritance.failureMessage)")
@@ -87,7 +87,7 @@ struct ClusterPublisher: Sendable {
         _ site: ImportedSite, _ options: PublishOptions, isSiteFolder: Bool,
         reportProgress: @Sendable (PublishProgress) -> Bool
     ) -> PublishOutcome {
-        if let reason = FollowerRule(daemonState)?.publishRefusal ?? lossRefusal {
+        if let reason = daemonState.homeLinks.followerRule?.publishRefusal ?? lossRefusal {
             return reject(site.manifest.id, reason.prefix(1).uppercased() + reason.dropFirst())
         }
         let (inheritance, host) = (ClosedPageInheritance(publisher: self), options.site.flatMap { HostName($0) })
@@ -254,7 +254,7 @@ struct ClusterPublisher: Sendable {
     /// The reason not to publish the site folder: it would revert what others have published since, or it looks
     /// incomplete. Nil if there is none.
     func folderRejectionReason(for folder: Manifest) -> String? {
-        if let rule = FollowerRule(daemonState) { return rule.publishRefusal }
+        if let rule = daemonState.homeLinks.followerRule { return rule.publishRefusal }
         let report = daemonState.snapshot.node?.site
         if let base = report?.folderRelease, let current = report?.served?.release,
             let baseline = try? releaseManager.store.manifest(base),

@@ -61,7 +61,7 @@ final class RestoreStage: Sendable {
 
     /// Stages a backup or the tar of a data folder, and returns its ID. An empty `key` tries the cluster's own.
     func stage(_ input: RestoreInput, key: String, isFromDashboard: Bool) async throws(RestoreFailure) -> String {
-        if let rule = FollowerRule(context.daemonState) {
+        if let rule = context.daemonState.homeLinks.followerRule {
             throw RestoreFailure(.refused, rule.publishRefusal.prefix(1).uppercased() + rule.publishRefusal.dropFirst())
         }
         let hadFile = try state.withLock { state throws(RestoreFailure) in

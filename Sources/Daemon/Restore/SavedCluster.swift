@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import FeatureKit
 internal import Homes
 internal import Publishing
 internal import Releases

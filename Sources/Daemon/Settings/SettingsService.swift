@@ -76,7 +76,7 @@ actor SettingsService: Service {
 
     /// Returns why a change from this home is refused before the nodes check it; nil if it isn't.
     private func refusal(of edits: [SettingEdit]) -> String? {
-        if let reason = FollowerRule(daemonState)?.refusal(of: edits, in: store) { return reason }
+        if let reason = daemonState.homeLinks.followerRule?.refusal(of: edits, in: store) { return reason }
         guard let rule = HomeBackupRule(daemonState.snapshot.node?.members ?? []) else { return nil }
         let next = SettingsCheck(file: file, store: store, running: running).resolved(with: edits)
         return rule.refusal(changing: running.apps, to: next.configuration.apps)

@@ -46,7 +46,7 @@ struct SourceHandlers {
     /// Stores the request, so that it also reaches a worker in another home, or the next one.
     private func deploy(_ name: String, skipsChecks: Bool) async throws(Refusal) -> SourceActionReply {
         let stored = try find(name)
-        if let refusal = context.homes.publishRefusal { throw Refusal(String(refusal.dropLast())) }
+        if let refusal = context.homes.followerRule?.publishRefusal { throw Refusal(String(refusal.dropLast())) }
         let number = max(stored.request.number, stored.state.startedRequest) + 1
         let key = StoredSource.Part.request.key(of: name)
         guard await context.node.setState(DeployRequest(number: number, skipsChecks: skipsChecks).bytes, for: key)

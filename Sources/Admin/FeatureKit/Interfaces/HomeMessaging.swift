@@ -1,27 +1,31 @@
-/// One of the linked homes, which may be this one.
-package struct LinkedHome: Hashable, Sendable {
-    /// The value of its ID.
-    package let id: UInt64
-    package let name: String
-    /// Whether it only follows the others, which don't trust it.
-    package let followsOnly: Bool
+package import Homes
 
-    package init(id: UInt64, name: String, followsOnly: Bool) {
-        (self.id, self.name, self.followsOnly) = (id, name, followsOnly)
-    }
-}
-
-/// Exchanges requests with the linked homes. The number of each `kind` is part of the protocol.
+/// Exchanges requests with the linked homes.
 ///
 /// Only the worker has links, so only its handlers are called. Register them when the job is created.
 package protocol HomeMessaging: Sendable {
-    /// This home and the others; nil until a command has named this home.
-    var linkedHomes: (own: LinkedHome, others: [LinkedHome])? { get }
-
     /// Answers the requests of one kind. The home that asks may be one that only follows.
-    func answer(kind: UInt8, with handler: @escaping @Sendable (LinkedHome, _ body: [UInt8]) async -> [UInt8])
+    func onRequest(_ kind: LinkRequestKind, _ handler: @escaping @Sendable (Home, _ body: [UInt8]) async -> [UInt8])
     /// Calls `handler` for each link that comes up, in a task that is cancelled when the link ends.
-    func whileLinked(_ handler: @escaping @Sendable (LinkedHome) async -> Void)
-    /// Sends a request from any node. Returns the response; nil if there is none in time.
-    func ask(_ home: LinkedHome, kind: UInt8, _ body: [UInt8], timeout: Duration) async -> [UInt8]?
+    func whileLinked(_ handler: @escaping @Sendable (Home) async -> Void)
+    /// Sends a request to another home and returns its response. Works on every node: the worker forwards it.
+    func request(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID, timeout: Duration)
+        async throws(HomeRequestError) -> [UInt8]
+}
+
+extension HomeMessaging {
+    /// Sends a request with the usual timeout.
+    package func request(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID) async throws(HomeRequestError)
+        -> [UInt8]
+    {
+        try await request(kind, body, to: home, timeout: .seconds(15))
+    }
+}
+
+/// Why a request to another home has no response.
+package enum HomeRequestError: Error {
+    /// There is no link to that home, or it has ended.
+    case closed
+    /// The home has refused the request or hasn't answered in time, or the task was cancelled.
+    case unanswered
 }

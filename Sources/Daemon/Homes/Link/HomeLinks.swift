@@ -10,7 +10,7 @@ internal import Wire
 /// The linked homes and the links to them, for the other services. Only the worker has links.
 ///
 /// Register handlers before the services start.
-final class HomeLinks: HomeAccess {
+final class HomeLinks: HomeAccess, HomeMessaging {
     /// Uses a link. It runs in a task of its own, which is cancelled when the link ends.
     typealias SessionHandler = @Sendable (_ home: Home, _ session: any LinkSession) async -> Void
     /// Returns the response to a request. The home may be follow-only.
@@ -58,14 +58,6 @@ final class HomeLinks: HomeAccess {
     /// This home and the others; nil until a command has named this home.
     var homes: LinkedHomes? { stored.value.linked }
 
-    var ownHomeID: UInt64? { homes?.own.id.value }
-
-    var publishRefusal: String? { FollowerRule(homes: homes)?.publishRefusal }
-
-    var isBehindOtherHome: Bool {
-        connected.value.subtracting(caughtUp.value).contains { homes?.other($0)?.followsOnly == false }
-    }
-
     /// Reads the homes from the settings that are now in force.
     /// - Parameter isRecent: Whether the change was just made, as opposed to loaded or caught up with.
     func apply(_ store: SettingsStore, isRecent: Bool = false) {
@@ -85,19 +77,26 @@ final class HomeLinks: HomeAccess {
     /// Calls `handler` for each link that comes up. The handlers of a home's previous link have returned by then.
     func onSession(_ handler: @escaping SessionHandler) { handlers.withLock { $0.sessions.append(handler) } }
 
-    /// Answers the requests of one kind.
+    func whileLinked(_ handler: @escaping @Sendable (Home) async -> Void) {
+        onSession { home, _ in await handler(home) }
+    }
+
     func onRequest(_ kind: LinkRequestKind, _ handler: @escaping RequestHandler) {
         handlers.withLock { $0.requests[kind] = handler }
     }
 
     /// Sends a request to another home and returns its response. Works on every node: the worker forwards it.
-    func request(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID, timeout: Duration = .seconds(15))
-        async throws(LinkError) -> [UInt8]
+    func request(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID, timeout: Duration)
+        async throws(HomeRequestError) -> [UInt8]
     {
         let sender = handlers.withLock { $0.open[home] == nil ? $0.sender : nil }
-        return try await LinkError.withTimeout(timeout) {
-            if let sender { return try await sender(kind, body, home) }
-            return try await self.forward(kind, body, to: home)
+        do {
+            return try await LinkError.withTimeout(timeout) {
+                if let sender { return try await sender(kind, body, home) }
+                return try await self.forward(kind, body, to: home)
+            }
+        } catch {
+            throw error == .closed ? .closed : .unanswered
         }
     }
 
@@ -106,26 +105,4 @@ final class HomeLinks: HomeAccess {
         guard let requests = handlers.withLock({ $0.open[home] }) else { throw .closed }
         return try await requests.request(kind, body, to: home)
     }
-}
-
-extension HomeLinks: HomeMessaging {
-    var linkedHomes: (own: LinkedHome, others: [LinkedHome])? {
-        homes.map { (LinkedHome($0.own), $0.others.map(LinkedHome.init)) }
-    }
-
-    func answer(kind: UInt8, with handler: @escaping @Sendable (LinkedHome, [UInt8]) async -> [UInt8]) {
-        onRequest(LinkRequestKind(rawValue: kind)) { await handler(LinkedHome($0), $1) }
-    }
-
-    func whileLinked(_ handler: @escaping @Sendable (LinkedHome) async -> Void) {
-        onSession { home, _ in await handler(LinkedHome(home)) }
-    }
-
-    func ask(_ home: LinkedHome, kind: UInt8, _ body: [UInt8], timeout: Duration) async -> [UInt8]? {
-        try? await request(LinkRequestKind(rawValue: kind), body, to: HomeID(home.id), timeout: timeout)
-    }
-}
-
-extension LinkedHome {
-    fileprivate init(_ home: Home) { self.init(id: home.id.value, name: home.name, followsOnly: home.followsOnly) }
 }

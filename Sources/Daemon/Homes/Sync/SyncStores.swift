@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import NodeCore

@@ -24,7 +24,7 @@ struct SourceWorker {
 
     init(_ source: SourceSettings, provider: any SourceProvider, context: any FeatureContext, signals: SourceSignals) {
         (self.source, self.provider, self.context, self.signals) = (source, provider, context, signals)
-        let home = context.homes.ownHomeID ?? 0
+        let home = context.homes.linked?.own.id.value ?? 0
         scheduler = SourceScheduler(source.schedulerSettings(home: home), at: MonotonicClock.now())
     }
 

@@ -1,6 +1,7 @@
 internal import ControlAPI
 internal import Exchange
 internal import FeatureKit
+internal import Homes
 internal import Membership
 internal import NodeCore
 internal import Releases
@@ -31,7 +32,7 @@ struct BundleRequest: Codable, Sendable {
     /// The name of the service in `PeerStreams`.
     static let service = "bundle"
     /// The kind of the requests to a linked home.
-    static let linkKind: UInt8 = 6
+    static let linkKind = LinkRequestKind(rawValue: 6)
     /// The max `count` on a link. Probes and DNS failover share the channel, and wait for one response at most.
     static let maxLinkCount: UInt64 = 256 << 10
 
@@ -72,9 +73,12 @@ struct BundlePeers: Sendable {
 
     private let node: any NodeAccess
     private let peers: any PeerAccess
+    private let homeAccess: any HomeAccess
     private let links: any HomeMessaging
 
-    init(_ context: any FeatureContext) { (node, peers, links) = (context.node, context.peers, context.links) }
+    init(_ context: any FeatureContext) {
+        (node, peers, homeAccess, links) = (context.node, context.peers, context.homes, context.links)
+    }
 
     /// The other members that are present, in random order.
     var nodes: [Node] {
@@ -116,18 +120,19 @@ struct BundlePeers: Sendable {
 
     /// Returns the linked homes that have a bundle. Follow-only homes aren't trusted, and could stall the transfer.
     func homes(having digest: ObjectID) async -> [any BundleSource] {
-        let homes = (links.linkedHomes?.others ?? []).filter { !$0.followsOnly }
+        let homes = (homeAccess.linked?.others ?? []).filter { !$0.followsOnly }
         return await homes.concurrentMap(limit: PeerLimits.maxConcurrentRequests) { home -> HomeSource? in
             guard let size = await read(digest, from: home, offset: 0, count: 0)?.size else { return nil }
             return HomeSource(peers: self, home: home, digest: digest, size: size)
         }.compactMap { $0 }
     }
 
-    fileprivate func read(_ digest: ObjectID, from home: LinkedHome, offset: UInt64, count: UInt64) async -> (
+    fileprivate func read(_ digest: ObjectID, from home: Home, offset: UInt64, count: UInt64) async -> (
         size: UInt64, bytes: [UInt8]
     )? {
         let request = BundleRequest(digest: digest.description, offset: offset, count: count)
-        let response = await links.ask(home, kind: BundleRequest.linkKind, request.bytes, timeout: Self.linkTimeout)
+        let response = try? await links.request(
+            BundleRequest.linkKind, request.bytes, to: home.id, timeout: Self.linkTimeout)
         var reader = ByteReader(response ?? [])
         guard let size = try? reader.readInteger(UInt64.self), size > 0 else { return nil }
         return (size, Array(reader.readRemainingBytes()))
@@ -150,7 +155,7 @@ private struct MemberSource: BundleSource {
 
 private struct HomeSource: BundleSource {
     let peers: BundlePeers
-    let home: LinkedHome
+    let home: Home
     let digest: ObjectID
     let size: UInt64
 

@@ -35,7 +35,7 @@ final class BundleService: Job {
         }
         (self.context, store, peers) = (context, BundleStore(folder), BundlePeers(context))
         server = BundleServer(folder, peers: peers)
-        context.links.answer(kind: BundleRequest.linkKind) { [server] in await server.respond(toHome: $1) }
+        context.links.onRequest(BundleRequest.linkKind) { [server] in await server.respond(toHome: $1) }
     }
 
     func run() async {

@@ -37,7 +37,7 @@ struct Layer: Sendable {
         .feature("Mirrors"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         Layer(
-            name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures,
+            name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures.subtracting(["Homes"]),
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),
         Layer(
             name: "OperatorTools", folder: "Admin/OperatorTools",

@@ -1,27 +1,25 @@
-internal import ClusterState
-internal import ControlAPI
-internal import Homes
+package import ClusterState
+package import ControlAPI
+package import Homes
 internal import NodeCore
 internal import Settings
 internal import Wire
 
 extension Home {
     /// How the history and the list of releases name this home as the origin of a change.
-    var origin: String { "the linked home \"\(name)\"" }
+    package var origin: String { "the linked home \"\(name)\"" }
 
     /// Whether this home has the same value of a setting as the others.
-    func shares(_ key: SettingKey) -> Bool {
+    package func shares(_ key: SettingKey) -> Bool {
         key.crossing == .always || key.crossing == .credential && getsCredentials
     }
 }
 
 /// Refuses what a home that only follows can't do, because the other homes would undo it.
-struct FollowerRule {
+package struct FollowerRule {
     private let homes: LinkedHomes
 
     /// Creates the rule; nil unless this home only follows.
-    init?(_ daemonState: DaemonState) { self.init(homes: daemonState.homeLinks.homes) }
-
     init?(homes: LinkedHomes?) {
         guard let homes, homes.isFollowing else { return nil }
         self.homes = homes
@@ -33,19 +31,19 @@ struct FollowerRule {
     }
 
     /// Why nothing can be published here, starting in lower case.
-    var publishRefusal: String {
+    package var publishRefusal: String {
         "this home only follows, so it can't publish. It keeps serving what the other homes publish. "
             + "Publish in \(otherHomes)."
     }
 
     /// Returns why a request is refused; nil if it isn't.
-    func refusal(of request: any ControlOperation, records: SharedRecords?) -> String? {
+    package func refusal(of request: any ControlOperation, records: SharedRecords?) -> String? {
         guard request.changesLinkedHomes(records ?? SharedRecords()) else { return nil }
         return "nothing was changed, because this home only follows. Run the command in \(otherHomes)"
     }
 
     /// Returns the end of the sentence "The change can't work on …"; nil if the edits are allowed.
-    func refusal(of edits: [SettingEdit], in store: SettingsStore) -> String? {
+    package func refusal(of edits: [SettingEdit], in store: SettingsStore) -> String? {
         let (registers, values) = (SettingRegisters(store), store.values)
         let refused = edits.first { edit in
             // A path that is private only here can be opened here.
