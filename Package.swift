@@ -180,7 +180,7 @@ let layers: [Target] = [
         dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system], path: "Sources/Platform/LinuxPlatform",
         swiftSettings: standard),
     .target(
-        name: "Imager", dependencies: ["Wire", "CYAML"], path: "Sources/Features/Cards/Imager", swiftSettings: small),
+        name: "Imager", dependencies: ["Wire", "CYAML"], path: "Sources/Features/Cards/Logic", swiftSettings: small),
     .target(
         name: "Updates", dependencies: ["ClusterState", "Wire"], path: "Sources/Features/Updates/Logic",
         swiftSettings: simulated),
@@ -308,7 +308,7 @@ let tests: [Target] = [
         path: "Tests/Admin/AlertingTests", swiftSettings: standard
     ),
     .testTarget(
-        name: "ImagerTests", dependencies: ["Imager"], path: "Tests/Features/ImagerTests", exclude: ["Fixtures"],
+        name: "ImagerTests", dependencies: ["Imager"], path: "Tests/Features/CardsTests", exclude: ["Fixtures"],
         swiftSettings: standard),
     .testTarget(
         name: "VRRPTests", dependencies: ["VRRP", "Wire"], path: "Tests/Core/VRRPTests", swiftSettings: standard),

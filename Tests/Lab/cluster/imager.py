@@ -7,7 +7,7 @@ from pathlib import Path
 
 from node import BRAMBLE, PROJECT
 
-FIXTURES = Path(PROJECT, "Tests/Features/ImagerTests/Fixtures")
+FIXTURES = Path(PROJECT, "Tests/Features/CardsTests/Fixtures")
 NAME, PASSWORD, WIFI_PASSPHRASE = "orchard", "plums in october", "correct horse battery"
 WIFI_KEY = "de443b92491739a98bf1b606463fb70af597738156efed414e693d37bb0f1ff6"
 TAKE_IMAGER = f"{PROJECT}/overlays/rootfs/usr/lib/bramble/take-imager"
