@@ -23,6 +23,7 @@ let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 let signals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
 let system: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
+let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let hpack: Target.Dependency = .product(name: "NIOHPACK", package: "swift-nio-http2")
@@ -62,6 +63,7 @@ let features: [Target] = [
     feature(
         "Mirrors", dependencies: ["DeploySources"],
         pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
+    feature("Cards", dependencies: ["CYAML", system, subprocess]),
 ]
 
 /// A target imports only what stands below it here: arrows point down.
@@ -70,7 +72,7 @@ let layers: [Target] = [
         name: "bramble",
         dependencies: [
             "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Alerting", "ClusterState", "Wire", system,
-            "Backups", "Deploying", "Imager", "FeatureList", "FeatureKit", "Registry", arguments,
+            "Backups", "Deploying", "FeatureList", "FeatureKit", "Registry", arguments,
         ],
         swiftSettings: small,
         // Swift exports every function, so none can be left out. Nobody links to this program.
@@ -81,7 +83,7 @@ let layers: [Target] = [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
             "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
-            signals, "Backups", "Deploying", "Imager", "SiteRules", "FeatureKit",
+            signals, "Backups", "Deploying", "SiteRules", "FeatureKit",
         ], path: "Sources/Daemon",
         swiftSettings: small),
     .target(
@@ -99,9 +101,9 @@ let layers: [Target] = [
         dependencies: [
             "ControlAPI", "Settings", "Outside", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
             "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Homes",
-            "Alerting", "Wire", "Deploying", "Imager", "Registry",
+            "Alerting", "Wire", "Deploying", "Registry",
             crypto, arguments,
-            system, .product(name: "Subprocess", package: "swift-subprocess"),
+            system, subprocess,
         ], path: "Sources/Admin/OperatorTools",
         swiftSettings: small),
     .target(
@@ -179,8 +181,6 @@ let layers: [Target] = [
         name: "LinuxPlatform",
         dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system], path: "Sources/Platform/LinuxPlatform",
         swiftSettings: standard),
-    .target(
-        name: "Imager", dependencies: ["Wire", "CYAML"], path: "Sources/Features/Cards/Logic", swiftSettings: small),
     .target(
         name: "Updates", dependencies: ["ClusterState", "Wire"], path: "Sources/Features/Updates/Logic",
         swiftSettings: simulated),
@@ -308,7 +308,11 @@ let tests: [Target] = [
         path: "Tests/Admin/AlertingTests", swiftSettings: standard
     ),
     .testTarget(
-        name: "ImagerTests", dependencies: ["Imager"], path: "Tests/Features/CardsTests", exclude: ["Fixtures"],
+        name: "CardsTests",
+        dependencies: [
+            "Cards", "CTestStartup", "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings",
+            "LinuxPlatform", "Wire",
+        ], path: "Tests/Features/CardsTests", exclude: ["Fixtures"],
         swiftSettings: standard),
     .testTarget(
         name: "VRRPTests", dependencies: ["VRRP", "Wire"], path: "Tests/Core/VRRPTests", swiftSettings: standard),
@@ -443,7 +447,7 @@ let simulator: [Target] = [
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "CTestStartup", "DeploySources", "Mirrors", "SystemUpdates",
-    "Telemetry", "Backups", "Deploying", "Updates", "Imager",
+    "Telemetry", "Backups", "Deploying", "Updates", "Cards",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",

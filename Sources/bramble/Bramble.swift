@@ -65,7 +65,7 @@ struct Bramble: AsyncParsableCommand {
         Home.self,
         DNS.self,
         AlertCommand.self,
-        Image.self,
+
         Tidy.self,
         PrintGitSettings.self,
     ]

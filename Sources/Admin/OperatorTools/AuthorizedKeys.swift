@@ -1,16 +1,18 @@
+package import Settings
 internal import Wire
-internal import Settings
 
 /// The public SSH keys that may log in, in the format of `authorized_keys` (sshd(8)).
-struct AuthorizedKeys: Hashable, Sendable {
+package struct AuthorizedKeys: Hashable, Sendable {
     /// One line per key, without duplicates.
-    private(set) var lines: [String] = []
+    package private(set) var lines: [String] = []
+
+    package init() {}
 
     /// The content of `authorized_keys`.
-    var text: String { lines.map { $0 + "\n" }.joined() }
+    package var text: String { lines.map { $0 + "\n" }.joined() }
 
     /// Adds the keys from the text of a `.pub` or `authorized_keys` file.
-    mutating func add(_ text: String, file: String) throws(FileEditError) {
+    package mutating func add(_ text: String, file: String) throws(FileEditError) {
         if text.contains("PRIVATE KEY-----") || text.hasPrefix("PuTTY-User-Key-File") {
             throw FileEditError(
                 "\(file) is a private key, which should never leave your computer. Use the public key instead, "
@@ -33,7 +35,7 @@ struct AuthorizedKeys: Hashable, Sendable {
     }
 
     /// The number of keys that are lost if these replace the `authorized_keys` in `text`. Ignores options and comments.
-    func droppedKeyCount(replacing text: String) -> Int {
+    package func droppedKeyCount(replacing text: String) -> Int {
         let keptKeys = lines.map(Self.keyIdentity)
         let lines = text.split(whereSeparator: \.isNewline).map(\.trimmed).filter { !$0.isEmpty && !$0.hasPrefix("#") }
         return Set(lines.map(Self.keyIdentity)).subtracting(keptKeys).count

@@ -1,14 +1,14 @@
-internal import LinuxPlatform
-internal import Subprocess
+package import LinuxPlatform
+package import Subprocess
 internal import SystemPackage
 
 /// Runs programs such as tar and mtools through swift-subprocess.
-enum ExternalProgram {
+package enum ExternalProgram {
     /// Runs the executable at the absolute path `command[0]`, and returns its exit status and its combined output.
     ///
     /// It starts in `/` with empty input and only this `environment`. Ctrl-C does not reach it, because it has its own
     /// session. After `timeout`, its process group is killed.
-    static func run(
+    package static func run(
         _ command: [String], environment: [Environment.Key: String], timeout: Duration? = nil
     ) async throws(SystemError) -> (status: ChildProcess.ExitStatus, output: [UInt8]) {
         var options = PlatformOptions()

@@ -1,3 +1,4 @@
+internal import Cards
 internal import DeploySources
 internal import FeatureKit
 internal import Mirrors
@@ -9,5 +10,6 @@ package func registerFeatures() {
         UpdatesFeature.self,
         SourcesFeature.self,
         MirrorsFeature.self,
+        CardsFeature.self,
     ])
 }

@@ -1,4 +1,4 @@
-import Imager
+@testable import Cards
 import Testing
 
 @Suite("Imager's network-config")

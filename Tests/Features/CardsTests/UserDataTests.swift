@@ -1,4 +1,5 @@
-import Imager
+import ControlAPI
+@testable import Cards
 import Testing
 
 @Suite("Imager's user-data")

@@ -1,4 +1,4 @@
-import Imager
+@testable import Cards
 import Testing
 
 @Suite("Broken and oversized YAML")

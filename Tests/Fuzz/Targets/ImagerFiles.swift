@@ -1,4 +1,5 @@
-import Imager
+import ControlAPI
+@testable import Cards
 
 extension FuzzTarget {
     /// `user-data` and `network-config` of Raspberry Pi Imager. Each input is read as both.

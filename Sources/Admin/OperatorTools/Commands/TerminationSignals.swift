@@ -1,12 +1,12 @@
 internal import Glibc
-internal import Settings
+package import Settings
 
 /// Protects work that must not be interrupted, because that would leave secrets behind in temporary files.
-enum TerminationSignals {
-    static let signals = [SIGINT, SIGQUIT, SIGTERM, SIGHUP]
+package enum TerminationSignals {
+    package static let signals = [SIGINT, SIGQUIT, SIGTERM, SIGHUP]
 
     /// Runs `work` with these signals ignored, not deferred: the work takes only seconds and then reports its result.
-    static func withSignalsIgnored<Result>(
+    package static func withSignalsIgnored<Result>(
         _ work: () async throws(FileEditError) -> Result
     ) async throws(FileEditError) -> Result {
         var ignoreAction = sigaction()

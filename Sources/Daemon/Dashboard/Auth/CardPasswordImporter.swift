@@ -1,7 +1,6 @@
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import Imager
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore

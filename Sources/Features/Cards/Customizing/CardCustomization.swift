@@ -1,13 +1,14 @@
 internal import Glibc
-public import Settings
+internal import OperatorTools
+internal import Settings
 
 /// The changes that `bramble image customize` makes to the boot partition of an SD card or its image.
 ///
 /// These are the cluster key, Wi-Fi credentials, SSH keys, time zone and floating addresses. One customized image
 /// serves all cards.
-public struct CardCustomization: Sendable {
+struct CardCustomization: Sendable {
     /// The source of the cluster key.
-    public enum KeySource: Hashable, Sendable {
+    enum KeySource: Hashable, Sendable {
         /// Keeps the card's key, or generates one if it has none.
         case new
         /// Uses the keys in this text, newest first.
@@ -15,22 +16,22 @@ public struct CardCustomization: Sendable {
     }
 
     /// The cluster key to set; nil leaves it unchanged.
-    public var key: KeySource?
+    var key: KeySource?
     /// The value for `[floating] addresses`; empty leaves it unchanged.
-    public var addresses: [String] = []
+    var addresses: [String] = []
     /// The parts to remove before anything is added.
-    public var partsToRemove: Set<CardPart> = []
+    var partsToRemove: Set<CardPart> = []
     var wifiNetwork: WiFiNetwork?
     private var authorizedKeys = AuthorizedKeys()
     private var timeZone: TimeZoneRule?
 
     /// Creates a customization that changes nothing.
-    public init() {}
+    init() {}
 
     /// Sets the Wi-Fi network.
     ///
     /// `passphrase` is called only once the SSID and country are valid. Only the derived WPA key is stored.
-    public mutating func setWiFi(
+    mutating func setWiFi(
         ssid: String, country: String, passphrase: () throws(FileEditError) -> String
     ) throws(FileEditError) {
         try WiFiNetwork.validate(ssid: ssid, country: country)
@@ -38,12 +39,12 @@ public struct CardCustomization: Sendable {
     }
 
     /// Sets the nodes' time zone, such as `Europe/Berlin`.
-    public mutating func setTimeZone(named name: String) throws(FileEditError) {
+    mutating func setTimeZone(named name: String) throws(FileEditError) {
         timeZone = try TimeZoneRule(name: name)
     }
 
     /// Authorizes the public SSH keys in `text`. `file` names their source in error messages.
-    public mutating func addSSHKeys(_ text: String, file: String) throws(FileEditError) {
+    mutating func addSSHKeys(_ text: String, file: String) throws(FileEditError) {
         try authorizedKeys.add(text, file: file)
     }
 
@@ -51,7 +52,7 @@ public struct CardCustomization: Sendable {
     ///
     /// Everything is validated before the first write, and each file is replaced atomically. Termination signals are
     /// ignored meanwhile.
-    public func apply(to path: String) async throws(FileEditError) -> CardReport {
+    func apply(to path: String) async throws(FileEditError) -> CardReport {
         try await TerminationSignals.withSignalsIgnored { () async throws(FileEditError) in
             let partition: any BootPartition
             var report: CardReport

@@ -1,5 +1,5 @@
 /// A part of an SD card's customization that `bramble image customize --remove` can delete.
-public enum CardPart: String, Hashable, Sendable, Codable, CaseIterable {
+enum CardPart: String, Hashable, Sendable, Codable, CaseIterable {
     /// The cluster key, in `bramble.toml`.
     case key
     /// The wireless network.

@@ -1,9 +1,9 @@
 internal import Settings
 
 /// The result of customizing an SD card or its image. Contains no secrets.
-public struct CardReport: Hashable, Sendable, Codable {
+struct CardReport: Hashable, Sendable, Codable {
     /// The kinds of target.
-    public enum Kind: String, Hashable, Sendable, Codable {
+    enum Kind: String, Hashable, Sendable, Codable {
         /// An image file, to be flashed onto cards.
         case image
         /// A card's block device.
@@ -13,41 +13,41 @@ public struct CardReport: Hashable, Sendable, Codable {
     }
 
     /// The target's path, as the user gave it.
-    public let target: String
+    let target: String
     /// The kind of target.
-    public let kind: Kind
+    let kind: Kind
     /// The files that were written.
-    public var files: [String] = []
+    var files: [String] = []
     /// The parts that were removed and not replaced.
-    public var removed: [CardPart] = []
+    var removed: [CardPart] = []
     /// The fingerprint of the newest cluster key; nil if the key was left unchanged.
-    public var keyFingerprint: String?
+    var keyFingerprint: String?
     /// The number of older keys that are still accepted.
-    public var olderKeyCount = 0
+    var olderKeyCount = 0
     /// Whether `--key new` kept the card's existing key.
-    public var keptExistingKey = false
+    var keptExistingKey = false
     /// The fingerprint of the key that was replaced, if any.
-    public var replacedKeyFingerprint: String?
+    var replacedKeyFingerprint: String?
     /// The floating addresses; nil if unchanged.
-    public var addresses: [String]?
+    var addresses: [String]?
     /// Whether the interval was removed along with the Wi-Fi network.
-    public var didRemoveInterval = false
+    var didRemoveInterval = false
     /// The Wi-Fi network's name; nil if unchanged.
-    public var ssid: String?
+    var ssid: String?
     /// The Wi-Fi country code, which determines the allowed channels.
-    public var country: String?
+    var country: String?
     /// The number of authorized SSH keys; nil if unchanged.
-    public var sshKeyCount: Int?
+    var sshKeyCount: Int?
     /// The number of previously authorized SSH keys that were dropped; nil if the keys were left unchanged.
-    public var removedSSHKeyCount: Int?
+    var removedSSHKeyCount: Int?
     /// The nodes' time zone; nil if unchanged.
-    public var timeZone: String?
+    var timeZone: String?
     /// The problems that a node would report in the card's configuration.
-    public var warnings: [String] = []
+    var warnings: [String] = []
     /// Whether the image's permissions were newly restricted to its owner.
-    public var didRestrictPermissions = false
+    var didRestrictPermissions = false
     /// Whether an `.xz` copy, which lacks these changes, lies next to the image.
-    public var hasCompressedCopy = false
+    var hasCompressedCopy = false
 
     init(_ target: String, _ kind: Kind) { (self.target, self.kind) = (target, kind) }
 
@@ -63,7 +63,7 @@ public struct CardReport: Hashable, Sendable, Codable {
     }
 
     /// The user-facing report: a line for each change, then what to do next.
-    public var text: String {
+    var text: String {
         var lines: [String] = []
         if let keyFingerprint {
             let older =

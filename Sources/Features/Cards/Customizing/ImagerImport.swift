@@ -1,6 +1,6 @@
+internal import OperatorTools
 internal import Wire
 internal import ControlAPI
-internal import Imager
 internal import Settings
 
 /// Turns the files of Raspberry Pi Imager into the files of a Bramble card. It only reads the boot partition.

@@ -1,5 +1,5 @@
 internal import Glibc
-public import Settings
+internal import Settings
 
 /// Writes the folder from which `/usr/lib/bramble/take-imager` applies the settings of Raspberry Pi Imager.
 ///
@@ -10,11 +10,11 @@ public import Settings
 /// | `card-password`, `card-report` | files for the daemon's data folder, if any |
 /// | `remove` | the names of the files to remove from the boot partition |
 /// | `notice` | the problems that need the owner, if any |
-public enum ImagerStaging {
+enum ImagerStaging {
     /// Reads the boot partition that is mounted at `boot`, and fills the empty `folder`. Returns the report's lines.
     ///
     /// A mistake in Imager's files is part of the report. This only throws if the folder can't be written.
-    public static func stage(boot: String, in folder: String, isInUse: Bool) throws(FileEditError) -> [String] {
+    static func stage(boot: String, in folder: String, isInUse: Bool) throws(FileEditError) -> [String] {
         let result = ImagerImport(boot: boot, isInUse: isInUse)
         let report = result.report.map(TerminalText.escape)
         let texts: [String: String?] = [

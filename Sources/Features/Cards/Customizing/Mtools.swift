@@ -1,5 +1,6 @@
 internal import Glibc
 internal import LinuxPlatform
+internal import OperatorTools
 internal import Settings
 internal import Subprocess
 

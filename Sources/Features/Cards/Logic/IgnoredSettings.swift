@@ -1,10 +1,10 @@
 /// The settings of a file that Bramble doesn't use, by name. Values are never kept, because they may be secret.
-public struct IgnoredSettings: Hashable, Sendable {
+struct IgnoredSettings: Hashable, Sendable {
     /// The maximum number of names.
-    public static let maxCount = 20
+    static let maxCount = 20
 
     /// The names in the file's order, without duplicates. They are printable ASCII.
-    public private(set) var names: [String] = []
+    private(set) var names: [String] = []
 
     /// Adds a key from the file, unless it doesn't look like a setting's name.
     mutating func add(key: String) {

@@ -1,24 +1,24 @@
 /// The settings in `network-config`, the Netplan file with the Wi-Fi network.
-public struct NetworkConfig: Hashable, Sendable {
+struct NetworkConfig: Hashable, Sendable {
     /// A Wi-Fi network. It may be hidden, which needs no setting because a card always probes by name.
-    public struct WiFi: Hashable, Sendable {
+    struct WiFi: Hashable, Sendable {
         /// The network's name, 1 to 32 bytes.
-        public let ssid: String
+        let ssid: String
         /// The passphrase or the key as 64 hexadecimal digits, which may be malformed; nil for an open network.
-        public let password: String?
+        let password: String?
     }
 
     /// The first Wi-Fi network.
-    public private(set) var wifi: WiFi?
+    private(set) var wifi: WiFi?
     /// The country code, which may be unknown.
-    public private(set) var country: String?
+    private(set) var country: String?
     /// What Bramble doesn't use, apart from what Imager adds without being asked.
-    public private(set) var ignored = IgnoredSettings()
+    private(set) var ignored = IgnoredSettings()
 
     /// Parses the file, as Imager 1.9 and 2 write it.
     ///
     /// - Parameter commandLine: The text of `cmdline.txt`, the only place where Imager 1.9 puts the country.
-    public init(parsing text: String, commandLine: String = "") throws(ImagerError) {
+    init(parsing text: String, commandLine: String = "") throws(ImagerError) {
         let root = try YAMLValue(parsing: Self.escapingSSID(in: text))
         var accessPoints: [YAMLValue.Field] = []
         // Imager 1.9 has no `network` level.

@@ -1,7 +1,7 @@
 /// The settings in `user-data`, the cloud-init file with the host name, the time zone and the user.
-public struct UserData: Hashable, Sendable {
+struct UserData: Hashable, Sendable {
     /// A user's password, as the file has it.
-    public enum Password: Hashable, Sendable {
+    enum Password: Hashable, Sendable {
         /// A crypt(5) hash, which may be malformed.
         case hash(String)
         /// The password itself.
@@ -9,18 +9,18 @@ public struct UserData: Hashable, Sendable {
     }
 
     /// The first label of the host name, in lowercase. It is a valid label (RFC 1123 §2.1).
-    public private(set) var hostName: String?
+    private(set) var hostName: String?
     /// The IANA name of the time zone, which may be unknown.
-    public private(set) var timeZone: String?
+    private(set) var timeZone: String?
     /// The first user's password.
-    public private(set) var password: Password?
+    private(set) var password: Password?
     /// The lines for `authorized_keys`, which may be malformed: the first user's, and those at the top level.
-    public private(set) var sshKeys: [String] = []
+    private(set) var sshKeys: [String] = []
     /// What Bramble doesn't use, apart from what Imager adds without being asked.
-    public private(set) var ignored = IgnoredSettings()
+    private(set) var ignored = IgnoredSettings()
 
     /// Parses the file, as Imager 1.9 and 2 write it.
-    public init(parsing text: String) throws(ImagerError) {
+    init(parsing text: String) throws(ImagerError) {
         var users: [YAMLValue] = []
         for field in try YAMLValue(parsing: text).fields ?? [] where field.value != .null {
             switch (field.key, field.value) {

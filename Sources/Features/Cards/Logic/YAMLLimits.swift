@@ -2,9 +2,9 @@
 ///
 /// `YAMLParser` recurses once per nesting level, and expands aliases when it hashes keys. These checks are
 /// lexical and also count inside strings and comments, so they overestimate but never underestimate.
-public enum YAMLLimits {
+enum YAMLLimits {
     /// The maximum size of a file, in bytes of UTF-8.
-    public static let maxSize = 64 << 10
+    static let maxSize = 64 << 10
     /// The maximum column at which a line's content starts. Each column allows two levels of block collections.
     static let maxIndentation = 100
     /// The maximum number of `[` and `{`. Each allows two levels of flow collections.

@@ -22,7 +22,7 @@ struct Layer: Sendable {
 
     /// The logic of features whose other parts are still in the daemon and in `Admin`.
     static let unmovedFeatures: Set<String> = [
-        "Backups", "Certificates", "Deploying", "HomeLink", "Homes", "Imager", "Telemetry", "Updates",
+        "Backups", "Certificates", "Deploying", "HomeLink", "Homes", "Telemetry", "Updates",
     ]
 
     static let table = [
@@ -33,6 +33,7 @@ struct Layer: Sendable {
             name: "BrambleDaemon", folder: "Daemon", butNot: ["OperatorTools", "FeatureList", "Updates"],
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
         Layer(name: "FeatureList", folder: "Features/List"),
+        .feature("Cards", others: ["CYAML", "Subprocess", "SystemPackage"]),
         .feature("SystemUpdates", folder: "Updates", others: ["FoundationEssentials"]),
         .feature("Mirrors"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
@@ -102,9 +103,6 @@ struct Layer: Sendable {
         Layer(
             name: "LinuxPlatform", folder: "Platform/LinuxPlatform",
             others: cModules.union(["Glibc", "Synchronization", "SystemPackage"])),
-        Layer(
-            name: "Imager", folder: "Features/Cards/Imager", isPure: true, butNot: ["NodeCore", "Archives"],
-            others: ["CYAML"]),
         Layer(name: "Updates", folder: "Features/Updates/Logic", isPure: true, butNot: ["NodeCore", "Archives"]),
         Layer(
             name: "Backups", folder: "Features/Backups/Logic", isPure: true, butNot: ["NodeCore", "Archives"],

@@ -1,6 +1,7 @@
 import LinuxPlatform
 import Testing
 
+@testable import Cards
 @testable import OperatorTools
 @testable import Settings
 @testable import TestSupport

@@ -3,6 +3,7 @@ import LinuxPlatform
 import Testing
 import Wire
 
+@testable import Cards
 @testable import OperatorTools
 @testable import TestSupport
 

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import ControlAPI
+@testable import Cards
 @testable import OperatorTools
 @testable import Settings
 @testable import TestSupport

@@ -2,6 +2,7 @@ import LinuxPlatform
 import Testing
 import Wire
 
+@testable import Cards
 @testable import OperatorTools
 @testable import Settings
 @testable import TestSupport
