@@ -1,3 +1,4 @@
+internal import Alerting
 internal import ControlAPI
 internal import Exchange
 internal import FeatureKit
@@ -121,6 +122,7 @@ struct NodeRPC: Sendable {
 
 extension NodeRPC: PeerAccess {
     var streams: PeerStreams? { daemonState.exchange.value?.streams }
+    var conditions: [Condition] { daemonState.snapshot.peerConditions }
 
     func output<Request: ControlOperation>(of request: Request, on node: NodeID, timeout: Duration) async
         -> Request.Output?

@@ -33,6 +33,14 @@ extension JobContext: SiteHosting {
     var store: ObjectStore { releaseManager.store }
     var localURL: String { SiteURL.make(daemonState.snapshot) }
 
+    var localHost: (name: String, isMDNSName: Bool) {
+        let snapshot = daemonState.snapshot
+        let host = SiteURL.host(snapshot)
+        return (host, host == snapshot.mdnsName?.name)
+    }
+
+    func visitorNames(on node: NodeSnapshot) -> VisitorNames { VisitorNames(daemonState.snapshot, node) }
+
     func publicURL(of site: HostName?, reserved: [HostName]) -> String {
         PublicURL.make(for: site, reserved: reserved, daemonState.snapshot)
     }

@@ -1,7 +1,9 @@
+internal import Alerting
 internal import Balancing
 internal import Exchange
 internal import FeatureKit
 internal import ReverseProxy
+internal import Settings
 internal import WebServer
 internal import Wire
 
@@ -12,11 +14,26 @@ struct NodeService: ServiceAccess {
 
     var httpPort: UInt16 { daemonState.snapshot.httpPort }
     var hasCertificate: Bool { daemonState.snapshot.certificate != nil }
+    var arrivals: PublicArrivals { daemonState.arrivals }
     var interfaceAddresses: [IPAddress] { daemonState.snapshot.interfaceAddresses }
+
+    var servesHTTPS: Bool {
+        let snapshot = daemonState.snapshot
+        return snapshot.configuration.https.isEnabled && snapshot.certificate != nil && snapshot.httpsProblem == nil
+    }
 
     var hasOpenRequests: Bool {
         daemonState.snapshot.readTraffic?().requestsInFlight ?? 0 != 0
             || daemonState.exchange.value?.tunnelCount() ?? 0 != 0
+    }
+
+    func isOnLink(_ ip: IPAddress) -> Bool { daemonState.snapshot.trustedClients.networks.contains { $0.contains(ip) } }
+
+    func unavailableApps(at now: Instant) -> [String] {
+        let snapshot = daemonState.snapshot
+        let apps = snapshot.node.flatMap { AppStatusBuilder.status(snapshot.apps, of: $0, at: now) } ?? []
+        return apps.flatMap { AppConditions(app: $0).all }.filter { [.appDown, .appMissing].contains($0.code) }.map(
+            \.subject)
     }
 
     func appHealth(on node: NodeID) -> [String: Bool] {
@@ -25,6 +42,8 @@ struct NodeService: ServiceAccess {
         }
         return Dictionary(entries) { first, _ in first }
     }
+
+    func handOver(_ ip: IPAddress, to node: NodeID) { mailbox.post(.resign(ip, to: node)) }
 
     func setDrained(_ isDrained: Bool) { mailbox.post(.setDrainedForUpdate(isDrained)) }
 

@@ -1,3 +1,6 @@
+internal import FeatureKit
+internal import NodeCore
+internal import Publishing
 internal import Settings
 internal import Wire
 
@@ -14,5 +17,17 @@ enum PublicURL {
         }
         if names.usesHTTPS(host) || names.hasProxy && host.isPublic { return "https://\(host)" }
         return "http://\(host)" + (snapshot.httpPort == 80 || !names.publicNames.isEmpty ? "" : ":\(snapshot.httpPort)")
+    }
+}
+
+extension VisitorNames {
+    init(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) {
+        self.init(
+            configuration: snapshot.configuration,
+            sites: node.site.hosts.filter { $0.current != nil }.compactMap(\.site).filter {
+                AppSite.app(of: $0) == nil
+            },
+            certified: snapshot.certifiedNames, hasOwnCertificate: snapshot.ownCertificates?.primary != nil,
+            tunneled: node.records.names(for: TunnelNames.stateKey))
     }
 }

@@ -99,6 +99,6 @@ struct SiteNameAdvice {
 
 extension SiteNameAdvice {
     init(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) {
-        self.init(names: VisitorNames(snapshot, node), unresolved: node.records.names(for: PublicChecker.unresolvedKey))
+        self.init(names: VisitorNames(snapshot, node), unresolved: node.records.names(for: VisitorNames.unresolvedKey))
     }
 }

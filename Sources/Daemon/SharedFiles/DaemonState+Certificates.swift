@@ -8,11 +8,13 @@ extension DaemonState: CertificateAccess {
     var hasCertificate: Bool { snapshot.certificate != nil }
     var usesOwnCertificate: Bool { snapshot.ownCertificates != nil }
     var hasOwnCertificate: Bool { snapshot.ownCertificates?.primary != nil }
+    var certifiedNames: [String] { snapshot.certifiedNames }
+}
 
+extension DaemonState.Snapshot {
     var certifiedNames: [String] {
-        let snapshot = snapshot
-        if let own = snapshot.ownCertificates { return [own.primary, own.named].flatMap { $0?.summary?.names ?? [] } }
-        let names = snapshot.configuration.https.names
-        return names.isEmpty ? [] : snapshot.node?.records.issuance.issued?.names.filter(names.contains) ?? []
+        if let own = ownCertificates { return [own.primary, own.named].flatMap { $0?.summary?.names ?? [] } }
+        let names = configuration.https.names
+        return names.isEmpty ? [] : node?.records.issuance.issued?.names.filter(names.contains) ?? []
     }
 }

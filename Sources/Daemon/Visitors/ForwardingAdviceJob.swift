@@ -9,20 +9,6 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// When a request from the Internet was last seen to arrive, over HTTP and over HTTPS.
-final class PublicArrivals: Sendable {
-    private let times = Mutex<(plain: Instant?, secure: Instant?)>((nil, nil))
-
-    func record(isSecure: Bool) {
-        let now = MonotonicClock.now()
-        times.withLock { if isSecure { $0.secure = now } else { $0.plain = now } }
-    }
-
-    func hasArrived(isSecure: Bool, after start: Instant) -> Bool {
-        times.withLock { isSecure ? $0.secure : $0.plain }.map { $0 > start } ?? false
-    }
-}
-
 /// Reports that the router refuses to forward ports, until a visitor arrives at such a port anyway.
 ///
 /// Any node may get that visitor, so the job's states tell the holder, which talks to the router.

@@ -1,4 +1,5 @@
 internal import Alerting
+internal import FeatureKit
 internal import Outside
 internal import Wire
 
@@ -75,15 +76,4 @@ struct LANVisit: Hashable, Sendable {
         case .app(let name): Condition(.appVisitFailed, name, message: message)
         }
     }
-}
-
-extension HostName {
-    /// Whether a certificate with these names is valid for this host. A wildcard stands for one label.
-    func isCovered(by names: [String]) -> Bool {
-        let matches = [description, "*" + description.drop { $0 != "." }]
-        return names.contains { matches.contains($0.lowercased()) }
-    }
-
-    /// Whether the name can exist on the Internet.
-    var isPublic: Bool { !AlertTarget(url: "http://\(self)").isLocal }
 }

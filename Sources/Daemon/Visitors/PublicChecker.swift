@@ -35,8 +35,6 @@ actor PublicChecker {
     static let knownKey = "known-names"
     /// The job state with the names that were reachable from inside the LAN.
     static let hairpinKey = "hairpin-names"
-    /// The job state with the names that have no address.
-    static let unresolvedKey = "unresolved-names"
     private static let lookupLifetime = Duration.seconds(300)
     /// It leaves some of `ProbePolicy.maxRequestsPerMinute` to commands.
     private static let remoteLifetime = Duration.seconds(9)
@@ -84,10 +82,11 @@ actor PublicChecker {
         let working = hosts.filter { verdicts[$0] == .works }
         let arrived = zip(hosts, found).filter { working.contains($0) && $1.hasArrived }.map(\.0)
         for (key, new) in [(Self.knownKey, working), (Self.hairpinKey, arrived)] {
-            await context.setNames(hosts.filter((context.names(for: key) + new).contains), for: key)
+            await context.records.setNames(
+                hosts.filter((context.records.records.names(for: key) + new).contains), for: key)
         }
         let unresolved = zip(hosts, found).filter { $1.route == .nowhere }.map(\.0)
-        await context.setNames(unresolved, for: Self.unresolvedKey)
+        await context.records.setNames(unresolved, for: VisitorNames.unresolvedKey)
         return verdicts
     }
 
@@ -99,7 +98,8 @@ actor PublicChecker {
                 || !names.usesHTTPS(host) && daemonState.arrivals.hasArrived(isSecure: false, after: since)
         }
         guard !visited.isEmpty else { return }
-        await context.setNames(context.names(for: Self.hairpinKey).filter { visited[$0] == nil }, for: Self.hairpinKey)
+        await context.records.setNames(
+            context.records.records.names(for: Self.hairpinKey).filter { visited[$0] == nil }, for: Self.hairpinKey)
     }
 
     private func judge(_ host: HostName, _ found: PublicEvidence, _ names: VisitorNames, _ node: NodeSnapshot)
@@ -107,14 +107,14 @@ actor PublicChecker {
     {
         var (evidence, history, now) = (found, histories[host] ?? History(), MonotonicClock.now())
         defer { histories[host] = history }
-        let hasWorked = context.names(for: Self.knownKey).contains(host)
+        let hasWorked = context.records.records.names(for: Self.knownKey).contains(host)
         var target: SocketAddress?
         if case .address(let address, let isOwn) = evidence.route {
             target = address
             // A name that only the tunnel has may now be meant for another program.
             evidence.hasArrivedBefore =
                 names.configured.contains(host)
-                && (isOwn == false ? hasWorked : context.names(for: Self.hairpinKey).contains(host))
+                && (isOwn == false ? hasWorked : context.records.records.names(for: Self.hairpinKey).contains(host))
         }
         history.port = evidence.hasArrived ? target?.port : nil
         // A home that is linked at another port has its visitors there, too.
@@ -201,13 +201,6 @@ actor PublicChecker {
 }
 
 extension DNSClient {
-    /// Whether the zone itself has an address for `host`. A router's rebind protection strips those in the home's prefix.
-    func hasAuthoritativeAddress(_ host: HostName) async -> Bool {
-        guard let server = try? await zone(of: "\(host)").servers.first?.first else { return false }
-        return await (try? DNSClient(resolvers: [server], timeout: .seconds(1)).addresses(of: "\(host)"))?.isEmpty
-            == false
-    }
-
     /// Whether the resolver gets an answer from the top-level domain of `host`, for a name that it can't have cached.
     func reachesInternet(above host: HostName?) async -> Bool {
         let domain = host?.description.split(separator: ".").last ?? "com"

@@ -15,7 +15,6 @@ internal import Wire
 final class VisitorJob: Job {
     private let context: JobContext
     private let lan: LANChecker
-    private let tunnelNames: TunnelNames
     /// Why public names are down. Only the worker has entries.
     private let publicProblems = Mutex<[HostName: String]>([:])
 
@@ -26,14 +25,12 @@ final class VisitorJob: Job {
     /// The state has the public names that work.
     private static let stateKey = "working-names"
 
-    init(_ context: JobContext) {
-        (self.context, lan, tunnelNames) = (context, LANChecker(context), TunnelNames(context))
-    }
+    init(_ context: JobContext) { (self.context, lan) = (context, LANChecker(context)) }
 
     func stateKeys(in configuration: Configuration) -> [String] {
         [
             Self.stateKey, LANChecker.firewallKey, TunnelNames.stateKey, PublicChecker.knownKey,
-            PublicChecker.hairpinKey, PublicChecker.unresolvedKey,
+            PublicChecker.hairpinKey, VisitorNames.unresolvedKey,
         ]
     }
 
@@ -63,7 +60,12 @@ final class VisitorJob: Job {
     private func checkPublicNames(with checker: PublicChecker, _ previous: inout [HostName: PublicEvidence.Verdict])
         async -> Bool
     {
-        if context.daemonState.worker.value.runsJobs { await tunnelNames.refresh() }
+        // The stored names stay as they are while a connector doesn't answer.
+        if context.daemonState.worker.value.runsJobs,
+            let names = await TunnelNames.fetch(context.daemonState.snapshot.configuration)
+        {
+            await context.records.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: TunnelNames.stateKey)
+        }
         let snapshot = context.daemonState.snapshot
         guard let node = snapshot.node else { return true }
         let names = VisitorNames(snapshot, node)
@@ -84,7 +86,7 @@ final class VisitorJob: Job {
         }
         let old = node.records.names(for: Self.stateKey)
         let working = verdicts.filter { pending.contains($0) ? old.contains($0) : $1 == .works }.keys.sorted()
-        await context.setNames(working, for: Self.stateKey)
+        await context.records.setNames(working, for: Self.stateKey)
         return pending.isEmpty
     }
 

@@ -1,3 +1,4 @@
+import FeatureKit
 import Settings
 import Testing
 import Wire

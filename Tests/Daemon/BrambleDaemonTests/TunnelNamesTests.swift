@@ -1,7 +1,7 @@
 import Testing
 import Wire
 
-@testable import BrambleDaemon
+@testable import FeatureKit
 
 @Suite("The names in cloudflared's configuration")
 struct TunnelNamesTests {

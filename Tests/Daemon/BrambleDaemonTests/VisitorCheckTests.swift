@@ -1,5 +1,6 @@
 import Alerting
 import ControlAPI
+import FeatureKit
 import Homes
 import Outside
 import Settings

@@ -1,3 +1,4 @@
+package import Alerting
 package import ControlAPI
 package import Exchange
 package import Wire
@@ -6,6 +7,8 @@ package import Wire
 package protocol PeerAccess: Sendable {
     /// Responses of any length, from and to the other nodes; nil while this node has no connection to them.
     var streams: PeerStreams? { get }
+    /// What the present peers report. Doesn't block, and asks no job.
+    var conditions: [Condition] { get }
 
     /// Sends a request with the permission `peers` to a member. Returns nil unless it has succeeded in time. The output
     /// comes from the network, so escape its text.

@@ -6,13 +6,23 @@ package protocol ServiceAccess: Sendable {
     var httpPort: UInt16 { get }
     /// Whether the web server has a certificate.
     var hasCertificate: Bool { get }
+    /// Whether HTTPS is enabled, has a certificate, and is on the configured port.
+    var servesHTTPS: Bool { get }
+    /// When visitors from the Internet last arrived.
+    var arrivals: PublicArrivals { get }
     /// The addresses of all network interfaces.
     var interfaceAddresses: [IPAddress] { get }
     /// Whether a request is in flight, here or through a tunnel from another node.
     var hasOpenRequests: Bool { get }
 
+    /// Whether an address is in the network of one of this node's interfaces.
+    func isOnLink(_ ip: IPAddress) -> Bool
+    /// Returns the apps for which no node can answer, or that a node's settings lack.
+    func unavailableApps(at now: Instant) -> [String]
     /// Returns for each app whether its check passes on a node, as that node has last reported.
     func appHealth(on node: NodeID) -> [String: Bool]
+    /// Hands a floating address to another member, if this node has it.
+    func handOver(_ ip: IPAddress, to node: NodeID)
     /// Drains this node, or ends that. This drain isn't stored, and leaves an operator's drain as it is.
     func setDrained(_ isDrained: Bool)
     /// Tells the node whether its system is being replaced, which its lights show.

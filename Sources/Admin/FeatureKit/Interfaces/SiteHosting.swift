@@ -1,3 +1,4 @@
+package import NodeCore
 package import Releases
 package import WebServer
 package import Wire
@@ -10,6 +11,11 @@ package protocol SiteHosting: Sendable {
     var store: ObjectStore { get }
     /// The main site's address in the LAN, without a slash at its end.
     var localURL: String { get }
+    /// The host in `localURL`, and whether that is the cluster's mDNS name.
+    var localHost: (name: String, isMDNSName: Bool) { get }
+
+    /// Returns the host names under which people open the cluster.
+    func visitorNames(on node: NodeSnapshot) -> VisitorNames
 
     /// Returns the address at which visitors open a site, without a slash at its end. The main site (nil) has the first
     /// public name that no other site or app has and that isn't `reserved`, or else `localURL`.

@@ -1,12 +1,12 @@
 internal import ControlAPI
 internal import Outside
-internal import Settings
-internal import Wire
+package import Settings
+package import Wire
 
-/// Reads the public host names of the shared Cloudflare tunnels from `cloudflared`, and stores them for all nodes.
+/// Reads the public host names of the shared Cloudflare tunnels from `cloudflared`.
 ///
 /// The owner enters them in Cloudflare's dashboard, so they may be in no setting.
-struct TunnelNames {
+package enum TunnelNames {
     /// The response to `/config` at the connector's metrics port.
     private struct ConnectorConfig: Decodable {
         struct Rule: Decodable {
@@ -24,21 +24,13 @@ struct TunnelNames {
         let config: Body
     }
 
-    private let context: JobContext
     private static let client = OutsideHTTPClient()
 
-    static let stateKey = "tunnel-names"
-
-    init(_ context: JobContext) { self.context = context }
-
-    /// Updates the job state. It stays as it is while a connector doesn't answer.
-    func refresh() async {
-        guard let names = await Self.fetch(context.daemonState.snapshot.configuration) else { return }
-        await context.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: Self.stateKey)
-    }
+    /// The job state in which the worker stores the names for all nodes.
+    package static let stateKey = "tunnel-names"
 
     /// Asks this node's connectors; nil if one doesn't answer.
-    static func fetch(_ configuration: Configuration) async -> [HostName]? {
+    package static func fetch(_ configuration: Configuration) async -> [HostName]? {
         var names: [HostName] = []
         for tunnel in configuration.tunnels where tunnel.isShared {
             guard let port = tunnel.readinessPort else { continue }

@@ -1,30 +1,35 @@
-internal import Deploying
-internal import Certificates
-internal import ClusterState
-internal import ControlAPI
-internal import FeatureKit
+internal import Alerting
+package import ClusterState
 internal import JobCoordination
-internal import NodeCore
-internal import Publishing
-internal import Settings
-internal import Wire
+package import Settings
+package import Wire
 
 /// The host names under which people open the cluster, and what the settings promise for each.
-struct VisitorNames: Sendable {
-    let configuration: Configuration
+package struct VisitorNames: Sendable {
+    package let configuration: Configuration
     /// The hosts that have a published site.
-    var sites: [HostName] = []
+    package var sites: [HostName]
     /// The names in the owner's certificate, or in the one from ACME.
-    var certified: [String] = []
-    var hasOwnCertificate = false
+    package var certified: [String]
+    package var hasOwnCertificate: Bool
     /// The result of ``TunnelNames``.
-    var tunneled: [HostName] = []
+    package var tunneled: [HostName]
 
     /// The max number of names that are checked from outside.
-    static let maxPublicCount = 16
+    package static let maxPublicCount = 16
+    /// The job state with the public names that have no address.
+    package static let unresolvedKey = "unresolved-names"
+
+    package init(
+        configuration: Configuration, sites: [HostName], certified: [String] = [], hasOwnCertificate: Bool = false,
+        tunneled: [HostName] = []
+    ) {
+        (self.configuration, self.sites, self.tunneled) = (configuration, sites, tunneled)
+        (self.certified, self.hasOwnCertificate) = (certified, hasOwnCertificate)
+    }
 
     /// All names, without wildcards.
-    var all: [HostName] {
+    package var all: [HostName] {
         let named = (configuration.dns.names + configuration.https.names).compactMap { HostName($0) }
         let aliases = configuration.hosts.filter { sites.contains($0.host) }.flatMap(\.aliases)
         var seen = Set<HostName>()
@@ -33,10 +38,10 @@ struct VisitorNames: Sendable {
     }
 
     /// The names that any setting or site has.
-    var configured: [HostName] { all + configuration.http.statusNames }
+    package var configured: [HostName] { all + configuration.http.statusNames }
 
     /// The names to check from outside; empty unless a setting puts the cluster on the Internet.
-    var publicNames: [HostName] {
+    package var publicNames: [HostName] {
         let isPublic =
             configuration.dns.hasProvider || !configuration.https.names.isEmpty || !configuration.tunnels.isEmpty
             || configuration.internet.forwardsPorts
@@ -46,17 +51,17 @@ struct VisitorNames: Sendable {
     }
 
     /// Whether visitors may come through a proxy, which has its own certificate.
-    var hasProxy: Bool { !configuration.tunnels.isEmpty || !configuration.http.trustedProxies.isEmpty }
+    package var hasProxy: Bool { !configuration.tunnels.isEmpty || !configuration.http.trustedProxies.isEmpty }
 
     /// Whether the settings say that the name leads here from the Internet. Any other may be for the LAN only.
-    func mustBePublic(_ name: HostName) -> Bool {
+    package func mustBePublic(_ name: HostName) -> Bool {
         if configuration.dns.hasProvider { return configuration.dns.names.contains("\(name)") }
         // Without a provider, the certificate was validated over HTTP.
         return !hasOwnCertificate && certified.contains("\(name)")
     }
 
     /// Whether visitors of this name depend on a certificate for it from the nodes.
-    func needsCertificate(_ name: HostName) -> Bool {
+    package func needsCertificate(_ name: HostName) -> Bool {
         let https = configuration.https
         guard https.isEnabled, hasOwnCertificate || !certified.isEmpty else { return false }
         if name.isCovered(by: certified) { return true }
@@ -66,38 +71,33 @@ struct VisitorNames: Sendable {
     }
 
     /// Whether visitors of this name end up with HTTPS.
-    func usesHTTPS(_ name: HostName?) -> Bool {
+    package func usesHTTPS(_ name: HostName?) -> Bool {
         configuration.https.isEnabled && configuration.https.redirectsHTTP || name.map(needsCertificate) == true
-    }
-}
-
-extension VisitorNames {
-    init(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) {
-        configuration = snapshot.configuration
-        sites = node.site.hosts.filter { $0.current != nil }.compactMap(\.site).filter { AppSite.app(of: $0) == nil }
-        tunneled = node.records.names(for: TunnelNames.stateKey)
-        if let own = snapshot.ownCertificates {
-            hasOwnCertificate = own.primary != nil
-            certified = [own.primary, own.named].flatMap { $0?.summary?.names ?? [] }
-        } else if !configuration.https.names.isEmpty {
-            certified = node.records.issuance.issued?.names.filter(configuration.https.names.contains) ?? []
-        }
     }
 }
 
 extension SharedRecords {
     /// The host names in a job state, where spaces separate them.
-    func names(for key: String) -> [HostName] {
+    package func names(for key: String) -> [HostName] {
         String(decoding: jobState(key) ?? [], as: UTF8.self).split(separator: " ").compactMap { HostName(String($0)) }
     }
 }
 
-extension JobContext {
-    func names(for key: String) -> [HostName] { records.records.names(for: key) }
-
+extension NodeAccess {
     /// Stores host names as a job state, unless it has them.
-    func setNames(_ names: [HostName], for key: String) async {
-        guard names != self.names(for: key) else { return }
-        await records.setState(Array(names.map(\.description).joined(separator: " ").utf8), for: key)
+    package func setNames(_ names: [HostName], for key: String) async {
+        guard names != records.names(for: key) else { return }
+        await setState(Array(names.map(\.description).joined(separator: " ").utf8), for: key)
     }
+}
+
+extension HostName {
+    /// Whether a certificate with these names is valid for this host. A wildcard stands for one label.
+    package func isCovered(by names: [String]) -> Bool {
+        let matches = [description, "*" + description.drop { $0 != "." }]
+        return names.contains { matches.contains($0.lowercased()) }
+    }
+
+    /// Whether the name can exist on the Internet.
+    package var isPublic: Bool { !AlertTarget(url: "http://\(self)").isLocal }
 }
