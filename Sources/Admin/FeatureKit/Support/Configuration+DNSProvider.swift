@@ -1,10 +1,9 @@
-internal import FeatureKit
-internal import Outside
-internal import Settings
+package import Outside
+package import Settings
 
 extension Configuration.DNS {
     /// The provider with its credentials; nil if there is none, or its settings are incomplete.
-    var credentials: DNSCredentials? {
+    package var credentials: DNSCredentials? {
         guard hasProvider else { return nil }
         let endpoint = server.isEmpty ? nil : server
         return switch provider {
@@ -21,10 +20,10 @@ extension Configuration.DNS {
     }
 
     /// Creates a client for the provider; nil without credentials. Nothing is sent before its first use.
-    func makeProvider() -> (any DNSProvider)? { credentials?.makeProvider(http: OutsideHTTPClient.forDaemon()) }
+    package func makeProvider() -> (any DNSProvider)? { credentials?.makeProvider(http: OutsideHTTPClient.forDaemon()) }
 
     /// Creates a client for Route 53's own failover; nil for any other provider.
-    func makeRoute53Failover() -> Route53Failover? {
+    package func makeRoute53Failover() -> Route53Failover? {
         credentials.flatMap { Route53Failover($0, http: OutsideHTTPClient.forDaemon()) }
     }
 }
