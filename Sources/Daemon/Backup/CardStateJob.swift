@@ -11,7 +11,7 @@ internal import Settings
 internal import Wire
 
 /// Keeps this node's `CardState` current, reports those of all cards, and handles `bramble dismiss app_state_lost`.
-final class CardStateJob: Job, AppStateRecorder {
+final class CardStateJob: Job, AppStateRecorder, CardAdvisor {
     /// A change of this makes the node look at its state folders at once.
     private struct Trigger: Equatable {
         let apps: Set<String>
@@ -54,6 +54,8 @@ final class CardStateJob: Job, AppStateRecorder {
     func changeFolder(of app: String, _ change: @escaping @Sendable () throws -> Void) async throws {
         try await context.backups.states.recorder.changeFolder(of: app, change)
     }
+
+    func cardWarning(for id: NodeID, at node: NodeSnapshot) -> String? { CardStateReport(node: node).warning(for: id) }
 
     func dismiss(_ code: Condition.Code) async -> ControlReply? {
         guard code == .appStateLost else { return nil }

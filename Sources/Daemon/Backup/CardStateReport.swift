@@ -11,11 +11,6 @@ internal import Wire
 struct CardStateReport {
     let node: NodeSnapshot
 
-    /// The conditions after which people replace a card.
-    private static let replacementCauses: Set<Condition.Code> = [
-        .nodeGone, .drained, .cardFull, .cardFailing, .cardReadOnly,
-    ]
-
     /// The cards with state whose nodes were replaced or forgotten, and the state that has vanished from a card.
     var lost: [(node: NodeID, state: CardState)] { node.records.cardStates.filter { !isMember($0.node) } }
 
@@ -25,18 +20,6 @@ struct CardStateReport {
             "Only the card of \(TerminalText.escape($0.name)) has what \(Self.subject($0.apps)) stored there. A new "
                 + "or flashed card starts without it, so make a backup first, while the old card runs."
         }
-    }
-
-    /// Appends the warning to a command's message, which has no final period.
-    func addingWarning(for id: NodeID, to message: String) -> String {
-        warning(for: id).map { "\(message). \($0.dropLast())" } ?? message
-    }
-
-    /// Appends the warning to a condition that may make the owner replace a card.
-    func addingWarning(to condition: Condition) -> Condition {
-        guard Self.replacementCauses.contains(condition.code), let text = NodeID(condition.subject).flatMap(warning)
-        else { return condition }
-        return condition.with(\.details, condition.details.isEmpty ? text : "\(condition.details) \(text)")
     }
 
     func conditions(hasNightlyBackup: Bool) -> [Condition] {

@@ -21,7 +21,7 @@ struct ConditionCollector {
         let members = MemberConditions(node, others: features + peers, at: now).all
         tracker = snapshot.conditionTracker
         list = tracker.update(
-            own: (features + members).map(CardStateReport(node: node).addingWarning), peers: peers,
+            own: (features + members).map { snapshot.jobs.addingCardWarning(to: $0, at: node) }, peers: peers,
             dismissed: Dismissals(node.records),
             delay: snapshot.configuration.alerts.delay, at: now)
     }

@@ -1,5 +1,6 @@
 internal import Alerting
 internal import ClusterState
+internal import FeatureKit
 internal import NodeCore
 internal import Publishing
 internal import Releases

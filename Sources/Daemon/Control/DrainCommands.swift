@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Settings
@@ -8,6 +9,7 @@ internal import Wire
 /// The commands that drain or resume a node, or make it resign its addresses.
 struct DrainCommands {
     let driver: NodeDriver
+    let jobs: [any Job]
     /// Whether `[floating] preempt` is on.
     let preempts: Bool
 
@@ -40,7 +42,7 @@ struct DrainCommands {
             ? "\(displayName) is already \(draining ? "out of service" : "in service"); nothing was changed"
             : draining ? drainStartedMessage(displayName, target, members) : "\(displayName) is going back into service"
         var reply = ControlReply.success(
-            draining ? CardStateReport(node: driver.node.snapshot).addingWarning(for: target, to: text) : text)
+            draining ? jobs.addingCardWarning(for: target, at: driver.node.snapshot, to: text) : text)
         reply.node = "\(target)"
         return reply
     }

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Settings
@@ -7,6 +8,7 @@ internal import Wire
 /// `bramble forget`: removing members that won't come back.
 struct ForgetCommand {
     let driver: NodeDriver
+    let jobs: [any Job]
 
     /// Removes a dead or departed member from the member list on every node.
     func forget(_ name: String, at now: Instant) throws -> ControlReply {
@@ -30,7 +32,7 @@ struct ForgetCommand {
         let text =
             "\(displayName) is forgotten. The other nodes hear of it in a moment. If it ever comes back, it becomes a "
             + "member again"
-        var reply = ControlReply.success(CardStateReport(node: driver.node.snapshot).addingWarning(for: id, to: text))
+        var reply = ControlReply.success(jobs.addingCardWarning(for: id, at: driver.node.snapshot, to: text))
         reply.node = foundID
         return reply
     }

@@ -30,7 +30,9 @@ struct NodeCommands {
         .onNodeThread(DrainNode.self) { try $0.drains.setDraining(true, $1.node, at: $0.now) },
         .onNodeThread(ResumeNode.self) { try $0.drains.setDraining(false, $1.node, at: $0.now) },
         .onNodeThread(ResignAddress.self) { $0.drains.resign($1.address, at: $0.now) },
-        .onNodeThread(ForgetNode.self) { try ForgetCommand(driver: $0.driver).forget($1.node, at: $0.now) },
+        .onNodeThread(ForgetNode.self) {
+            try ForgetCommand(driver: $0.driver, jobs: $0.daemonState.snapshot.jobs).forget($1.node, at: $0.now)
+        },
         .onNodeThread(DrainApp.self) { try $0.apps.setDraining(true, app: $1.app, on: $1.node, at: $0.now) },
         .onNodeThread(ResumeApp.self) { try $0.apps.setDraining(false, app: $1.app, on: $1.node, at: $0.now) },
     ]
@@ -89,7 +91,9 @@ struct NodeCommands {
         },
     ]
 
-    private var drains: DrainCommands { .init(driver: driver, preempts: driver.configuration.floating.preempt) }
+    private var drains: DrainCommands {
+        .init(driver: driver, jobs: daemonState.snapshot.jobs, preempts: driver.configuration.floating.preempt)
+    }
     private var apps: AppCommands { .init(driver: driver, daemonState: daemonState) }
     private var releases: ReleaseCommands { .init(driver: driver) }
 

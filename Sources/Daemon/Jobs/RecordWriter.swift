@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import FeatureKit
 internal import NodeCore
+internal import Publishing
 internal import Wire
 
 /// Changes the shared records from a task, and waits for the result.
@@ -43,6 +44,12 @@ extension RecordWriter: NodeChanges {
     func observeRecords(_ handler: (SharedRecords) -> Void) async { await daemonState.recordFeed.observe(handler) }
 
     func post(_ change: @escaping @Sendable (inout RecordReplica) -> Void) { mailbox.post(.updateRecords(change)) }
+
+    func updateSite<Value: Sendable>(
+        _ body: @escaping @Sendable (inout SiteReplication, Instant) -> (Value, [SiteReplication.Action])
+    ) async -> Value? {
+        await mailbox.updateSite(body)
+    }
 
     func node(once isReady: @Sendable (NodeSnapshot) -> Bool) async -> NodeSnapshot? {
         await daemonState.node(once: isReady)

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -55,7 +56,7 @@ extension ClusterPublisher {
         guard reportProgress(.staged(nodes: 1, of: report.nodes.count)) else {
             return reject(id, Self.clientGoneMessage)
         }
-        var release = Self.makeRelease(site.manifest, origin: options.origin)
+        var release = PublishedRelease(site.manifest, origin: options.origin)
         release.site = host
         var outcome: PublishOutcome
         if options.isDraft == true {

@@ -30,7 +30,7 @@ struct ClusterPublisher: Sendable {
     /// Offers the contents of this node's site folder, which are served until something is published.
     func offerLocalSite(_ manifest: Manifest) {
         let site = LocalSite(
-            Self.makeRelease(manifest, origin: ""), isPackaged: PlaceholderSite.isEntireContent(of: manifest))
+            PublishedRelease(manifest, origin: ""), isPackaged: PlaceholderSite.isEntireContent(of: manifest))
         mailbox.post(.updateSite { $0.setLocalSite(site, at: $1) })
     }
 
@@ -61,7 +61,7 @@ struct ClusterPublisher: Sendable {
         }
         // An error here surfaces again at activation.
         try? releaseManager.stage(manifest)
-        let release = Self.makeRelease(manifest, origin: origin)
+        let release = PublishedRelease(manifest, origin: origin)
         mailbox.post(.updateSite { $0.publish(release, at: $1).actions })
     }
 
@@ -138,7 +138,7 @@ struct ClusterPublisher: Sendable {
                 number: served.number, release: manifest.id, nodes: node.site.liveCount,
                 missing: LaggingNodes.list(notServing: served, in: node), isUnchanged: true)
         }
-        let release = Self.makeRelease(manifest, origin: options.origin)
+        let release = PublishedRelease(manifest, origin: options.origin)
         return options.isDraft == true
             ? publishDraft(release, reportProgress: reportProgress) : publish(release, reportProgress: reportProgress)
     }
@@ -275,14 +275,5 @@ struct ClusterPublisher: Sendable {
             "the site folder would undo newer changes. In the current release, these files have changed or are gone: "
             + "\(paths). Nothing was published. To get the current release into the folder, run `bramble checkout`. To publish the "
             + "folder exactly as it is, run `bramble publish --force`."
-    }
-
-    /// Describes a manifest as a release that has no number or publisher yet.
-    static func makeRelease(_ manifest: Manifest, origin: String) -> PublishedRelease {
-        PublishedRelease(
-            Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: manifest.id),
-            time: WallClock.isSynchronized ? UInt64(max(0, time(nil))) : 0,
-            files: UInt32(clamping: manifest.files.count),
-            bytes: manifest.totalSize, origin: origin)
     }
 }

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 internal import Publishing
 internal import Releases
 internal import Settings
@@ -61,19 +62,6 @@ enum ReleaseLookup: Hashable, Sendable {
         return
             "there is no earlier release with a number. `\(host.listReleasesCommand)` also shows those without one. Choose one "
             + "by the first digits of its ID, for example: `\(host.rollbackCommand) \(other.edition.release.short)`"
-    }
-}
-
-extension HostName? {
-    /// The `--site` option for this host, with a leading space; empty for the main site.
-    var siteOption: String { map { " --site \($0)" } ?? "" }
-    /// The command that lists the releases of this host's site, or of an app's program.
-    var listReleasesCommand: String {
-        flatMap(AppSite.app).map { "bramble app releases \($0)" } ?? "bramble releases\(siteOption)"
-    }
-    /// The command that rolls back this host's site, or an app's program.
-    var rollbackCommand: String {
-        flatMap(AppSite.app).map { "bramble app rollback \($0)" } ?? "bramble rollback\(siteOption)"
     }
 }
 

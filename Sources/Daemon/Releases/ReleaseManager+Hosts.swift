@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Logging
 internal import NodeCore
 internal import Publishing

@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import Membership
 internal import NodeCore
@@ -120,12 +121,5 @@ struct RestorePlan: Sendable {
                 "With those of the backup, there would be \(all.count) sites and programs besides the main site, and "
                     + "a cluster can have \(HostedSites.maxSites). `bramble sites remove` removes one.")
         }
-    }
-}
-
-extension SiteReport {
-    /// Returns the current edition of a host's site; nil is the main site.
-    func currentEdition(of host: HostName?) -> Edition? {
-        host == nil ? current : hosts.first { $0.site == host }?.current?.edition
     }
 }

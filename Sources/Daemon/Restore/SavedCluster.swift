@@ -68,7 +68,7 @@ struct SavedCluster: Sendable {
             return PublishedRelease(Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: id))
         }
         return PlaceholderSite.isEntireContent(of: manifest)
-            ? nil : ClusterPublisher.makeRelease(manifest, origin: "restored from a backup")
+            ? nil : PublishedRelease(manifest, origin: "restored from a backup")
     }
 
     /// Adds a site without its incomplete releases. A node doesn't keep all older ones if its card is small.

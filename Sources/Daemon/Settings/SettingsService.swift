@@ -11,7 +11,7 @@ internal import Wire
 ///
 /// The configuration in force is this node's file combined with the cluster's values. Events that change it are handled
 /// one at a time.
-actor SettingsService: Service {
+actor SettingsService: Service, ClusterSettingsAccess {
     private enum Event: Sendable {
         case task(SettingsTask)
         case adopt(Configuration.LoadResult, done: AsyncStream<Void>.Continuation)

@@ -116,27 +116,7 @@ struct SettingsWarnings {
 }
 
 extension ProposalOutcome {
-    /// What went wrong and what still applies, in full sentences; nil if the change is in force.
-    var problem: String? {
-        switch self {
-        case .applied: nil
-        case .refused(let reason):
-            "Nothing was changed, because the change can't work on \(StatusBuilder.withPeriod(reason))"
-        case .undone(let reason):
-            "The change was undone, and the old settings are back. On \(StatusBuilder.withPeriod(reason))"
-        case .tooLarge:
-            "Nothing was changed, because all settings together may have \(SharedSettings.maxByteCount >> 10) KB."
-        case .notStored:
-            "Nothing was changed, because this node can't write to its card. Free some space, or use another node."
-        case .settingsLost:
-            "Nothing was changed, because this node's stored settings are damaged. `bramble status` says what to do."
-        case .interrupted:
-            "This node stopped or joined another cluster during the change. `bramble config history` shows whether "
-                + "it was made."
-        }
-    }
-
-    /// The same for an edit of the file.
+    /// The `problem` of an edit of the file.
     var fileProblem: String? {
         let advice =
             if case .undone = self {
@@ -150,7 +130,5 @@ extension ProposalOutcome {
 
 extension StatusBuilder {
     /// Escapes a peer's text for the terminal, and ends it with one period.
-    static func withPeriod(_ text: String) -> String {
-        TerminalText.escape(text) + (text.hasSuffix(".") || text.hasSuffix("?") || text.hasSuffix("…") ? "" : ".")
-    }
+    static func withPeriod(_ text: String) -> String { text.escapedWithPeriod }
 }

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings
@@ -50,9 +51,6 @@ struct StartupSettings: Sendable {
 }
 
 extension SettingsProposal {
-    /// Seconds since 1970; 0 if the clock isn't set.
-    static var now: UInt64 { WallClock.isSynchronized ? UInt64(max(0, Glibc.time(nil))) : 0 }
-
     /// Proposes what has changed in a file since the node last read it; nil if nothing has.
     init?(changesIn file: Configuration.LoadResult, since store: SettingsStore, previous: Configuration.LoadResult) {
         let old = FileChanges.droppingFinishedRemovals(

@@ -1,3 +1,4 @@
+public import ClusterState
 public import Settings
 
 /// The result of `bramble config show`. Like all reports about settings, it has no secrets.
@@ -50,6 +51,13 @@ public struct SettingDifference: Codable, Hashable, Sendable {
     /// Creates a difference.
     public init(path: String, before: String, after: String, lost: Bool? = nil) {
         (self.path, self.before, self.after, self.lost) = (path, before, after, lost)
+    }
+
+    /// Creates the difference between two stored values, with their secrets masked.
+    public init(_ key: SettingKey, from before: String?, to after: String?, hasLost: Bool = false) {
+        self.init(
+            path: key.description, before: SettingsEditor.display(before, of: key),
+            after: SettingsEditor.display(after, of: key), lost: hasLost ? true : nil)
     }
 }
 

@@ -1,5 +1,6 @@
 package import ClusterState
 package import NodeCore
+package import Publishing
 package import Wire
 
 /// Follows this node's state, for a job that reacts to changes instead of polling.
@@ -19,6 +20,11 @@ package protocol NodeChanges: Sendable {
     func observeRecords(_ handler: (SharedRecords) -> Void) async
     /// Queues a change of the shared records. Doesn't block.
     func post(_ change: @escaping @Sendable (inout RecordReplica) -> Void)
+    /// Runs `body` on the node thread, with the sites and the shared records. Returns its result; nil on cancellation.
+    @discardableResult
+    func updateSite<Value: Sendable>(
+        _ body: @escaping @Sendable (inout SiteReplication, Instant) -> (Value, [SiteReplication.Action])
+    ) async -> Value?
     /// Lets a command wait for a node that has just started. Returns nil after 15 seconds, or on cancellation.
     func node(once isReady: @Sendable (NodeSnapshot) -> Bool) async -> NodeSnapshot?
 }

@@ -48,7 +48,7 @@ final class PowerCommand: Sendable {
         let isUpdating = daemonState.snapshot.rollingRestarts.contains { $0.busyNodes.contains(member.id) }
         return PowerMessages(
             isReboot: action == .reboot, member: member, isUpdating: isUpdating,
-            cards: daemonState.snapshot.node.map(CardStateReport.init))
+            jobs: daemonState.snapshot.jobs, node: daemonState.snapshot.node)
     }
 
     private func forward(_ action: PowerRequest.Action, to member: Member) async -> ControlReply {
@@ -92,7 +92,8 @@ private struct PowerMessages {
     let member: Member
     /// An update drains the member too, but that drain isn't stored.
     let isUpdating: Bool
-    let cards: CardStateReport?
+    let jobs: [any Job]
+    let node: NodeSnapshot?
 
     private var name: String { TerminalText.escape(member.info.name) }
 
@@ -107,7 +108,7 @@ private struct PowerMessages {
         var reply = ControlReply.success(
             isReboot
                 ? "\(name) finishes its requests and restarts. \(afterwards)"
-                : cards?.addingWarning(for: member.id, to: off) ?? off)
+                : jobs.addingCardWarning(for: member.id, at: node, to: off))
         reply.node = "\(member.id)"
         return reply
     }

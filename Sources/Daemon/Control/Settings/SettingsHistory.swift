@@ -133,15 +133,6 @@ extension SettingsChange {
     }
 }
 
-extension SettingDifference {
-    /// Creates the difference between two stored values, with their secrets masked.
-    init(_ key: SettingKey, from before: String?, to after: String?, hasLost: Bool = false) {
-        self.init(
-            path: key.description, before: SettingsEditor.display(before, of: key),
-            after: SettingsEditor.display(after, of: key), lost: hasLost ? true : nil)
-    }
-}
-
 /// Why a request about the settings is refused, in full sentences without secrets.
 struct SettingsRefusal: Error, CustomStringConvertible {
     let description: String

@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Dashboard
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore

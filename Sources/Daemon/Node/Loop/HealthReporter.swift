@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings

@@ -1,4 +1,5 @@
 internal import Exchange
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import Membership

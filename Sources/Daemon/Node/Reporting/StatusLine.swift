@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import NodeCore
 internal import Membership
 internal import VRRP

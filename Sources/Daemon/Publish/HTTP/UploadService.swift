@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Settings
 internal import ClusterState
 internal import ControlAPI

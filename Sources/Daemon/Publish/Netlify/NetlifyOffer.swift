@@ -1,5 +1,6 @@
 internal import Alerting
 internal import ControlAPI
+internal import FeatureKit
 internal import Releases
 internal import Settings
 internal import SiteRules

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import NodeCore

@@ -1,8 +1,8 @@
-internal import NodeCore
+package import NodeCore
 
 extension SiteAccess {
     /// The reason why the site is withheld, phrased to follow "not serving:"; nil if the site is served.
-    var unavailableReason: String? {
+    package var unavailableReason: String? {
         switch self {
         case .open: nil
         case .awaitingPeers:
@@ -30,12 +30,12 @@ extension SiteAccess {
     }
 
     /// The same reason as a full sentence, for clients.
-    var unavailableMessage: String? { unavailableReason.map(StatusBuilder.sentence) }
+    package var unavailableMessage: String? { unavailableReason.map(\.asSentence) }
 }
 
 extension NodeSnapshot {
     /// Why no release may go live here: no peer would get it, and then none could end the loss.
-    var lossRefusal: String? {
+    package var lossRefusal: String? {
         hasLostState ? (hasLostRecords ? SiteAccess.recordsLost : .settingsDamaged).unavailableMessage : nil
     }
 }
