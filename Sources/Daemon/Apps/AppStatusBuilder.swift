@@ -1,6 +1,7 @@
 internal import Balancing
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import Membership
 internal import NodeCore

@@ -1,5 +1,6 @@
 internal import Balancing
 internal import ControlAPI
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import ReverseProxy

@@ -1,6 +1,7 @@
 internal import Alerting
 internal import Balancing
 internal import ControlAPI
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Publishing

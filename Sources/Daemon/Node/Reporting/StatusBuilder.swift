@@ -223,10 +223,3 @@ enum StatusBuilder {
         return status
     }
 }
-
-extension NodeSnapshot {
-    /// The name of each member.
-    var memberNames: [NodeID: String] {
-        Dictionary(members.map { ($0.id, $0.info.name) }, uniquingKeysWith: { first, _ in first })
-    }
-}

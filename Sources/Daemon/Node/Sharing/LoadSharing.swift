@@ -1,4 +1,5 @@
 internal import Balancing
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
