@@ -12,28 +12,6 @@ internal import Wire
 /// Only operations with the permission `peers` pass. A request has at most 64 KiB and a reply 2 MiB. A reply comes from
 /// the network, so escape its text before it reaches a terminal or the log.
 struct NodeRPC: Sendable {
-    /// One node's outcome of a broadcast.
-    struct Response: Sendable {
-        let member: Member
-        let result: Result<ControlReply, NodeRPCError>
-
-        /// The reply, if the node has executed the request successfully.
-        var reply: ControlReply? { (try? result.get()).flatMap { $0.ok ? $0 : nil } }
-
-        /// Why there is no `reply`, for a report; nil if there is one.
-        var failure: NodeFailure? {
-            let (id, name) = ("\(member.id)", member.info.name)
-            switch result {
-            case .success(let reply):
-                return reply.ok
-                    ? nil
-                    : NodeFailure(id: id, name: name, reason: .failed, message: LogLine.sanitize(reply.error ?? ""))
-            case .failure(let error):
-                return NodeFailure(id: id, name: name, reason: error.reason, message: error.message(node: name))
-            }
-        }
-    }
-
     /// How long to wait for each node by default.
     static let defaultTimeout = PeerLimits.defaultTimeout
     /// The maximum number of requests in flight for one broadcast.
@@ -56,9 +34,11 @@ struct NodeRPC: Sendable {
     func broadcast(
         _ request: any ControlOperation, timeout: Duration = defaultTimeout,
         where isIncluded: (Member) -> Bool = { _ in true }
-    ) async -> [Response] {
+    ) async -> [PeerResponse] {
         let members = daemonState.snapshot.node?.knownMembers.filter(isIncluded) ?? []
-        return await Self.map(members) { Response(member: $0, result: await send(request, to: $0, timeout: timeout)) }
+        return await Self.map(members) {
+            PeerResponse(member: $0, result: await send(request, to: $0, timeout: timeout))
+        }
     }
 
     /// Transforms the elements concurrently, at most `maxConcurrentRequests` at a time, and keeps their order.
@@ -123,45 +103,6 @@ struct NodeRPC: Sendable {
 extension NodeRPC: PeerAccess {
     var streams: PeerStreams? { daemonState.exchange.value?.streams }
     var conditions: [Condition] { daemonState.snapshot.peerConditions }
-
-    func output<Request: ControlOperation>(of request: Request, on node: NodeID, timeout: Duration) async
-        -> Request.Output?
-    {
-        guard let reply = try? await send(request, to: node, timeout: timeout).get(), reply.ok else { return nil }
-        return Request.output(of: reply)
-    }
-}
-
-/// Why a node gave no reply.
-enum NodeRPCError: Error, Hashable, Sendable {
-    /// The node is dead, has left, or is no member. Nothing was sent.
-    case down
-    /// The node didn't reply in time. It may have executed the request.
-    case unreachable
-    /// The node's version doesn't know the request.
-    case olderVersion
-    /// The request lacks the permission `peers`, or is too large. Nothing was sent.
-    case notAllowed
-
-    /// The reason in reports.
-    var reason: NodeFailure.Reason {
-        switch self {
-        case .down: .down
-        case .unreachable: .unreachable
-        case .olderVersion: .olderVersion
-        case .notAllowed: .failed
-        }
-    }
-
-    /// A message for users about the node with this name.
-    func message(node name: String) -> String {
-        switch self {
-        case .down: "\(name) isn't running"
-        case .unreachable: "\(name) didn't answer in time"
-        case .olderVersion: "\(name) runs an older version of Bramble"
-        case .notAllowed: "this request can't be sent to \(name)"
-        }
-    }
 }
 
 /// A weak reference to the daemon's `Exchange`, whose callbacks refer to `DaemonState`.

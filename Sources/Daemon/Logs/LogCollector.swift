@@ -65,7 +65,7 @@ struct LogCollector: Sendable {
         let failures = await NodeRPC.map(members) { [local] member -> NodeFailure? in
             let asked = LogClock.nowMilliseconds
             let result = await daemonState.nodeRPC.send(local, to: member.id, timeout: timeout)
-            let (response, answered) = (NodeRPC.Response(member: member, result: result), LogClock.nowMilliseconds)
+            let (response, answered) = (PeerResponse(member: member, result: result), LogClock.nowMilliseconds)
             guard let report = response.reply?.logs else { return response.failure }
             merge.value.withLock {
                 $0.add(report, node: member.info.name, nodeID: "\(member.id)", asked: asked, answered: answered)

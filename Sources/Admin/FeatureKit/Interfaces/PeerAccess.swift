@@ -10,10 +10,20 @@ package protocol PeerAccess: Sendable {
     /// What the present peers report. Doesn't block, and asks no job.
     var conditions: [Condition] { get }
 
-    /// Sends a request with the permission `peers` to a member. Returns nil unless it has succeeded in time. The output
-    /// comes from the network, so escape its text.
-    func output<Request: ControlOperation>(of request: Request, on node: NodeID, timeout: Duration) async
+    /// Sends a request with the permission `peers` to a member, which may be this node. The reply comes from the
+    /// network, so escape its text.
+    func send(_ request: any ControlOperation, to node: NodeID, timeout: Duration) async
+        -> Result<ControlReply, NodeRPCError>
+}
+
+extension PeerAccess {
+    /// Sends a request, and returns its output; nil unless it has succeeded in time.
+    package func output<Request: ControlOperation>(of request: Request, on node: NodeID, timeout: Duration) async
         -> Request.Output?
+    {
+        guard let reply = try? await send(request, to: node, timeout: timeout).get(), reply.ok else { return nil }
+        return Request.output(of: reply)
+    }
 }
 
 /// The limits of requests to other nodes.

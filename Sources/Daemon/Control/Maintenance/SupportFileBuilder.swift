@@ -1,5 +1,6 @@
 internal import Archives
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -77,7 +78,7 @@ struct SupportFileBuilder: Sendable {
         var files: [File] = []
         for request in requests {
             let result = await daemonState.nodeRPC.send(request, to: member.id)
-            let response = NodeRPC.Response(member: member, result: result)
+            let response = PeerResponse(member: member, result: result)
             guard let reply = response.reply else { return (files, response.failure) }
             if let status = GetStatus.output(of: reply) {
                 files.append(File(path: folder + "/status.json", text: Self.json(status)))
