@@ -53,12 +53,13 @@ func feature(
 }
 
 let features: [Target] = [
+    feature("Telemetry", dependencies: ["Balancing", "VRRP"]),
     feature(
         "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Exchange", "VRRP"],
         exclude: ["Logic"]),
     feature(
         "DeploySources", folder: "Sources",
-        dependencies: ["Deploying", "Backups", "HomeLink", "Telemetry", "HTTPCore", "Archives", "SiteRules", system],
+        dependencies: ["Deploying", "Backups", "HomeLink", "HTTPCore", "Archives", "SiteRules", system],
         exclude: ["Logic"], pages: ["index.js", "advice-rules.js", "cards.js", "dialogs.js", "style.css"]),
     feature(
         "Mirrors", dependencies: ["DeploySources"],
@@ -119,13 +120,6 @@ let layers: [Target] = [
         swiftSettings: small),
     .target(name: "Registry", path: "Sources/Admin/Registry", swiftSettings: small),
     .target(name: "CDashboardPages", path: "Sources/Admin/CDashboardPages", exclude: ["web", "jsconfig.json"]),
-    .target(
-        name: "Telemetry",
-        dependencies: [
-            "ControlAPI", "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "ClusterState",
-            "Alerting", "Wire",
-        ], path: "Sources/Features/Telemetry/Logic",
-        swiftSettings: small),
     .target(
         name: "ControlAPI",
         dependencies: [

@@ -23,14 +23,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var restore: RestoreReport?
     /// The recovery key for backups, if requested.
     @Boxed public var recoveryKey: RecoveryKeyReport?
-    /// The vitals of all nodes, if requested.
-    @Boxed public var vitals: VitalsReport?
-    /// The traffic of all nodes, if requested.
-    @Boxed public var traffic: TrafficReport?
-    /// One node's part of the traffic, for another node.
-    @Boxed public var series: TrafficSeries?
-    /// The events, if requested.
-    @Boxed public var events: EventsReport?
     /// The number of an `identify` request that another node hasn't confirmed yet. `GetIdentifyResult` takes it.
     public var pending: UInt32?
     /// The settings in force, if requested.
@@ -66,8 +58,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     var output: OperationOutput?
 
     enum CodingKeys: String, CodingKey {
-        case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, vitals, traffic, series,
-            events, pending, settings, settingsTable, rejection, setting, history, change, preview, sshKeys, homes,
+        case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, pending, settings,
+            settingsTable, rejection, setting, history, change, preview, sshKeys, homes,
             logs, nightly, drill, invitationCode, exposure, warning
     }
 

@@ -23,6 +23,8 @@ package protocol Feature: Sendable {
     static var commands: [any ParsableCommand.Type] { get }
     /// The files of its dashboard pages, by name. The dashboard imports `index.js`.
     static var pages: [String: [UInt8]] { get }
+    /// The requests whose replies go into the support file, with their file names. The replies must have no secrets.
+    static var supportReports: [(name: String, request: any ControlOperation)] { get }
 
     /// Creates its parts in the daemon. It must start nothing: the daemon runs the jobs.
     static func makeJobs(_ context: any FeatureContext) -> [any Job]
@@ -43,6 +45,7 @@ extension Feature {
     package static var statusFields: [any AnyStatusField] { [] }
     package static var commands: [any ParsableCommand.Type] { [] }
     package static var pages: [String: [UInt8]] { [:] }
+    package static var supportReports: [(name: String, request: any ControlOperation)] { [] }
     package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [] }
     package static func statusLines(of report: StatusReport, terminal: TerminalInfo) -> [String]? { nil }
     package static func statusRow(of report: StatusReport) -> (label: String, text: String)? { nil }

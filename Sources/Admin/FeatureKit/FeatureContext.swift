@@ -14,6 +14,7 @@ package protocol FeatureContext: Sendable {
     var certificates: any CertificateAccess { get }
     var publicAddress: any PublicAddressAccess { get }
     var events: any EventSink { get }
+    var telemetry: any TelemetryAccess { get }
     var peers: any PeerAccess { get }
     var service: any ServiceAccess { get }
     var data: any DataFolder { get }

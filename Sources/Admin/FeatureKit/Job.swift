@@ -36,6 +36,8 @@ package protocol Job: SettingsSubscriber {
     var handlers: [OperationHandler] { get }
     /// Its routes in the dashboard's API that follow from no operation's endpoint, such as uploads.
     var routes: [Route] { get }
+    /// Its events in the dashboard's `GET /api/stream`.
+    var topics: [StreamTopic] { get }
     /// Decides about a request to `/.bramble/hook/` on the site's port; nil if it takes none. Runs on an event loop.
     func decide(_ webhook: WebhookRequest) -> UploadDecision?
     /// Prepares for the settings that a confirmed restore is about to put in force. Only that node calls it.
@@ -68,6 +70,7 @@ extension Job {
     package func stateKeys(in configuration: Configuration) -> [String] { [] }
     package var handlers: [OperationHandler] { [] }
     package var routes: [Route] { [] }
+    package var topics: [StreamTopic] { [] }
     package func decide(_ webhook: WebhookRequest) -> UploadDecision? { nil }
     package func willRestore(_ edits: [SettingEdit]) async {}
     package func takeOver(_ channel: UnixChannel, firstLine: String) -> Bool { false }

@@ -1,5 +1,4 @@
 internal import FeatureKit
-internal import Telemetry
 internal import Alerting
 internal import ControlAPI
 internal import NodeCore
@@ -64,7 +63,7 @@ struct LocalConditions {
 
     private var storage: [Condition] {
         guard node.health.cannotWrite || node.hasFailedWrite else { return [] }
-        let isFull = snapshot.hardware.card?.freeBytes ?? .max < StoreProbe.minFreeBytes
+        let isFull = snapshot.hardware?.freeDiskBytes ?? .max < StoreProbe.minFreeBytes
         let state = isFull ? "has too little space" : node.health.cannotWrite ? "is read-only" : "can't be written"
         let message =
             "Its data folder \(state), so it gets no new releases"

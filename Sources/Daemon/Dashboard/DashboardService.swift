@@ -17,7 +17,7 @@ struct DashboardService: Service {
     private let daemonState: DaemonState
 
     init(
-        certificates: CertificateManager, topics: [StreamTopic], releases: DashboardReleases, backups: DashboardBackups,
+        certificates: CertificateManager, releases: DashboardReleases, backups: DashboardBackups,
         access: AccessService, daemonState: DaemonState, logger: Logger
     ) {
         server = DashboardServer(
@@ -27,7 +27,6 @@ struct DashboardService: Service {
         listeners = DashboardListeners(server, daemonState: daemonState, logger: logger)
         var backend = Self.makeBackend(daemonState, authenticator: access.authenticator)
         backend.passwords = access.passwords
-        backend.topics += topics
         backend.releases = releases
         backend.backups = backups
         backend.restores = DashboardRestores(daemonState: daemonState)
@@ -55,6 +54,7 @@ struct DashboardService: Service {
         var backend = backend
         backend.operations = daemonState.control.operations
         backend.routes = daemonState.snapshot.jobs.flatMap(\.routes)
+        backend.topics += daemonState.snapshot.jobs.flatMap(\.topics)
         backend.pages = Features.all.reduce(into: [:]) { $0[$1.name] = $1.pages }
         await withDiscardingTaskGroup { [backend] group in
             group.addTask { await server.run(backend) }

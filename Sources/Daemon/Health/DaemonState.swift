@@ -9,7 +9,6 @@ internal import NodeCore
 internal import Releases
 internal import Settings
 internal import Synchronization
-internal import Telemetry
 internal import WebServer
 internal import Wire
 
@@ -38,6 +37,8 @@ final class DaemonState: Sendable {
     let events = EventRecorder()
     /// The input of the services for vitals, traffic and events.
     let telemetry = TelemetryInbox()
+    /// The peers' datagrams for `ConditionMonitor`.
+    let conditionDatagrams = AsyncStream.makeStream(of: ([UInt8], NodeID).self, bufferingPolicy: .bufferingNewest(512))
     /// When visitors from the Internet last arrived.
     let arrivals = PublicArrivals()
 
@@ -109,10 +110,6 @@ final class DaemonState: Sendable {
         var readTraffic: (@Sendable () -> HTTPServer.TrafficStatistics)?
         /// Reads the web server's counts of responses to visitors; nil without a server.
         var readResponseCounts: (@Sendable () -> ResponseCounts?)?
-        /// The sensors' latest readings.
-        @Boxed var hardware = HardwareState()
-        /// This node's hardware problems.
-        @Boxed var hardwareProblems = HardwareProblems()
         /// The jobs, which add their parts to the status, the metrics and the alerts.
         var jobs: [any Job] = []
         /// The state of the apps.
@@ -172,6 +169,9 @@ final class DaemonState: Sendable {
         var limitations: [String] = []
         /// The parts of the daemon that have failed until its next start.
         var faults: [String] = []
+
+        /// The job that reads the sensors.
+        var hardware: (any HardwareWatcher)? { jobs.first((any HardwareWatcher).self) }
 
         /// The part that features see.
         var view: NodeView { NodeView(configuration: configuration, node: node) }

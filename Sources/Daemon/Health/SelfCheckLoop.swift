@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import NodeCore
 internal import Settings
@@ -32,7 +33,7 @@ final class SelfCheckLoop: ThreadService {
     private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let stopSignal: EventFD
-    private let telemetry: TelemetryServices?
+    private let conditions: ConditionMonitor?
 
     /// The interval between rounds after startup; short, so that a recovered node soon serves again.
     static let interval = Duration.seconds(1)
@@ -43,10 +44,10 @@ final class SelfCheckLoop: ThreadService {
     private static let readFinishedToken = Poller.Token(1)
 
     init(
-        nodeName: String, probe: StoreProbe?, telemetry: TelemetryServices? = nil, daemonState: DaemonState,
+        nodeName: String, probe: StoreProbe?, conditions: ConditionMonitor? = nil, daemonState: DaemonState,
         mailbox: Mailbox
     ) throws(SystemError) {
-        self.telemetry = telemetry
+        self.conditions = conditions
         self.nodeName = nodeName
         self.probe = probe
         self.daemonState = daemonState
@@ -75,7 +76,9 @@ final class SelfCheckLoop: ThreadService {
                     _ = try poller.wait(until: now.advanced(by: Self.startupInterval))
                 }
                 probe?.readFinished.clear()
-                telemetry?.tick(isDiskReadable: probe?.isDiskAtFault(at: now) != true, at: MonotonicClock.now())
+                let isDiskReadable = probe?.isDiskAtFault(at: now) != true
+                daemonState.snapshot.hardware?.tick(isDiskReadable: isDiskReadable, at: MonotonicClock.now())
+                conditions?.tick(at: MonotonicClock.now())
                 let result = runChecks(floating: &floating)
                 mailbox.post(.selfCheckFinished(result))
                 // A slow read wakes the thread when it finishes.

@@ -20,6 +20,7 @@ struct DaemonInterfaces: FeatureContext {
     var certificates: any CertificateAccess { parts.daemonState }
     var publicAddress: any PublicAddressAccess { parts.publicAddress }
     var events: any EventSink { parts.daemonState.events }
+    var telemetry: any TelemetryAccess { parts }
     var peers: any PeerAccess { parts.daemonState.nodeRPC }
     var service: any ServiceAccess { NodeService(daemonState: parts.daemonState, mailbox: parts.mailbox) }
     var data: any DataFolder { parts }

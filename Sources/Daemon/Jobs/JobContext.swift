@@ -22,6 +22,7 @@ struct JobContext: Sendable {
     let siteMonitor: SiteSettingsMonitor
     let publicAddress: any PublicAddressAccess
     let files: NodeFiles
+    let fileWriter: NodeFileWriter
     let logger: Logger
 
     /// Reads and writes the shared records.

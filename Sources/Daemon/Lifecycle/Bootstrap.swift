@@ -56,7 +56,7 @@ struct Bootstrap {
         let publishServer: PublishSocketServer
         let mdns: MDNSService
         let fileWriter: NodeFileWriter
-        let telemetry: TelemetryServices
+        let conditions: ConditionMonitor
         do throws(SystemError) {
             mailbox = try Mailbox()
             fileWriter = try NodeFileWriter(files, logger: logger) { daemonState.recovery?.report($0) }
@@ -97,11 +97,11 @@ struct Bootstrap {
                 compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
                 publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
             releasePortMonitor = try ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)
-            telemetry = TelemetryServices(
-                files: files, fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox, logger: logger)
+            conditions = ConditionMonitor(daemonState: daemonState, mailbox: mailbox)
             selfCheckLoop = try SelfCheckLoop(
-                nodeName: configuration.node.name, probe: StoreProbe(store, inspect: telemetry.hardware.readDisk),
-                telemetry: telemetry, daemonState: daemonState, mailbox: mailbox)
+                nodeName: configuration.node.name,
+                probe: StoreProbe(store) { daemonState.snapshot.hardware?.readDisk() },
+                conditions: conditions, daemonState: daemonState, mailbox: mailbox)
         } catch {
             throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
         }
@@ -150,7 +150,7 @@ struct Bootstrap {
         let dashboardReleases = DashboardReleases(
             uploads: uploads, comparisons: folderPublisher.comparisons, daemonState: daemonState, logger: logger)
         let dashboard = DashboardService(
-            certificates: certificates, topics: telemetry.topics, releases: dashboardReleases,
+            certificates: certificates, releases: dashboardReleases,
             backups: DashboardBackups(creator: backups, events: daemonState.events),
             access: AccessService(files: files, daemonState: daemonState, mailbox: mailbox, logger: logger),
             daemonState: daemonState, logger: logger)
@@ -181,7 +181,7 @@ struct Bootstrap {
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
                 publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
-                publicAddress: internet.addresses, files: files, logger: logger))
+                publicAddress: internet.addresses, files: files, fileWriter: fileWriter, logger: logger))
         jobSettings.set(jobs)
         daemonState.recovery?.report(startup.repair)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)
@@ -242,8 +242,8 @@ struct Bootstrap {
             .named(activator),
             .named(scrubber),
             .named(fileWriter),
-            // Stops before `fileWriter`, which writes its last events.
-            .named(KeptAliveService(telemetry)),
+            .named(conditions),
+            // Stops before `fileWriter`, which writes the last events.
             .named(jobs.runner(stopping: .afterNode)),
             .named(releasePortMonitor),
             .named(selfCheckLoop),

@@ -5,7 +5,6 @@ internal import NodeCore
 internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
-internal import Telemetry
 internal import Wire
 
 /// Writes the node's state files on its own thread: peers, keys, lease, pairing, shared records, drain state, events
@@ -56,7 +55,8 @@ final class NodeFileWriter: ThreadService {
 
     /// A change of the event log's file, and the callback for a failure.
     private struct EventsWrite: Sendable {
-        var change: EventStore.Write
+        var bytes: [UInt8]
+        let replacesFile: Bool
         let onFailure: @Sendable () -> Void
     }
 
@@ -106,12 +106,12 @@ final class NodeFileWriter: ThreadService {
     }
 
     /// Queues a change of the event log's file, after any queued one.
-    func save(events change: EventStore.Write, onFailure: @escaping @Sendable () -> Void) {
+    func save(events bytes: [UInt8], replacesFile: Bool, onFailure: @escaping @Sendable () -> Void) {
         enqueue { pending in
-            if pending.events == nil || change.replacesFile {
-                pending.events = EventsWrite(change: change, onFailure: onFailure)
+            if pending.events == nil || replacesFile {
+                pending.events = EventsWrite(bytes: bytes, replacesFile: replacesFile, onFailure: onFailure)
             } else {
-                pending.events?.change.bytes += change.bytes
+                pending.events?.bytes += bytes
             }
         }
     }
@@ -262,7 +262,7 @@ final class NodeFileWriter: ThreadService {
 
     private func write(_ events: EventsWrite) {
         do {
-            try files.save(events: events.change.bytes, appending: !events.change.replacesFile)
+            try files.save(events: events.bytes, appending: !events.replacesFile)
         } catch {
             logger.info("\(error) After a restart, this node may lack its latest events.")
             events.onFailure()

@@ -3,10 +3,12 @@ internal import DeploySources
 internal import FeatureKit
 internal import Mirrors
 internal import SystemUpdates
+internal import Telemetry
 
 /// Registers the features of this program. Their settings and conditions are listed in this order.
 package func registerFeatures() {
     Features.register([
+        TelemetryFeature.self,
         UpdatesFeature.self,
         SourcesFeature.self,
         MirrorsFeature.self,

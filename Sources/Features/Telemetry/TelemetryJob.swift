@@ -1,33 +1,32 @@
 internal import ControlAPI
 internal import Dashboard
-internal import Logging
-internal import ServiceLifecycle
+internal import FeatureKit
 internal import Settings
-internal import Telemetry
 internal import Wire
 
-/// Creates and runs the services for vitals, traffic, events and conditions. They have no thread and no timer of their
-/// own: the self-check calls `tick`.
-final class TelemetryServices: Service {
-    let hardware: HardwareService
+/// Runs the services for vitals, traffic and events. They have no thread and no timer: the self-check calls `tick`.
+final class TelemetryJob: Job, HardwareWatcher {
+    private let hardware: HardwareService
     private let vitals: VitalsService
     private let traffic: TrafficService
     private let events: EventService
-    private let conditions: ConditionMonitor
     private let inbox: TelemetryInbox
 
-    init(files: NodeFiles, fileWriter: NodeFileWriter, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        hardware = HardwareService(
-            dataDirectory: files.directory, daemonState: daemonState, mailbox: mailbox, logger: logger)
-        vitals = VitalsService(daemonState: daemonState, mailbox: mailbox)
-        traffic = TrafficService(daemonState: daemonState, mailbox: mailbox)
-        events = EventService(files: files, fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox)
-        conditions = ConditionMonitor(daemonState: daemonState, mailbox: mailbox)
-        inbox = daemonState.telemetry
-        let name = daemonState.snapshot.configuration.node.name
-        daemonState.events.record(.start, "\(name) has started, with Bramble \(Version.current).")
-        CardReportImporter.run(directory: files.directory, events: daemonState.events)
+    init(_ context: any FeatureContext) {
+        hardware = HardwareService(context)
+        vitals = VitalsService(context, hardware: hardware)
+        traffic = TrafficService(context)
+        events = EventService(context)
+        inbox = context.telemetry.inbox
+        let name = context.node.view.configuration.node.name
+        context.events.record(.start, "\(name) has started, with Bramble \(Version.current).", level: .info)
+        CardReportImporter.run(directory: context.data.dataPath, events: context.events)
     }
+
+    /// It logs the node's last events.
+    var stopStage: StopStage { .afterNode }
+    var handlers: [OperationHandler] { [.init(TelemetryRequest.self) { await self.reply(to: $0) }] }
+    var routes: [Route] { TelemetryRoutes.all }
 
     /// The dashboard's live vitals and events.
     var topics: [StreamTopic] {
@@ -42,26 +41,23 @@ final class TelemetryServices: Service {
         ]
     }
 
-    /// Does the periodic work. Call it about once a second.
+    var freeDiskBytes: UInt64? { hardware.latest.card?.freeBytes }
+
+    func readDisk() { hardware.readDisk() }
+
+    func writeHardwareMetrics(to page: inout MetricsPage) { hardware.writeMetrics(to: &page) }
+
     func tick(isDiskReadable: Bool, at now: Instant) {
         hardware.tick(isDiskReadable: isDiskReadable, at: now)
         traffic.tick(at: now)
         events.tick(at: now)
-        conditions.tick(at: now)
     }
 
-    func run() async throws {
-        await cancelWhenGracefulShutdown {
-            await withDiscardingTaskGroup { group in
-                group.addTask { await self.events.run() }
-                group.addTask { await self.vitals.run() }
-                group.addTask {
-                    for await (bytes, sender) in self.inbox.messages.stream { self.receive(bytes, from: sender) }
-                }
-                for await call in self.inbox.requests.stream {
-                    group.addTask { call.respond(await self.reply(to: call.request)) }
-                }
-            }
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.events.run() }
+            group.addTask { await self.vitals.run() }
+            for await (bytes, sender) in inbox.messages.stream { receive(bytes, from: sender) }
         }
     }
 
@@ -72,13 +68,12 @@ final class TelemetryServices: Service {
         case .event(let event, let age, let date): events.receive(event, ageMilliseconds: age, date: date)
         case .traffic(let increase, let bootCounter, let salt):
             traffic.receive(increase, from: Session(node: sender, bootCounter: bootCounter, salt: salt))
-        case .condition(let message): conditions.receive(message, from: sender)
         case nil: break
         }
     }
 
-    private func reply(to request: TelemetryRequest) async -> ControlReply {
-        var reply = ControlReply.success()
+    private func reply(to request: TelemetryRequest) async -> TelemetryRequest.Output {
+        var reply = TelemetryRequest.Output()
         switch request.action {
         case .vitals: reply.vitals = await vitals.report()
         case .traffic: reply.traffic = await traffic.report(request.range ?? .hour)

@@ -1,7 +1,9 @@
+internal import ControlAPI
+
 /// A request of `bramble vitals`, `bramble traffic` or `bramble events`.
-public struct TelemetryRequest: Codable, Hashable, Sendable {
+struct TelemetryRequest: Codable, Hashable, Sendable {
     /// What to return.
-    public enum Action: String, Codable, Hashable, Sendable {
+    enum Action: String, Codable, Hashable, Sendable {
         /// The vitals of all nodes.
         case vitals
         /// The traffic of all nodes in `range`.
@@ -15,27 +17,27 @@ public struct TelemetryRequest: Codable, Hashable, Sendable {
     }
 
     /// How many events are returned by default.
-    public static let defaultLimit = 200
+    static let defaultLimit = 200
     /// How many events can be requested.
-    public static let limits = 1...1000
+    static let limits = 1...1000
     /// The maximum number of IDs in `knownEvents`, so that the request fits into a line.
-    public static let maxKnownEvents = 200
+    static let maxKnownEvents = 200
 
     /// What to return.
-    public var action: Action
+    var action: Action
     /// The time that the traffic covers; nil for an hour.
-    public var range: TrafficRange?
+    var range: TrafficRange?
     /// The maximum number of events; nil for the default.
-    public var limit: Int?
+    var limit: Int?
     /// The names of the kinds of events to return; nil for all. Unknown names match nothing.
-    public var kinds: [String]?
+    var kinds: [String]?
     /// The maximum age of the events.
-    public var maxAgeSeconds: UInt32?
+    var maxAgeSeconds: UInt32?
     /// The IDs of the events that the sender has already, concatenated.
-    public var knownEvents: String?
+    var knownEvents: String?
 
     /// Creates a request.
-    public init(
+    init(
         _ action: Action, range: TrafficRange? = nil, limit: Int? = nil, kinds: [ClusterEvent.Kind]? = nil,
         maxAgeSeconds: UInt32? = nil
     ) {
@@ -44,12 +46,7 @@ public struct TelemetryRequest: Codable, Hashable, Sendable {
     }
 
     /// Whether the receiver answers without asking other nodes.
-    public var isLocal: Bool { action == .localTraffic || action == .localEvents }
-
-    /// Why the request is invalid; nil if it is valid.
-    var problem: String? {
-        Self.limits.contains(limit ?? 1) ? nil : "the \"limit\" must be from 1 to \(Self.limits.upperBound)"
-    }
+    var isLocal: Bool { action == .localTraffic || action == .localEvents }
 
     enum CodingKeys: String, CodingKey {
         case action, range, limit, kinds
@@ -58,28 +55,21 @@ public struct TelemetryRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// One node's traffic over time, which another node adds to its own.
-public struct TrafficSeries: Codable, Hashable, Sendable {
-    /// The counts of each step, newest first: requests, errors, client errors, and the buckets of the latency
-    /// histogram. Trailing zeros are left out.
-    public var steps: [[UInt64]]
-    /// For how long the node has counted.
-    public var coveredSeconds: Int
-
-    /// Creates a series.
-    public init(steps: [[UInt64]], coveredSeconds: Int) { (self.steps, self.coveredSeconds) = (steps, coveredSeconds) }
-
-    enum CodingKeys: String, CodingKey {
-        case steps
-        case coveredSeconds = "covered_seconds"
-    }
-}
-
-// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
 extension TelemetryRequest: ControlOperation {
-    public static let signature = Signature.nested("telemetry")
+    /// The part that the action asks for. Its fields stand beside `ok`.
+    struct Output: Codable, Hashable, Sendable {
+        var vitals: VitalsReport?
+        var traffic: TrafficReport?
+        var series: TrafficSeries?
+        var events: EventsReport?
+    }
 
-    public var permissions: [Permission] { isLocal ? [.group, .peers] : [.group] }
+    static let signature = Signature.nested("telemetry")
 
-    public func validate() throws(Refusal) { if let problem { throw Refusal(problem) } }
+    var permissions: [Permission] { isLocal ? [.group, .peers] : [.group] }
+
+    func validate() throws(Refusal) {
+        guard !Self.limits.contains(limit ?? 1) else { return }
+        throw Refusal("the \"limit\" must be from 1 to \(Self.limits.upperBound)")
+    }
 }

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Dashboard
 
 /// Vitals, traffic and events of all nodes.
 enum TelemetryRoutes {

@@ -2,9 +2,10 @@ import ClusterState
 import ControlAPI
 import LinuxPlatform
 import NodeCore
-import Telemetry
 import Testing
 import Wire
+
+@testable import Telemetry
 
 @Suite("Hardware problems")
 struct HardwareMonitorTests {

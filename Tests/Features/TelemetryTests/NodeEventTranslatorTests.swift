@@ -1,10 +1,11 @@
 import ControlAPI
 import Membership
 import NodeCore
-import Telemetry
 import Testing
 import VRRP
 import Wire
+
+@testable import Telemetry
 
 @Suite("Which events of the node are logged")
 struct NodeEventTranslatorTests {

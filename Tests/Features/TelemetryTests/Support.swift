@@ -1,6 +1,7 @@
 import ControlAPI
-import Telemetry
 import Wire
+
+@testable import Telemetry
 
 /// The instant this many seconds after the clock's origin.
 func second(_ seconds: Int) -> Instant { Instant.zero.advanced(by: .seconds(seconds)) }

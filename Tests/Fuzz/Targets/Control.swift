@@ -3,6 +3,7 @@
 @testable import Settings
 @testable import SystemUpdates
 @testable import LinuxPlatform
+@testable import Telemetry
 
 extension FuzzTarget {
     /// Request lines on the control socket. The first byte sets the fragment size, which must not affect the result.
@@ -37,6 +38,7 @@ extension FuzzTarget {
 
     private static let parser = OperationParser(
         OperationRouter.routes.map(\.type) + [
+            TelemetryRequest.self,
             DrillRequest.self, RestoreRequest.self, NightlyRequest.self, GetUpdateStatus.self, StartUpdate.self,
             ContinueUpdate.self, CancelUpdate.self, RollBackUpdate.self,
         ])

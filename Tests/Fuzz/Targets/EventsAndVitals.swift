@@ -1,8 +1,10 @@
 import Alerting
 import ControlAPI
 import NodeCore
-import Telemetry
 import Wire
+
+@testable import BrambleDaemon
+@testable import Telemetry
 
 /// Targets for the datagrams about vitals and events, and for the event log's file.
 extension FuzzTarget {
@@ -22,8 +24,12 @@ extension FuzzTarget {
             let own = [Condition(.notServing, "2a", name: "oak", message: "No port.")]
             return gossip.update(tracker.update(own: own, delay: .zero, at: now), hasPeers: true, at: now)
         }
-        return (messages + conditions.map(TelemetryMessage.condition)).map(\.bytes)
+        return messages.map(\.bytes) + conditions.map(\.datagram)
     } check: { bytes throws(Violation) in
+        if let message = try? ConditionGossip.Message(datagram: bytes) {
+            try require(message.datagram.count < SealedLink.maxPayloadSize, "\(message) is too long")
+            try require((try? ConditionGossip.Message(datagram: message.datagram)) == message, "\(message) changes")
+        }
         guard let message = try? TelemetryMessage(decoding: bytes) else { return }
         try require(message.bytes.count < SealedLink.maxPayloadSize, "\(message) is too long")
         try require((try? TelemetryMessage(decoding: message.bytes)) == message, "\(message) changes")

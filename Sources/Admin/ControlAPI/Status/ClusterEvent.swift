@@ -51,6 +51,9 @@ public struct ClusterEvent: Codable, Hashable, Sendable {
         case warning
     }
 
+    /// The maximum length of the text in bytes.
+    public static let maxTextLength = 255
+
     /// Identifies the event on all nodes: 16 hexadecimal digits.
     public var id: String
     /// What the event is about.
@@ -81,23 +84,5 @@ public struct ClusterEvent: Codable, Hashable, Sendable {
         case id, kind, level, node, text, time
         case ageMilliseconds = "age_ms"
         case isApproximate = "approximate"
-    }
-}
-
-/// The events of all nodes, merged.
-public struct EventsReport: Codable, Hashable, Sendable {
-    /// The events, newest first.
-    public var events: [ClusterEvent]
-    /// The names of the nodes that are gone, didn't answer or run an older version. The others know most of their events.
-    public var missingNodes: [String]
-
-    /// Creates a report.
-    public init(events: [ClusterEvent], missingNodes: [String]) {
-        (self.events, self.missingNodes) = (events, missingNodes)
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case events
-        case missingNodes = "missing_nodes"
     }
 }

@@ -12,7 +12,6 @@ extension Route {
         NightlyRoutes.all,
         NodeRoutes.all, LogRoutes.all, DrillRoutes.all,
         SettingsRoutes.all, CertificateRoutes.all, TunnelRoutes.all, HomeRoutes.all, InternetRoutes.all,
-        TelemetryRoutes.all,
         BackupRoutes.all,
         RestoreRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,

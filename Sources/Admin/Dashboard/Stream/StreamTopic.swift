@@ -3,7 +3,7 @@ public import ControlAPI
 /// A named event of `GET /api/stream`.
 ///
 /// Its source runs once for all open streams, and only while one of them has subscribed. It must return when its task
-/// is cancelled. To add a topic, append it to ``Backend/topics``.
+/// is cancelled. To add a topic, return it from `Job.topics`.
 public struct StreamTopic: Sendable {
     /// Receives a source's values. It doesn't block.
     public typealias Sink<Value> = @Sendable (Value) -> Void

@@ -1,36 +1,23 @@
-internal import ControlAPI
-internal import FeatureKit
 internal import Synchronization
-internal import Wire
+package import Wire
 
-/// What the node thread and the control socket pass to `TelemetryServices`. No call blocks.
-final class TelemetryInbox: Sendable {
-    /// A request, with the callback for its reply.
-    struct Request: Sendable {
-        let request: TelemetryRequest
-        let respond: @Sendable (ControlReply) -> Void
-    }
-
-    /// The peers' encoded `TelemetryMessage`s.
-    let messages = AsyncStream.makeStream(
+/// What the node thread passes to the feature that collects vitals, traffic and events. No call blocks.
+package final class TelemetryInbox: Sendable {
+    /// The peers' datagrams.
+    package let messages = AsyncStream.makeStream(
         of: (bytes: [UInt8], sender: NodeID).self, bufferingPolicy: .bufferingNewest(512))
-    let requests = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingOldest(256))
     /// Counts the moments at which vitals may have changed, while `isObserved`.
-    let changes = LatestValue<UInt64>(0)
+    package let changes = LatestValue<UInt64>(0)
     private let observed = Atomic(false)
 
+    package init() {}
+
     /// Whether a dashboard, a command or a peer waits for changes of the vitals.
-    var isObserved: Bool {
+    package var isObserved: Bool {
         get { observed.load(ordering: .sequentiallyConsistent) }
         set { observed.store(newValue, ordering: .sequentiallyConsistent) }
     }
 
     /// Reports that the node thread has published its state.
-    func nodeDidPublish() { if isObserved { changes.update { $0 &+= 1 } } }
-
-    /// Queues a request, or refuses it.
-    func enqueue(_ request: TelemetryRequest, respond: @escaping @Sendable (ControlReply) -> Void) {
-        if case .enqueued = requests.continuation.yield(Request(request: request, respond: respond)) { return }
-        respond(.failure("this node is busy or stopping. Try again, or ask another one"))
-    }
+    package func nodeDidPublish() { if isObserved { changes.update { $0 &+= 1 } } }
 }

@@ -4,6 +4,7 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
+internal import Registry
 internal import Settings
 internal import Wire
 
@@ -19,6 +20,7 @@ struct SupportFileBuilder: Sendable {
 
     /// The size of all nodes' logs together, before compression.
     private static let logBudget = 4 << 20
+    private static let order: ListOrder = ["events.json", "vitals.json"]
 
     let daemonState: DaemonState
 
@@ -55,14 +57,13 @@ struct SupportFileBuilder: Sendable {
 
     /// The reports that one node makes for the whole cluster.
     private func clusterFiles() async -> [File] {
-        let requests: [(path: String, request: any ControlOperation)] = [
-            ("events.json", TelemetryRequest(.events, limit: TelemetryRequest.limits.upperBound)),
-            ("vitals.json", TelemetryRequest(.vitals)),
+        let own: [(name: String, request: any ControlOperation)] = [
             ("settings-history.json", SettingsRequest.history), ("certificate.json", GetCertificate()),
         ]
+        let requests = Self.order.sorted(own + Features.all.flatMap { $0.supportReports }) { $0.name }
         return await NodeRPC.map(requests) {
             File(
-                path: $0.path, text: Self.json(await daemonState.control.execute($0.request, as: .user(nil)).encodable))
+                path: $0.name, text: Self.json(await daemonState.control.execute($0.request, as: .user(nil)).encodable))
         }
     }
 

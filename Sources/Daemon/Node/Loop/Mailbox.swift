@@ -71,7 +71,7 @@ final class Mailbox: Sendable {
         case programReports([ProgramReport])
         /// The state of this node's tunnel connectors.
         case connectors(ConnectorMessage)
-        /// An encoded `TelemetryMessage` for these peers, or for all.
+        /// A datagram about vitals, traffic, events or conditions, for these peers, or for all.
         case telemetry([UInt8], to: [NodeID]?)
         /// The last hour's traffic from this node to the apps' upstreams.
         case trafficReports([UpstreamTraffic])

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import Exchange
 internal import FeatureKit
 internal import LinuxPlatform
@@ -62,6 +63,8 @@ extension NodeLoop: ActionExecutor {
         case .removeUpstreams(let node): setup.apps.removeNode(node)
         case .recordPrograms(let programs, let node): setup.apps.receive(programs, of: node)
         case .recordConnectors(let message, let node): setup.tunnels.receive(message, of: node, at: now)
+        case .receiveTelemetry(let bytes, let node) where bytes.first == ConditionGossip.Message.code:
+            setup.daemonState.conditionDatagrams.continuation.yield((bytes, node))
         case .receiveTelemetry(let bytes, let node):
             setup.daemonState.telemetry.messages.continuation.yield((bytes, node))
         case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)

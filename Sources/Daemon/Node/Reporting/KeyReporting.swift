@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -35,7 +36,7 @@ enum KeyReporting {
 
     private static func memberStatus(_ member: KeyRotationError.OutdatedMember) -> KeyStatus.OutdatedMember {
         KeyStatus.OutdatedMember(
-            id: "\(member.node)", name: member.name, state: StatusBuilder.state(member.state),
+            id: "\(member.node)", name: member.name, state: .init(member.state),
             canReceiveKeys: member.canReceiveKeys)
     }
 

@@ -60,7 +60,7 @@ enum Metrics {
                     Double(entry.count))
             }
         }
-        HardwareReporting.writeMetrics(snapshot, to: &page)
+        snapshot.hardware?.writeHardwareMetrics(to: &page)
         writeHooks(snapshot.hooks, to: &page)
         page.write(snapshot.apps, of: node)
         for job in snapshot.jobs { job.writeMetrics(snapshot.view, at: now, to: &page) }

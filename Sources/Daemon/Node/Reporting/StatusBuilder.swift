@@ -31,7 +31,7 @@ enum StatusBuilder {
                 node: NodeStatus(
                     id: "\(node.session.node)", short: node.session.node.short, name: configuration.node.name,
                     version: Version.current, uptimeSeconds: node.startedAt.elapsedSeconds(to: now),
-                    signal: LightsReport.name(of: node.signal), isDraining: node.isDraining),
+                    signal: node.signal.statusName, isDraining: node.isDraining),
                 cluster: ClusterStatus(
                     keyFingerprint: node.keyFingerprint,
                     members: node.members.map { memberStatus($0, of: node, at: now) } + missingMembers(node, at: now)),
@@ -79,7 +79,7 @@ enum StatusBuilder {
             CoreStatus(
                 node: NodeStatus(
                     id: "", short: "", name: configuration.node.name, version: Version.current, uptimeSeconds: 0,
-                    signal: LightsReport.name(of: .cannotServe), isDraining: false),
+                    signal: Signal.cannotServe.statusName, isDraining: false),
                 cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
                 health: HealthStatus(serving: false, reasons: problems), drops: DroppedDatagramStatus([:]),
                 http: WebServerStatus(port: configuration.http.port, requests: 0, openConnections: 0),
@@ -104,7 +104,7 @@ enum StatusBuilder {
         let release = String(member.info.release, radix: 16)
         var status = MemberStatus(
             id: "\(member.id)", name: member.info.name, address: member.address.map { "\($0)" } ?? "",
-            state: state(member.state), sinceSeconds: member.since.elapsedSeconds(to: now),
+            state: .init(member.state), sinceSeconds: member.since.elapsedSeconds(to: now),
             isServing: member.info.isServing,
             isDraining: member.state.isPresent ? member.info.isDraining : node.drainedAbsentMembers.contains(member.id),
             release: member.info.release == 0
@@ -119,15 +119,6 @@ enum StatusBuilder {
             (status.releaseNumber, status.release) = (served.number, String(served.release.description.prefix(12)))
         }
         return status
-    }
-
-    static func state(_ state: Member.State) -> MemberStatus.State {
-        switch state {
-        case .alive: .alive
-        case .suspect: .suspect
-        case .dead: .dead
-        case .left: .left
-        }
     }
 
     private static func state(_ state: RouterState) -> FloatingStatus.State {

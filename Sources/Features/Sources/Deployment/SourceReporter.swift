@@ -5,7 +5,6 @@ internal import Logging
 internal import Publishing
 internal import Releases
 internal import Settings
-internal import Telemetry
 
 /// Writes a worker's log lines and events.
 struct SourceReporter {
@@ -59,7 +58,7 @@ struct SourceReporter {
 
     /// Cuts a text that is too long for an event at the end of a word.
     private static func shortened(_ text: String) -> String {
-        let (limit, ellipsis) = (LoggedEvent.maxTextLength, " ...")
+        let (limit, ellipsis) = (ClusterEvent.maxTextLength, " ...")
         guard text.utf8.count > limit else { return text }
         let start = text.utf8.prefix(limit - ellipsis.utf8.count)
         return String(decoding: start[..<(start.lastIndex(of: 0x20) ?? start.endIndex)], as: UTF8.self) + ellipsis

@@ -1,7 +1,7 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
 
 /// The options of `vitals`, `traffic` and `events`.
 struct TelemetryOptions: ParsableArguments {
@@ -12,7 +12,7 @@ struct TelemetryOptions: ParsableArguments {
 
     /// Sends a request, and prints one part of the reply.
     func show<Report: Encodable>(
-        _ request: TelemetryRequest, _ part: KeyPath<ControlReply, Report?>,
+        _ request: TelemetryRequest, _ part: KeyPath<TelemetryRequest.Output, Report?>,
         render: (TelemetryTables, Report) -> String
     ) throws {
         guard let report = try daemon.send(request, timeout: .seconds(15))[keyPath: part] else {

@@ -1,15 +1,13 @@
-public import ControlAPI
+internal import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Renders the output of `bramble vitals`, `bramble traffic` and `bramble events`. Every line ends with a newline.
-public struct TelemetryTables: Sendable {
-    private let terminal: TerminalInfo
-
-    /// Creates a renderer for `terminal`.
-    public init(terminal: TerminalInfo) { self.terminal = terminal }
+struct TelemetryTables: Sendable {
+    let terminal: TerminalInfo
 
     /// Renders the nodes' roles, their hardware, and the problems. Two tables fit into 80 columns.
-    public func text(_ report: VitalsReport) -> String {
+    func text(_ report: VitalsReport) -> String {
         var roles = TextTable(header: ["node", "role", "share", "lights", "up", "version"])
         var hardware = TextTable(header: [
             "node", "temp.", "low voltage", "throttled", "free RAM", "free card", "errors",
@@ -38,7 +36,7 @@ public struct TelemetryTables: Sendable {
     }
 
     /// Renders a row for each step with requests, followed by the total.
-    public func text(_ report: TrafficReport) -> String {
+    func text(_ report: TrafficReport) -> String {
         var table = TextTable(header: ["until", "requests", "5xx", "4xx", "median", "95 %", "99 %"])
         func add(_ label: String, _ point: TrafficReport.Point, _ style: StyledText.Style) {
             let latencies = [point.p50Milliseconds, point.p95Milliseconds, point.p99Milliseconds].map { value in
@@ -55,7 +53,7 @@ public struct TelemetryTables: Sendable {
     }
 
     /// Renders the events, oldest first. Long texts continue on the next line.
-    public func text(_ report: EventsReport) -> String {
+    func text(_ report: EventsReport) -> String {
         let times = report.events.map { event in
             event.time.map { DateText.format(UInt64(clamping: $0)) }
                 ?? (event.isApproximate ? "over " : "") + Self.ago(seconds: event.ageMilliseconds / 1000)

@@ -1,8 +1,7 @@
-public import Alerting
-public import Wire
+internal import Wire
 
-/// A datagram about vitals, traffic, events or conditions. Trailing bytes come from a newer version and are ignored.
-public enum TelemetryMessage: Hashable, Sendable {
+/// A datagram about vitals, traffic or events. Trailing bytes come from a newer version and are ignored.
+enum TelemetryMessage: Hashable, Sendable {
     /// Asks for the receiver's vitals now, and whenever its lights change within `seconds`.
     case watch(seconds: UInt8)
     /// The sender's vitals.
@@ -12,8 +11,6 @@ public enum TelemetryMessage: Hashable, Sendable {
     /// The increase of the sender's counters since its last such message, for ``TrafficBackups``. The other values name
     /// its session.
     case traffic(increase: [UInt32], bootCounter: UInt64, salt: UInt64)
-    /// A condition that only the sender can see.
-    case condition(ConditionGossip.Message)
 
     /// The max number of counters in `traffic`. Further ones come from a newer version and are ignored.
     private static let maxCounters = 32
@@ -23,20 +20,17 @@ public enum TelemetryMessage: Hashable, Sendable {
         static let vitals: UInt8 = 2
         static let event: UInt8 = 3
         static let traffic: UInt8 = 4
-        static let condition: UInt8 = 5
+        // 5 stands for the daemon's conditions.
     }
 
     /// The encoded message.
-    public var bytes: [UInt8] {
+    var bytes: [UInt8] {
         var writer = ByteWriter(capacity: 128)
         switch self {
         case .watch(let seconds): writer.writeBytes([Code.watch, seconds])
         case .vitals(let sample):
             writer.writeInteger(Code.vitals)
             sample.write(to: &writer)
-        case .condition(let message):
-            writer.writeInteger(Code.condition)
-            message.write(to: &writer)
         case .event(let event, let age, let date):
             writer.writeInteger(Code.event)
             writer.writeInteger(age)
@@ -53,12 +47,11 @@ public enum TelemetryMessage: Hashable, Sendable {
     }
 
     /// Decodes a message. Throws for one that only a newer version knows.
-    public init(decoding bytes: [UInt8]) throws(DecodeError) {
+    init(decoding bytes: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(bytes)
         switch try reader.readInteger(UInt8.self) {
         case Code.watch: self = .watch(seconds: try reader.readInteger())
         case Code.vitals: self = .vitals(try VitalsSample(from: &reader))
-        case Code.condition: self = .condition(try ConditionGossip.Message(from: &reader))
         case Code.event:
             let (age, date) = (try reader.readInteger(UInt32.self), try reader.readOptionalMilliseconds())
             self = .event(try LoggedEvent(from: &reader), ageMilliseconds: age, unixMilliseconds: date)

@@ -1,40 +1,34 @@
 /// The time that a traffic series covers.
-public enum TrafficRange: String, CaseIterable, Codable, Sendable {
+enum TrafficRange: String, CaseIterable, Codable, Sendable {
     /// The last hour, in steps of a minute.
     case hour
     /// The last day, in steps of 15 minutes.
     case day
 
     /// The length of a step in seconds.
-    public var stepSeconds: Int { self == .hour ? 60 : 900 }
+    var stepSeconds: Int { self == .hour ? 60 : 900 }
     /// The number of steps.
-    public var stepCount: Int { self == .hour ? 60 : 96 }
+    var stepCount: Int { self == .hour ? 60 : 96 }
 }
 
 /// The requests, errors and latency of all nodes over time, as returned by `bramble traffic` and `/api/traffic`.
-public struct TrafficReport: Codable, Hashable, Sendable {
+struct TrafficReport: Codable, Hashable, Sendable {
     /// The responses to visitors in a period.
-    public struct Point: Codable, Hashable, Sendable {
+    struct Point: Codable, Hashable, Sendable {
         /// The time since the end of the period, in seconds.
-        public var ageSeconds: Int
+        var ageSeconds: Int
         /// The number of responses.
-        public var requests: UInt64
+        var requests: UInt64
         /// The number of responses with a status of 500 or more.
-        public var errors: UInt64
+        var errors: UInt64
         /// The number of responses with a status from 400 to 499.
-        public var clientErrors: UInt64
+        var clientErrors: UInt64
         /// The median time to the start of a response, in milliseconds; nil without requests.
-        public var p50Milliseconds: Double?
+        var p50Milliseconds: Double?
         /// The 95th percentile of that time.
-        public var p95Milliseconds: Double?
+        var p95Milliseconds: Double?
         /// The 99th percentile of that time.
-        public var p99Milliseconds: Double?
-
-        /// Creates a point without latencies.
-        public init(ageSeconds: Int, requests: UInt64, errors: UInt64, clientErrors: UInt64) {
-            (self.ageSeconds, self.requests) = (ageSeconds, requests)
-            (self.errors, self.clientErrors) = (errors, clientErrors)
-        }
+        var p99Milliseconds: Double?
 
         enum CodingKeys: String, CodingKey {
             case requests, errors
@@ -47,20 +41,20 @@ public struct TrafficReport: Codable, Hashable, Sendable {
     }
 
     /// The time that the series covers.
-    public var range: TrafficRange
+    var range: TrafficRange
     /// The length of each point's period in seconds.
-    public var stepSeconds: Int
+    var stepSeconds: Int
     /// One point for each step, oldest first. The last one ends now.
-    public var points: [Point]
+    var points: [Point]
     /// The whole range as one point.
-    public var total: Point
+    var total: Point
     /// For how long the longest-running node has counted, at most the range. Earlier points are zero for lack of data.
-    public var coveredSeconds: Int
+    var coveredSeconds: Int
     /// The names of the nodes whose traffic is missing, because they are gone, didn't answer or run an older version.
-    public var missingNodes: [String]
+    var missingNodes: [String]
 
     /// Creates a report.
-    public init(range: TrafficRange, points: [Point], total: Point, coveredSeconds: Int, missingNodes: [String]) {
+    init(range: TrafficRange, points: [Point], total: Point, coveredSeconds: Int, missingNodes: [String]) {
         (self.range, stepSeconds, self.points, self.total) = (range, range.stepSeconds, points, total)
         (self.coveredSeconds, self.missingNodes) = (coveredSeconds, missingNodes)
     }
@@ -70,5 +64,19 @@ public struct TrafficReport: Codable, Hashable, Sendable {
         case stepSeconds = "step_seconds"
         case coveredSeconds = "covered_seconds"
         case missingNodes = "missing_nodes"
+    }
+}
+
+/// One node's traffic over time, which another node adds to its own.
+struct TrafficSeries: Codable, Hashable, Sendable {
+    /// The counts of each step, newest first: requests, errors, client errors, and the buckets of the latency
+    /// histogram. Trailing zeros are left out.
+    var steps: [[UInt64]]
+    /// For how long the node has counted.
+    var coveredSeconds: Int
+
+    enum CodingKeys: String, CodingKey {
+        case steps
+        case coveredSeconds = "covered_seconds"
     }
 }

@@ -1,18 +1,16 @@
-public import ClusterState
+internal import ClusterState
+internal import ControlAPI
 
 /// The vitals of all nodes, as returned by `bramble vitals` and `/api/vitals`.
-public struct VitalsReport: Codable, Hashable, Sendable {
+struct VitalsReport: Codable, Hashable, Sendable {
     /// All members, sorted by name.
-    public var nodes: [NodeVitals]
-
-    /// Creates a report.
-    public init(nodes: [NodeVitals]) { self.nodes = nodes }
+    var nodes: [NodeVitals]
 }
 
 /// The vitals of one node. A measurement that is nil is unknown, which doesn't mean that it is fine.
-public struct NodeVitals: Codable, Hashable, Sendable {
+struct NodeVitals: Codable, Hashable, Sendable {
     /// What a node does in the cluster.
-    public enum Role: String, CaseIterable, Codable, Sendable {
+    enum Role: String, CaseIterable, Codable, Sendable {
         /// It holds a floating address.
         case leader
         /// It serves, and could take over.
@@ -26,7 +24,7 @@ public struct NodeVitals: Codable, Hashable, Sendable {
     }
 
     /// The state of a condition that a sensor reports.
-    public enum Condition: String, CaseIterable, Codable, Sendable {
+    enum Condition: String, CaseIterable, Codable, Sendable {
         /// There is no sensor, or the node hasn't reported.
         case unknown
         /// It hasn't occurred.
@@ -38,16 +36,11 @@ public struct NodeVitals: Codable, Hashable, Sendable {
     }
 
     /// The size and the free part of memory or of a disk.
-    public struct Space: Codable, Hashable, Sendable {
+    struct Space: Codable, Hashable, Sendable {
         /// The size in bytes.
-        public var totalBytes: UInt64
+        var totalBytes: UInt64
         /// The bytes that are available.
-        public var freeBytes: UInt64
-
-        /// Creates a value.
-        public init(totalBytes: UInt64, freeBytes: UInt64) {
-            (self.totalBytes, self.freeBytes) = (totalBytes, freeBytes)
-        }
+        var freeBytes: UInt64
 
         enum CodingKeys: String, CodingKey {
             case totalBytes = "total_bytes"
@@ -56,40 +49,35 @@ public struct NodeVitals: Codable, Hashable, Sendable {
     }
 
     /// The node ID: 32 hexadecimal digits.
-    public var id: String
+    var id: String
     /// The node's display name.
-    public var name: String
+    var name: String
     /// The liveness state.
-    public var state: MemberStatus.State
+    var state: MemberStatus.State
     /// What the node does in the cluster.
-    public var role: Role
+    var role: Role
     /// The node's fraction of new connections, from 0 to 1.
-    public var share: Double
+    var share: Double
     /// The node's hardware problems, most harmful first.
-    public var problems: [HardwareProblemStatus] = []
+    var problems: [HardwareProblemStatus] = []
     /// What the lights show; nil if the node is gone, runs an older version or hasn't reported yet.
-    public var lights: LightsReport?
+    var lights: LightsReport?
     /// The software version.
-    public var version: String?
+    var version: String?
     /// The time since the daemon started, in seconds.
-    public var uptimeSeconds: UInt64?
+    var uptimeSeconds: UInt64?
     /// The processor's temperature in degrees Celsius.
-    public var temperatureCelsius: Double?
+    var temperatureCelsius: Double?
     /// Whether the supply voltage is too low.
-    public var undervoltage = Condition.unknown
+    var undervoltage = Condition.unknown
     /// Whether the firmware slows the processor down.
-    public var throttling = Condition.unknown
+    var throttling = Condition.unknown
     /// The machine's memory.
-    public var memory: Space?
+    var memory: Space?
     /// The disk with the node's data.
-    public var card: Space?
+    var card: Space?
     /// The number of errors that the file system on that disk has had since it was last repaired.
-    public var cardErrors: UInt32?
-
-    /// Creates the vitals of a node without measurements.
-    public init(id: String, name: String, state: MemberStatus.State, role: Role, share: Double) {
-        (self.id, self.name, self.state, self.role, self.share) = (id, name, state, role, share)
-    }
+    var cardErrors: UInt32?
 
     enum CodingKeys: String, CodingKey {
         case id, name, state, role, share, problems, lights, version, undervoltage, throttling, memory, card
@@ -100,16 +88,16 @@ public struct NodeVitals: Codable, Hashable, Sendable {
 }
 
 /// A hardware problem of a node, with its texts.
-public struct HardwareProblemStatus: Codable, Hashable, Sendable {
+struct HardwareProblemStatus: Codable, Hashable, Sendable {
     /// The problem.
-    public var kind: HardwareProblem
+    var kind: HardwareProblem
     /// What has happened.
-    public var text: String
+    var text: String
     /// What follows from it, and what to do.
-    public var advice: String
+    var advice: String
 
     /// Describes a problem of the node `name`.
-    public init(_ kind: HardwareProblem, node name: String) {
+    init(_ kind: HardwareProblem, node name: String) {
         (self.kind, text, advice) = (kind, kind.summary(node: name), kind.advice)
     }
 }

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 
@@ -10,11 +11,11 @@ enum CardReportImporter {
     private static let maxLines = 20
 
     /// Records an event for each line of the report, if there is one, and removes it.
-    static func run(directory: String, events: EventRecorder) {
+    static func run(directory: String, events: any EventSink) {
         let path = "\(directory)/card-report"
         guard let bytes = try? WholeFile.read(path, limit: maxSize) else { return }
         for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n").prefix(maxLines) {
-            events.record(.settings, String(line))
+            events.record(.settings, String(line), level: .info)
         }
         unlink(path)
     }

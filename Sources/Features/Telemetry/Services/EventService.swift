@@ -1,10 +1,10 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Settings
 internal import Synchronization
-internal import Telemetry
 internal import Wire
 
 /// Keeps this node's event log, sends its own events to the peers, and passes new events to subscribers.
@@ -24,20 +24,18 @@ final class EventService: Sendable {
     private static let maxRecent = (count: 8, age: Duration.seconds(120))
     private static let clockCheckInterval = Duration.seconds(10)
 
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
-    private let fileWriter: NodeFileWriter
+    private let context: any FeatureContext
     private let state: Mutex<State>
 
-    init(files: NodeFiles, fileWriter: NodeFileWriter, daemonState: DaemonState, mailbox: Mailbox) {
-        (self.fileWriter, self.daemonState, self.mailbox) = (fileWriter, daemonState, mailbox)
-        let bytes = files.loadEvents(limit: EventFile.maxSize + 1)
+    init(_ context: any FeatureContext) {
+        self.context = context
+        let bytes = context.telemetry.loadEventLog(limit: EventFile.maxSize + 1)
         state = Mutex(State(store: EventStore(file: bytes, at: MonotonicClock.now())))
     }
 
     /// Logs the submitted events until the task is cancelled, and then writes what is left.
     func run() async {
-        for await (submission, instant) in daemonState.events.submissions.stream { handle(submission, at: instant) }
+        for await (submission, instant) in context.telemetry.submittedEvents { handle(submission, at: instant) }
         let date = WallClock.unixMilliseconds
         save(state.withLock { $0.store.flush(at: MonotonicClock.now(), date: date) })
     }
@@ -81,7 +79,7 @@ final class EventService: Sendable {
     /// Returns the requested events of all nodes.
     func report(_ request: TelemetryRequest) async -> EventsReport {
         let query = EventQuery(request)
-        let peers = await PeerReplies(to: query.peerRequest(having: localEvents(request)), daemonState, part: \.events)
+        let peers = await PeerReplies(to: query.peerRequest(having: localEvents(request)), context, part: \.events)
         // A slow peer delays the report, so the ages are brought to one moment.
         let now = MonotonicClock.now()
         let remote = peers.replies.map { report, receivedAt in
@@ -95,13 +93,14 @@ final class EventService: Sendable {
         return EventsReport(events: query.merge(localEvents(request), with: remote), missingNodes: peers.missingNodes)
     }
 
-    private func handle(_ submission: EventRecorder.Submission, at instant: Instant) {
-        let snapshot = daemonState.snapshot
+    private func handle(_ submission: SubmittedEvent, at instant: Instant) {
+        let snapshot = context.node.view
         let (name, id) = (snapshot.configuration.node.name, UInt64.random(in: .min ... .max))
         switch submission {
         case .own(let kind, let level, let text):
             share(LoggedEvent(id: id, kind, level: level, node: name, text: text), at: instant)
-        case .observed(let event): add(event, at: instant)
+        case .observed(let kind, let level, let text, let key):
+            add(LoggedEvent(id: LoggedEvent.id(of: key), kind, level: level, node: nil, text: text), at: instant)
         case .node(let event):
             if case .memberChanged(let member, let before) = event, member.state == .alive, before != .suspect {
                 resendRecentEvents(to: member.id)
@@ -139,7 +138,7 @@ final class EventService: Sendable {
     private func send(_ entry: EventLog.Entry, of instant: Instant, to peers: [NodeID]?) {
         let message = TelemetryMessage.event(
             entry.event, ageMilliseconds: UInt32(clamping: Self.age(of: instant)), unixMilliseconds: entry.date)
-        mailbox.post(.telemetry(message.bytes, to: peers))
+        context.telemetry.send(message.bytes, to: peers)
     }
 
     @discardableResult
@@ -158,6 +157,8 @@ final class EventService: Sendable {
     }
 
     private func save(_ write: EventStore.Write) {
-        fileWriter.save(events: write) { self.state.withLock { $0.store.writeFailed() } }
+        context.telemetry.saveEventLog(write.bytes, replacesFile: write.replacesFile) {
+            self.state.withLock { $0.store.writeFailed() }
+        }
     }
 }

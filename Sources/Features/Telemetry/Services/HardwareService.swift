@@ -1,11 +1,11 @@
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Settings
 internal import Synchronization
-internal import Telemetry
 internal import Wire
 
 /// Reads the sensors, and publishes the hardware's state and problems. It runs on the self-check's two threads.
@@ -22,14 +22,16 @@ final class HardwareService: Sendable {
     private let diskSensor: DiskSensor
     private let disk = Mutex<DiskReading?>(nil)
     private let state = Mutex(State())
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
-    private let logger: Logger
+    /// A copy for other threads, which must not wait while the sensors are read.
+    private let published = Mutex((state: HardwareState(), problems: HardwareProblems()))
+    private let context: any FeatureContext
 
-    init(dataDirectory: String, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        diskSensor = DiskSensor(directory: dataDirectory)
-        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
+    init(_ context: any FeatureContext) {
+        (diskSensor, self.context) = (DiskSensor(directory: context.data.dataPath), context)
     }
+
+    /// The sensors' latest readings.
+    var latest: HardwareState { published.withLock { $0.state } }
 
     /// Reads the disk's state. A failing card may block the caller.
     func readDisk() {
@@ -40,7 +42,7 @@ final class HardwareService: Sendable {
     /// Reads the other sensors and publishes all changes. Call it about once a second, because the kernel resets the
     /// voltage alarm after two.
     func tick(isDiskReadable: Bool, at now: Instant) {
-        let snapshot = daemonState.snapshot
+        let snapshot = context.node.view
         guard let node = snapshot.node else { return }
         let (id, disk) = (node.session.node, disk.withLock { $0 })
         let recorded = HardwareProblems(node.records.hardwareProblems(of: id))
@@ -50,32 +52,58 @@ final class HardwareService: Sendable {
             var monitor = state.monitor ?? HardwareMonitor(continuing: recorded.all)
             let before = monitor.problems
             monitor.update(sensors.board.read(), disk: disk, isDiskReadable: isDiskReadable, at: now)
-            if node.health.cannotWrite, disk?.freeBytes ?? .max < StoreProbe.minFreeBytes {
+            if node.health.cannotWrite, disk?.freeBytes ?? .max < context.telemetry.minFreeBytes {
                 monitor.markCardFull(at: now)
             }
             state = State(monitor: monitor, sensors: sensors)
             return (before, monitor)
         }
         let problems = monitor.problems
-        if monitor.state != snapshot.hardware || problems != snapshot.hardwareProblems {
-            daemonState.update { ($0.hardware, $0.hardwareProblems) = (monitor.state, problems) }
-        }
+        published.withLock { $0 = (monitor.state, problems) }
         report(problems.all, after: before.all, node: snapshot.configuration.node.name)
         // A node's first record gives its records an origin, which has to be that of its peers.
         if problems != recorded, node.siteAccess != .awaitingPeers {
-            mailbox.post(.updateRecords { $0.write(problems, to: .hardware(of: id)) })
+            context.changes.post { $0.write(problems, to: .hardware(of: id)) }
+        }
+    }
+
+    /// Writes this node's readings and problems. A sensor that doesn't exist has no metric.
+    func writeMetrics(to page: inout MetricsPage) {
+        let (hardware, problems) = published.withLock { $0 }
+        func flag(_ condition: NodeVitals.Condition) -> Double? {
+            condition == .unknown ? nil : condition == .now ? 1 : 0
+        }
+        let gauges: [(name: String, help: String, value: Double?)] = [
+            ("bramble_temperature_celsius", "The processor's temperature.", hardware.temperatureCelsius),
+            (
+                "bramble_undervoltage", "Whether the voltage was too low in the last minute.",
+                flag(hardware.undervoltage)
+            ),
+            ("bramble_throttled", "Whether the processor was slowed in the last minute.", flag(hardware.throttling)),
+            ("bramble_card_size_bytes", "The size of the data's disk.", hardware.card.map { Double($0.totalBytes) }),
+            ("bramble_card_free_bytes", "The free space on that disk.", hardware.card.map { Double($0.freeBytes) }),
+            (
+                "bramble_card_errors", "Its file system's errors since the last repair.",
+                hardware.cardErrors.map { Double($0) }
+            ),
+        ]
+        for (name, help, value) in gauges { if let value { page.addGauge(name, help, value) } }
+        page.addFamily("bramble_hardware_problem", "gauge", "1 for each hardware problem that this node has.")
+        for problem in HardwareProblem.allCases {
+            let isPresent = problems.all.contains(problem)
+            page.addSample("bramble_hardware_problem", ["kind": problem.rawValue], isPresent ? 1 : 0)
         }
     }
 
     private func report(_ problems: [HardwareProblem], after before: [HardwareProblem], node name: String) {
         for problem in problems where !before.contains(problem) {
             let text = "\(problem.summary(node: name)) \(problem.advice)"
-            logger.warning("\(text)")
-            daemonState.events.record(.hardware, text, level: .warning)
+            context.logger.warning("\(text)")
+            context.events.record(.hardware, text, level: .warning)
         }
         for problem in before where !problems.contains(problem) {
-            logger.notice("\(problem.resolution(node: name))")
-            daemonState.events.record(.hardware, problem.resolution(node: name))
+            context.logger.notice("\(problem.resolution(node: name))")
+            context.events.record(.hardware, problem.resolution(node: name), level: .info)
         }
     }
 }

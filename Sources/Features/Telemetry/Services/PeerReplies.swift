@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -14,13 +15,14 @@ struct PeerReplies<Part: Sendable> {
     let missingNodes: [String]
 
     init(
-        to request: TelemetryRequest, _ daemonState: DaemonState, part: @escaping @Sendable (ControlReply) -> Part?
+        to request: TelemetryRequest, _ context: any FeatureContext,
+        part: @escaping @Sendable (TelemetryRequest.Output) -> Part?
     ) async {
-        let node = daemonState.snapshot.node
+        let node = context.node.view.node
         let peers = node?.knownMembers.filter { $0.id != node?.session.node } ?? []
         let timeout = Self.timeout
-        let results = await NodeRPC.map(peers) { peer in
-            let reply = try? await daemonState.nodeRPC.send(request, to: peer.id, timeout: timeout).get()
+        let results = await peers.concurrentMap(limit: PeerLimits.maxConcurrentRequests) { peer in
+            let reply = await context.peers.output(of: request, on: peer.id, timeout: timeout)
             return (name: peer.info.name, part: reply.flatMap(part), at: MonotonicClock.now())
         }
         replies = results.compactMap { result in result.part.map { ($0, result.at) } }

@@ -1,9 +1,9 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Synchronization
-internal import Telemetry
 internal import WebServer
 internal import Wire
 
@@ -12,15 +12,14 @@ final class TrafficService: Sendable {
     /// In a cluster with more members than this, a report is reused for some time, which limits the cost of polling.
     private static let reuse = (minMembers: 10, time: Duration.seconds(30))
 
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
+    private let context: any FeatureContext
     private let backups = Mutex(TrafficBackups())
     /// The counters up to which the peers have backups.
     private let backedUp = Mutex<[UInt64]>([])
     private let history = Mutex(TrafficHistory(at: MonotonicClock.now()))
     private let reports = Mutex<[TrafficRange: (report: TrafficReport, at: Instant)]>([:])
 
-    init(daemonState: DaemonState, mailbox: Mailbox) { (self.daemonState, self.mailbox) = (daemonState, mailbox) }
+    init(_ context: any FeatureContext) { self.context = context }
 
     /// Takes a sample if one is due. Call it about once a second.
     func tick(at now: Instant) {
@@ -38,7 +37,7 @@ final class TrafficService: Sendable {
     /// Returns this node's series, plus its backups of the peers that are gone or have restarted.
     func localSeries(_ range: TrafficRange) -> TrafficSeries {
         let now = MonotonicClock.now()
-        let present = daemonState.snapshot.node?.members.filter(\.state.isPresent).map(\.session) ?? []
+        let present = context.node.view.node?.members.filter(\.state.isPresent).map(\.session) ?? []
         var series = history.withLock { $0 }.series(range, current: counters ?? [], at: now)
         for backup in backups.withLock({ $0 }).series(range, present: present, at: now) { series.add(backup) }
         return series
@@ -52,7 +51,7 @@ final class TrafficService: Sendable {
         }
         var totals = TrafficTotals(range, latencyBounds: ResponseCounts.latencyBoundsInMilliseconds)
         totals.add(localSeries(range))
-        let peers = await PeerReplies(to: TelemetryRequest(.localTraffic, range: range), daemonState, part: \.series)
+        let peers = await PeerReplies(to: TelemetryRequest(.localTraffic, range: range), context, part: \.series)
         for (series, _) in peers.replies { totals.add(series) }
         let report = totals.report(missingNodes: peers.missingNodes)
         let isReused = peers.replies.count >= Self.reuse.minMembers
@@ -67,17 +66,17 @@ final class TrafficService: Sendable {
         let increase = counters.indices.map { index in
             UInt32(clamping: counters[index] - min(counters[index], index < before.count ? before[index] : 0))
         }
-        guard increase.contains(where: { $0 > 0 }), let node = daemonState.snapshot.node else { return }
+        guard increase.contains(where: { $0 > 0 }), let node = context.node.view.node else { return }
         // Alerts and telemetry came with the same version.
         let peers = node.members.filter { $0.state == .alive && $0.info.sendsAlerts }.map(\.id)
         guard let keeper = TrafficBackups.keeper(for: node.session.node, among: peers) else { return }
         let message = TelemetryMessage.traffic(
             increase: increase, bootCounter: node.session.bootCounter, salt: node.session.salt)
-        mailbox.post(.telemetry(message.bytes, to: [keeper]))
+        context.telemetry.send(message.bytes, to: [keeper])
     }
 
     /// The counters in the order of `TrafficSeries`; nil without a web server.
     private var counters: [UInt64]? {
-        daemonState.snapshot.readResponseCounts?().map { [$0.total, $0.serverErrors, $0.clientErrors] + $0.latencies }
+        context.telemetry.responseCounts.map { [$0.total, $0.serverErrors, $0.clientErrors] + $0.latencies }
     }
 }

@@ -1,11 +1,10 @@
 internal import Balancing
 internal import ClusterState
 internal import ControlAPI
-internal import LinuxPlatform
+internal import FeatureKit
 internal import Membership
 internal import NodeCore
 internal import Settings
-internal import Telemetry
 internal import Wire
 
 /// Builds the vitals report from this node's view of the cluster and the nodes' samples.
@@ -41,16 +40,6 @@ struct VitalsBuilder {
         }
     }
 
-    /// Returns this node's sample. Reading the memory costs three system calls.
-    static func localSample(_ snapshot: DaemonState.Snapshot, readsMemory: Bool = true) -> VitalsSample {
-        let memory = readsMemory ? SystemMemory.read() : nil
-        return VitalsSample(
-            signal: snapshot.node?.signal ?? .starting, isDark: snapshot.quietHours.status == .dark,
-            version: Version.current,
-            uptimeSeconds: snapshot.node?.startedAt.elapsedSeconds(to: MonotonicClock.now()) ?? 0,
-            hardware: snapshot.hardware, memory: memory.map { .init(totalBytes: $0.total, freeBytes: $0.available) })
-    }
-
     var essentials: Essentials {
         let entries = node.members.map { member in
             Essentials.Entry(
@@ -67,7 +56,7 @@ struct VitalsBuilder {
     private func vitals(of member: Member) -> NodeVitals {
         let (name, isPresent) = (member.info.name, member.state.isPresent)
         var vitals = NodeVitals(
-            id: "\(member.id)", name: name, state: StatusBuilder.state(member.state), role: role(of: member),
+            id: "\(member.id)", name: name, state: .init(member.state), role: role(of: member),
             share: isPresent ? shares[member.id] ?? 0 : 0)
         // The last problems of a dead node may be why it died.
         vitals.problems = node.records.hardwareProblems(of: member.id).map { HardwareProblemStatus($0, node: name) }

@@ -4,7 +4,6 @@ internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Synchronization
-internal import Telemetry
 internal import Wire
 
 /// Collects the peers' vitals while someone looks at them, and sends this node's to the peers that watch it.
@@ -28,12 +27,14 @@ final class VitalsService: Sendable {
     /// How long to wait for replies before asking again, or before giving up on older versions.
     private static let replyTimeout = Duration.milliseconds(300)
 
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
+    private let context: any FeatureContext
+    private let hardware: HardwareService
     private let state = Mutex(State())
-    private var changes: LatestValue<UInt64> { daemonState.telemetry.changes }
+    private var changes: LatestValue<UInt64> { context.telemetry.inbox.changes }
 
-    init(daemonState: DaemonState, mailbox: Mailbox) { (self.daemonState, self.mailbox) = (daemonState, mailbox) }
+    init(_ context: any FeatureContext, hardware: HardwareService) {
+        (self.context, self.hardware) = (context, hardware)
+    }
 
     /// Sends each change of the lights to the watchers, until the task is cancelled.
     func run() async {
@@ -44,7 +45,7 @@ final class VitalsService: Sendable {
                 state.watchers = state.watchers.filter { $0.value > now }
                 return Array(state.watchers.keys)
             }
-            let sample = VitalsBuilder.localSample(daemonState.snapshot, readsMemory: false)
+            let sample = localSample(readsMemory: false)
             guard !watchers.isEmpty else {
                 sent = (nil, false)
                 continue
@@ -120,26 +121,34 @@ final class VitalsService: Sendable {
     }
 
     private var alivePeers: [Session] {
-        guard let node = daemonState.snapshot.node else { return [] }
+        guard let node = context.node.view.node else { return [] }
         return node.members.filter { $0.state == .alive && $0.id != node.session.node }.map(\.session)
     }
 
     private func builder(readsMemory: Bool = true) -> VitalsBuilder? {
-        let snapshot = daemonState.snapshot
-        guard let node = snapshot.node else { return nil }
+        guard let node = context.node.view.node else { return nil }
         let oldest = MonotonicClock.now().advanced(by: .seconds(-Int(Self.leaseSeconds)))
         var samples = state.withLock { $0.samples.compactMapValues { $0.at > oldest ? $0.sample : nil } }
-        samples[node.session.node] = VitalsBuilder.localSample(snapshot, readsMemory: readsMemory)
+        samples[node.session.node] = localSample(readsMemory: readsMemory)
         return VitalsBuilder(node, samples: samples)
     }
 
+    /// Returns this node's sample. Reading the memory costs three system calls.
+    private func localSample(readsMemory: Bool = true) -> VitalsSample {
+        let (node, memory) = (context.node.view.node, readsMemory ? SystemMemory.read() : nil)
+        return VitalsSample(
+            signal: node?.signal ?? .starting, isDark: context.telemetry.areLightsDark, version: Version.current,
+            uptimeSeconds: node?.startedAt.elapsedSeconds(to: MonotonicClock.now()) ?? 0,
+            hardware: hardware.latest, memory: memory.map { .init(totalBytes: $0.total, freeBytes: $0.available) })
+    }
+
     private func ask(_ peers: [NodeID], leaseSeconds: UInt8) {
-        if !peers.isEmpty { mailbox.post(.telemetry(TelemetryMessage.watch(seconds: leaseSeconds).bytes, to: peers)) }
+        if !peers.isEmpty { context.telemetry.send(TelemetryMessage.watch(seconds: leaseSeconds).bytes, to: peers) }
     }
 
     private func sendSample(to peers: [NodeID]) {
-        let message = TelemetryMessage.vitals(VitalsBuilder.localSample(daemonState.snapshot))
-        mailbox.post(.telemetry(message.bytes, to: peers))
+        let message = TelemetryMessage.vitals(localSample())
+        context.telemetry.send(message.bytes, to: peers)
     }
 
     /// Changes the state, and tells the node thread whether anyone needs to hear of its changes.
@@ -148,7 +157,7 @@ final class VitalsService: Sendable {
         state.withLock { state in
             let value = change(&state)
             if state.observerCount == 0 { state.samples = [:] }
-            daemonState.telemetry.isObserved = state.observerCount > 0 || !state.watchers.isEmpty
+            context.telemetry.inbox.isObserved = state.observerCount > 0 || !state.watchers.isEmpty
             return value
         }
     }

@@ -22,7 +22,7 @@ struct Layer: Sendable {
 
     /// The logic of features whose other parts are still in the daemon and in `Admin`.
     static let unmovedFeatures: Set<String> = [
-        "Backups", "Certificates", "Deploying", "HomeLink", "Homes", "Telemetry", "Updates",
+        "Backups", "Certificates", "Deploying", "HomeLink", "Homes", "Updates",
     ]
 
     static let table = [
@@ -37,6 +37,7 @@ struct Layer: Sendable {
         .feature("SystemUpdates", folder: "Updates", others: ["FoundationEssentials"]),
         .feature("Mirrors"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
+        .feature("Telemetry"),
         Layer(
             name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures.subtracting(["Homes"]),
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),
@@ -52,9 +53,6 @@ struct Layer: Sendable {
                 "CDashboardPages", "Crypto", "FoundationEssentials", "Glibc", "HTTPTypes", "HummingbirdCore", "Logging",
                 "NIOCore", "NIOHTTPTypes", "NIOPosix", "NIOSSL", "ServiceLifecycle", "Synchronization",
             ]),
-        Layer(
-            name: "Telemetry", folder: "Features/Telemetry/Logic", isPure: true,
-            butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange"]),
         Layer(
             name: "ControlAPI", folder: "Admin/ControlAPI",
             butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange"],

@@ -44,9 +44,10 @@ enum OperationFixture {
             configuration, store: startup.store, sshKeyPath: nil, files: files,
             certificates: .init(configuration, site: site, daemonState: state, mailbox: mailbox, logger: logger),
             daemonState: state, logger: logger)
+        let fileWriter = try NodeFileWriter(files, logger: logger)
         let settings = SettingsService(
             startup, subscribers: [], sharedFiles: sharedFiles, mailbox: mailbox,
-            fileWriter: try NodeFileWriter(files, logger: logger), daemonState: state,
+            fileWriter: fileWriter, daemonState: state,
             restart: RestartTrigger(Shutdown(daemonState: state)) { false }, logger: logger)
         let apps = AppHealthMonitor(
             configuration, node: NodeID(high: 1, low: 1), drained: [], daemonState: state, mailbox: mailbox,
@@ -55,6 +56,7 @@ enum OperationFixture {
             daemonState: state, mailbox: mailbox, settings: settings, releaseManager: releases, publisher: publisher,
             backups: BackupCreator(store: store, apps: apps, daemonState: state) { _ in }, site: site,
             siteMonitor: .init(PrivatePages(), site: site, store: store, daemonState: state, logger: logger),
-            publicAddress: PublicAddressMonitor(daemonState: state, logger: logger), files: files, logger: logger)
+            publicAddress: PublicAddressMonitor(daemonState: state, logger: logger), files: files,
+            fileWriter: fileWriter, logger: logger)
     }
 }

@@ -5,7 +5,7 @@ internal import Wire
 ///
 /// A frame is a 16-bit length, a payload, and a 32-bit checksum of the payload. Reading stops at the first damaged
 /// frame, so a torn write loses only the tail. Intact frames that a newer version has written are skipped.
-public struct EventFile: Sendable {
+struct EventFile: Sendable {
     /// The content of a frame.
     enum Frame {
         /// The daemon has started, so all earlier events are from an earlier run.
@@ -22,18 +22,18 @@ public struct EventFile: Sendable {
     }
 
     /// The maximum size of the file in bytes. A full log needs at most 370 KB.
-    public static let maxSize = 512 << 10
+    static let maxSize = 512 << 10
     static let header = Array("bramble-events 1\n".utf8)
 
     /// The events, all of which count as from an earlier run.
-    public let log: EventLog
+    let log: EventLog
     /// The last position at which the daemon is known to have run.
     let endPosition: Int64
     /// Whether the file has a header and no damaged frame, so that frames can be appended.
-    public let isIntact: Bool
+    let isIntact: Bool
 
     /// Reads as much as is intact.
-    public init(decoding bytes: [UInt8]) {
+    init(decoding bytes: [UInt8]) {
         var (earlier, current, end) = ([EventLog.Entry](), [EventLog.Entry](), Int64(0))
         var isIntact = bytes.starts(with: Self.header)
         var reader = ByteReader(isIntact ? bytes.dropFirst(Self.header.count) : [])
@@ -74,7 +74,7 @@ public struct EventFile: Sendable {
     }
 
     /// Adds the length and the checksum to a payload.
-    public static func frame(_ payload: [UInt8]) -> [UInt8] {
+    static func frame(_ payload: [UInt8]) -> [UInt8] {
         var writer = ByteWriter(capacity: payload.count + 6)
         writer.writeInteger(UInt16(clamping: payload.count))
         writer.writeBytes(payload)

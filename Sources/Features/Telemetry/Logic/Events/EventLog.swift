@@ -1,18 +1,18 @@
-public import ControlAPI
+internal import ControlAPI
 
 /// A node's latest events, oldest first.
 ///
 /// Times are positions in milliseconds on a timeline that advances only while the daemon runs. So the age of an event
 /// from before the last start is only a lower bound, unless both its date and the current date are known.
-public struct EventLog: Hashable, Sendable {
+struct EventLog: Hashable, Sendable {
     /// An event with its time.
-    public struct Entry: Hashable, Sendable {
+    struct Entry: Hashable, Sendable {
         /// The event.
-        public let event: LoggedEvent
+        let event: LoggedEvent
         /// Its position on the timeline.
-        public let position: Int64
+        let position: Int64
         /// Its date in milliseconds since 1970, if known.
-        public internal(set) var date: Int64?
+        var date: Int64?
         /// Whether the daemon has restarted since.
         var isFromEarlierRun = false
 
@@ -23,10 +23,10 @@ public struct EventLog: Hashable, Sendable {
     }
 
     /// The maximum number of events.
-    public static let maxCount = 1000
+    static let maxCount = 1000
 
     /// The events, oldest first.
-    public private(set) var entries: [Entry]
+    private(set) var entries: [Entry]
 
     /// Creates a log from entries in any order. Of those with the same ID, the first is kept.
     init(_ unordered: [Entry] = []) {
@@ -89,7 +89,7 @@ public struct EventLog: Hashable, Sendable {
 
 extension ClusterEvent {
     /// Describes an entry of the log.
-    public init(_ entry: EventLog.Entry, ageMilliseconds: Int64, isApproximate: Bool = false) {
+    init(_ entry: EventLog.Entry, ageMilliseconds: Int64, isApproximate: Bool = false) {
         let event = entry.event
         self.init(
             id: LoggedEvent.format(id: event.id), kind: event.kind, level: event.level, node: event.node,

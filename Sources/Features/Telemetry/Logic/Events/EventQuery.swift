@@ -1,14 +1,14 @@
-public import ControlAPI
+internal import ControlAPI
 
 /// Selects events as a request says, and merges those of several nodes.
-public struct EventQuery: Sendable {
+struct EventQuery: Sendable {
     private let request: TelemetryRequest
 
     /// Creates the query of a request.
-    public init(_ request: TelemetryRequest) { self.request = request }
+    init(_ request: TelemetryRequest) { self.request = request }
 
     /// Returns the requested events of a list that is sorted newest first, without those that the sender has.
-    public func select(from events: [ClusterEvent]) -> [ClusterEvent] {
+    func select(from events: [ClusterEvent]) -> [ClusterEvent] {
         let digits = Array((request.knownEvents ?? "").utf8)
         let known = Set(
             stride(from: 0, to: digits.count, by: 16).map { String(decoding: digits[$0...].prefix(16), as: UTF8.self) })
@@ -18,7 +18,7 @@ public struct EventQuery: Sendable {
     }
 
     /// Returns the request for a peer's events. It names the local ones whose age is exact, which the peer leaves out.
-    public func peerRequest(having local: [ClusterEvent]) -> TelemetryRequest {
+    func peerRequest(having local: [ClusterEvent]) -> TelemetryRequest {
         var peerRequest = request
         peerRequest.action = .localEvents
         // A newer peer has kinds that this node can't decode.
@@ -29,7 +29,7 @@ public struct EventQuery: Sendable {
     }
 
     /// Merges the local events with the peers', newest first. Of an event's copies, the first with an exact age wins.
-    public func merge(_ local: [ClusterEvent], with peers: [[ClusterEvent]]) -> [ClusterEvent] {
+    func merge(_ local: [ClusterEvent], with peers: [[ClusterEvent]]) -> [ClusterEvent] {
         var (merged, indices) = ([ClusterEvent](), [String: Int]())
         for event in local + peers.flatMap({ $0.prefix(EventLog.maxCount).map(Self.sanitize) }) {
             guard let index = indices[event.id] else {
@@ -51,7 +51,7 @@ public struct EventQuery: Sendable {
         var event = event
         event.id = event.id.printable(maxLength: 16)
         event.node = event.node?.printable(maxLength: LoggedEvent.maxNameLength)
-        event.text = event.text.printable(maxLength: LoggedEvent.maxTextLength)
+        event.text = event.text.printable(maxLength: ClusterEvent.maxTextLength)
         event.ageMilliseconds = max(0, event.ageMilliseconds)
         return event
     }

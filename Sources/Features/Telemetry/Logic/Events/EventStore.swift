@@ -1,16 +1,16 @@
-public import ControlAPI
-public import Wire
+internal import ControlAPI
+internal import Wire
 
 /// A node's event log, and what of it has to be written to the file.
 ///
 /// All dates are milliseconds since 1970, or nil while the clock isn't set.
-public struct EventStore: Sendable {
+struct EventStore: Sendable {
     /// A change of the file.
-    public struct Write: Hashable, Sendable {
+    struct Write: Hashable, Sendable {
         /// The bytes to write.
-        public var bytes: [UInt8]
+        var bytes: [UInt8]
         /// Whether they replace the file. Otherwise they are appended.
-        public let replacesFile: Bool
+        let replacesFile: Bool
     }
 
     /// How long an event waits for others, so that they are written together.
@@ -19,7 +19,7 @@ public struct EventStore: Sendable {
     static let writeLimit = RateLimit(interval: .seconds(60), burst: 10)
 
     /// The events.
-    public private(set) var log: EventLog
+    private(set) var log: EventLog
     private let origin: (instant: Instant, position: Int64)
     /// The size of the file; nil if it is missing or damaged.
     private var fileSize: Int?
@@ -28,16 +28,16 @@ public struct EventStore: Sendable {
     private var writeLimit = Self.writeLimit
 
     /// Continues the log in a file's content, which is empty if there is no file.
-    public init(file bytes: [UInt8], at now: Instant) {
+    init(file bytes: [UInt8], at now: Instant) {
         let file = EventFile(decoding: bytes)
         (log, origin, fileSize) = (file.log, (now, file.endPosition), file.isIntact ? bytes.count : nil)
     }
 
     /// Returns the events, newest first.
-    public func events(at now: Instant, date: Int64?) -> [ClusterEvent] { log.events(at: position(now), date: date) }
+    func events(at now: Instant, date: Int64?) -> [ClusterEvent] { log.events(at: position(now), date: date) }
 
     /// Adds an event with the time at which it happened. Returns nil if the log has it already.
-    public mutating func add(_ event: LoggedEvent, at instant: Instant, date: Int64?) -> EventLog.Entry? {
+    mutating func add(_ event: LoggedEvent, at instant: Instant, date: Int64?) -> EventLog.Entry? {
         let entry = EventLog.Entry(event: event, position: position(instant), date: date)
         guard log.insert(entry) else { return nil }
         append(.event(entry), at: instant)
@@ -45,17 +45,17 @@ public struct EventStore: Sendable {
     }
 
     /// Whether `setClock` would give an event its date.
-    public var isWaitingForClock: Bool { log.lacksDates }
+    var isWaitingForClock: Bool { log.lacksDates }
 
     /// Gives the events since the start their dates.
-    public mutating func setClock(to date: Int64, at now: Instant) {
+    mutating func setClock(to date: Int64, at now: Instant) {
         guard log.lacksDates else { return }
         log.setDates(from: date, at: position(now))
         append(.clock(position: position(now), date: date), at: now)
     }
 
     /// Returns the next write, if one is due.
-    public mutating func takeWrite(at now: Instant) -> Write? {
+    mutating func takeWrite(at now: Instant) -> Write? {
         guard let dirtySince, dirtySince.duration(to: now) >= Self.batchDelay, writeLimit.allow(at: now) else {
             return nil
         }
@@ -63,7 +63,7 @@ public struct EventStore: Sendable {
     }
 
     /// Returns a write of all that is unwritten, and of how long the daemon has run.
-    public mutating func flush(at now: Instant, date: Int64?) -> Write {
+    mutating func flush(at now: Instant, date: Int64?) -> Write {
         let end = EventFile.encode(.clock(position: position(now), date: date))
         defer { (unwritten, dirtySince) = ([], nil) }
         if let size = fileSize.map({ $0 + unwritten.count + end.count }), size <= EventFile.maxSize {
@@ -76,7 +76,7 @@ public struct EventStore: Sendable {
     }
 
     /// Records that a write has failed, so that the next one replaces the file.
-    public mutating func writeFailed() { fileSize = nil }
+    mutating func writeFailed() { fileSize = nil }
 
     private mutating func append(_ frame: EventFile.Frame, at now: Instant) {
         dirtySince = dirtySince ?? now
@@ -90,16 +90,16 @@ public struct EventStore: Sendable {
 }
 
 /// Allows a burst, and then one action per interval (the generic cell rate algorithm).
-public struct RateLimit: Sendable {
+struct RateLimit: Sendable {
     private let interval: Duration
     private let tolerance: Duration
     private var nextFree = Instant(nanoseconds: .min)
 
     /// Creates a limit whose whole burst is available.
-    public init(interval: Duration, burst: Int) { (self.interval, tolerance) = (interval, interval * (burst - 1)) }
+    init(interval: Duration, burst: Int) { (self.interval, tolerance) = (interval, interval * (burst - 1)) }
 
     /// Returns whether an action is allowed, and counts it if so.
-    public mutating func allow(at now: Instant) -> Bool {
+    mutating func allow(at now: Instant) -> Bool {
         guard nextFree <= now.advanced(by: tolerance) else { return false }
         nextFree = max(nextFree, now).advanced(by: interval)
         return true

@@ -1,34 +1,32 @@
 internal import ClusterState
-public import ControlAPI
+internal import ControlAPI
 internal import Wire
 
 /// An event without its time. Its texts are escaped and limited in length.
-public struct LoggedEvent: Hashable, Sendable {
-    /// The maximum length of the text in bytes.
-    public static let maxTextLength = 255
+struct LoggedEvent: Hashable, Sendable {
     /// The maximum length of the node's name in bytes.
-    public static let maxNameLength = 63
+    static let maxNameLength = 63
 
     /// Identifies the event on all nodes.
-    public let id: UInt64
+    let id: UInt64
     /// What the event is about.
-    public let kind: ClusterEvent.Kind
+    let kind: ClusterEvent.Kind
     /// How serious it is.
-    public let level: ClusterEvent.Level
+    let level: ClusterEvent.Level
     /// The name of the node that it concerns, if any.
-    public let node: String?
+    let node: String?
     /// What has happened.
-    public let text: String
+    let text: String
 
     /// Creates an event.
-    public init(id: UInt64, _ kind: ClusterEvent.Kind, level: ClusterEvent.Level = .info, node: String?, text: String) {
+    init(id: UInt64, _ kind: ClusterEvent.Kind, level: ClusterEvent.Level = .info, node: String?, text: String) {
         (self.id, self.kind, self.level) = (id, kind, level)
         self.node = node?.printable(maxLength: Self.maxNameLength)
-        self.text = text.printable(maxLength: Self.maxTextLength)
+        self.text = text.printable(maxLength: ClusterEvent.maxTextLength)
     }
 
     /// Derives an ID from a text that all nodes build alike.
-    public static func id(of key: String) -> UInt64 { Checksum64.of(key.utf8) }
+    static func id(of key: String) -> UInt64 { Checksum64.of(key.utf8) }
 
     /// Formats an ID as in `ClusterEvent.id`.
     static func format(id: UInt64) -> String {

@@ -1,14 +1,14 @@
 internal import ControlAPI
-public import Membership
-public import NodeCore
+internal import Membership
+internal import NodeCore
 internal import Publishing
 internal import VRRP
-public import Wire
+internal import Wire
 
 /// Picks the events of the node's state machine that belong in the event log, and words them for the whole cluster.
-public struct NodeEventTranslator: Sendable {
+struct NodeEventTranslator: Sendable {
     /// The result for one event.
-    public enum Output: Hashable, Sendable {
+    enum Output: Hashable, Sendable {
         /// Only this node knows of it, so it has to tell its peers.
         case own(LoggedEvent)
         /// Every node sees it, and derives the same ID.
@@ -35,10 +35,10 @@ public struct NodeEventTranslator: Sendable {
     private var holders: [IPAddress: NodeID] = [:]
 
     /// Creates a translator.
-    public init() {}
+    init() {}
 
     /// Translates an event of the node `own`. `newID` identifies it if nothing else does.
-    public mutating func translate(
+    mutating func translate(
         _ event: Event, own: NodeID, name: String, members: [Member], isLinkDown: Bool = false, newID: UInt64
     ) -> Output? {
         switch event {

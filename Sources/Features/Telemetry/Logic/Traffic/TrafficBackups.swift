@@ -1,10 +1,10 @@
-public import ControlAPI
-public import Wire
+internal import ControlAPI
+internal import Wire
 
 /// The traffic that peers have reported to this node. It replaces theirs when they are gone or have restarted.
 ///
 /// A node reports each increase of its counters to only one peer, so the backups of all nodes can be added up.
-public struct TrafficBackups: Sendable {
+struct TrafficBackups: Sendable {
     private struct Backup {
         let session: Session
         var history: TrafficHistory
@@ -20,15 +20,15 @@ public struct TrafficBackups: Sendable {
     private var backups: [Backup] = []
 
     /// Creates an empty set of backups.
-    public init() {}
+    init() {}
 
     /// Returns the peer that keeps a node's backup: the next one by ID.
-    public static func keeper(for node: NodeID, among peers: [NodeID]) -> NodeID? {
+    static func keeper(for node: NodeID, among peers: [NodeID]) -> NodeID? {
         peers.filter { $0 > node }.min() ?? peers.filter { $0 < node }.min()
     }
 
     /// Adds an increase of a peer's counters.
-    public mutating func add(_ increase: [UInt32], from session: Session, at now: Instant) {
+    mutating func add(_ increase: [UInt32], from session: Session, at now: Instant) {
         let index = backups.firstIndex { $0.session == session }
         var backup =
             index.map { backups.remove(at: $0) }
@@ -40,7 +40,7 @@ public struct TrafficBackups: Sendable {
     }
 
     /// Takes the samples that are due, and drops the backups that are older than any chart.
-    public mutating func record(at now: Instant) {
+    mutating func record(at now: Instant) {
         backups.removeAll { $0.updatedAt.duration(to: now) > Self.maxAge }
         for index in backups.indices {
             let counters = backups[index].counters
@@ -49,14 +49,14 @@ public struct TrafficBackups: Sendable {
     }
 
     /// Returns the series of the sessions that aren't `present`, and so can't answer themselves.
-    public func series(_ range: TrafficRange, present: [Session], at now: Instant) -> [TrafficSeries] {
+    func series(_ range: TrafficRange, present: [Session], at now: Instant) -> [TrafficSeries] {
         backups.filter { !present.contains($0.session) }.map { $0.history.series(range, current: $0.counters, at: now) }
     }
 }
 
 extension TrafficSeries {
     /// Adds the counts of another series of the same range.
-    public mutating func add(_ other: TrafficSeries) {
+    mutating func add(_ other: TrafficSeries) {
         steps = zip(steps, other.steps).map { own, added in
             (0..<max(own.count, added.count)).map { own[orZero: $0] &+ added[orZero: $0] }
         }

@@ -1,10 +1,10 @@
-public import ControlAPI
-public import Wire
+internal import ControlAPI
+internal import Wire
 
 /// Samples of the web server's counters over the last day, in less than 200 KB. An idle node keeps none.
 ///
 /// The counters are the numbers of requests, errors and client errors, followed by the latency histogram's buckets.
-public struct TrafficHistory: Sendable {
+struct TrafficHistory: Sendable {
     /// The samples for one range.
     private struct Samples {
         let range: TrafficRange
@@ -38,22 +38,22 @@ public struct TrafficHistory: Sendable {
     private var day = Samples(range: .day)
 
     /// Creates the history of counters that are zero now.
-    public init(at now: Instant) { startedAt = now }
+    init(at now: Instant) { startedAt = now }
 
     /// When to call `record` next.
-    public var nextSampleAt: Instant { min(hour.nextSampleAt, day.nextSampleAt) }
+    var nextSampleAt: Instant { min(hour.nextSampleAt, day.nextSampleAt) }
 
     /// The number of samples in memory.
     var sampleCount: Int { hour.entries.count + day.entries.count }
 
     /// Takes the samples that are due.
-    public mutating func record(_ counters: [UInt64], at now: Instant) {
+    mutating func record(_ counters: [UInt64], at now: Instant) {
         hour.record(counters, at: now)
         day.record(counters, at: now)
     }
 
     /// Returns the counts of each step, counted back from now, when the counters are `current`.
-    public func series(_ range: TrafficRange, current: [UInt64], at now: Instant) -> TrafficSeries {
+    func series(_ range: TrafficRange, current: [UInt64], at now: Instant) -> TrafficSeries {
         let samples = range == .hour ? hour : day
         var end = current
         let steps = (1...range.stepCount).map { step in

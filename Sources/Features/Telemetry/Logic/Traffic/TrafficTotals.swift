@@ -1,7 +1,7 @@
-public import ControlAPI
+internal import ControlAPI
 
 /// Adds up the series of several nodes, and estimates percentiles from the sum of their histograms.
-public struct TrafficTotals: Sendable {
+struct TrafficTotals: Sendable {
     /// The index of the histogram's first bucket among the counters.
     private static let firstBucket = 3
     /// Limits a peer's counts, so that no sum overflows.
@@ -15,14 +15,14 @@ public struct TrafficTotals: Sendable {
 
     /// Creates totals of zero.
     /// - Parameter bounds: The upper bounds of the buckets in milliseconds. One more bucket has all slower responses.
-    public init(_ range: TrafficRange, latencyBounds bounds: [Double]) {
+    init(_ range: TrafficRange, latencyBounds bounds: [Double]) {
         (self.range, self.bounds) = (range, bounds)
         steps = Array(
             repeating: Array(repeating: 0, count: Self.firstBucket + bounds.count + 1), count: range.stepCount)
     }
 
     /// Adds a node's series. Steps and counters beyond the expected ones are ignored.
-    public mutating func add(_ series: TrafficSeries) {
+    mutating func add(_ series: TrafficSeries) {
         for (step, counts) in zip(steps.indices, series.steps) {
             for (index, count) in zip(steps[step].indices, counts) { steps[step][index] += min(count, Self.maxCount) }
         }
@@ -30,7 +30,7 @@ public struct TrafficTotals: Sendable {
     }
 
     /// Returns the report.
-    public func report(missingNodes: [String]) -> TrafficReport {
+    func report(missingNodes: [String]) -> TrafficReport {
         let total = steps.dropFirst().reduce(steps[0]) { sum, step in zip(sum, step).map { $0 + $1 } }
         return TrafficReport(
             range: range, points: steps.indices.reversed().map { point(steps[$0], age: $0 * range.stepSeconds) },

@@ -1,37 +1,34 @@
-public import ClusterState
-public import ControlAPI
-public import LinuxPlatform
-public import Wire
+internal import ClusterState
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Wire
 
 /// What is known about a node's hardware. Nil means that there is no such sensor.
-public struct HardwareState: Hashable, Sendable {
+struct HardwareState: Hashable, Sendable {
     /// The processor's temperature in tenths of a degree Celsius.
-    public var temperatureTenths: Int16?
+    var temperatureTenths: Int16?
     /// Whether the supply voltage is too low.
-    public var undervoltage = NodeVitals.Condition.unknown
+    var undervoltage = NodeVitals.Condition.unknown
     /// Whether the firmware slows the processor down.
-    public var throttling = NodeVitals.Condition.unknown
+    var throttling = NodeVitals.Condition.unknown
     /// The disk with the node's data.
-    public var card: NodeVitals.Space?
+    var card: NodeVitals.Space?
     /// The error count of the file system on that disk.
-    public var cardErrors: UInt32?
-
-    /// Creates a state in which everything is unknown.
-    public init() {}
+    var cardErrors: UInt32?
 
     /// The processor's temperature in degrees Celsius.
-    public var temperatureCelsius: Double? { temperatureTenths.map { Double($0) / 10 } }
+    var temperatureCelsius: Double? { temperatureTenths.map { Double($0) / 10 } }
 }
 
 /// Derives a node's hardware state and its lasting problems from readings that are about a second apart.
-public struct HardwareMonitor: Sendable {
+struct HardwareMonitor: Sendable {
     /// A Pi slows down from 80 °C. In thousandths of a degree.
     static let temperatureLimits = (hot: 80_000, cool: 75_000)
     /// A card is full below both limits. The share spares small disks, and the size large ones.
     static let minFreeSpace = (bytes: UInt64(200_000_000), divisor: UInt64(20))
 
     /// The latest state.
-    public private(set) var state = HardwareState()
+    private(set) var state = HardwareState()
     private var undervoltageMemory = ConditionMemory()
     private var throttlingMemory = ConditionMemory()
     /// Each drop lasts only seconds, and returns with the next load.
@@ -44,13 +41,13 @@ public struct HardwareMonitor: Sendable {
     private var hasCardErrors = false
 
     /// Creates a monitor. The problems from before a restart continue until the readings show that they are over.
-    public init(continuing problems: [HardwareProblem] = []) {
+    init(continuing problems: [HardwareProblem] = []) {
         (undervoltage.isOn, heat.isOn) = (problems.contains(.undervoltage), problems.contains(.heat))
         (cardFull.isOn, cardUnreadable.isOn) = (problems.contains(.cardFull), problems.contains(.cardFailing))
     }
 
     /// The current problems.
-    public var problems: HardwareProblems {
+    var problems: HardwareProblems {
         let states: [(HardwareProblem, Bool)] = [
             (.undervoltage, undervoltage.isOn), (.heat, heat.isOn), (.cardFull, cardFull.isOn),
             (.cardFailing, cardUnreadable.isOn || hasCardErrors),
@@ -59,7 +56,7 @@ public struct HardwareMonitor: Sendable {
     }
 
     /// Records the readings of one moment.
-    public mutating func update(_ board: BoardReading, disk: DiskReading?, isDiskReadable: Bool, at now: Instant) {
+    mutating func update(_ board: BoardReading, disk: DiskReading?, isDiskReadable: Bool, at now: Instant) {
         updateBoard(board, at: now)
         state.card = disk.map { NodeVitals.Space(totalBytes: $0.totalBytes, freeBytes: $0.freeBytes) }
         state.cardErrors = disk?.errorCount
@@ -74,7 +71,7 @@ public struct HardwareMonitor: Sendable {
     }
 
     /// Raises `cardFull` without the delay, because the node has already stopped writing.
-    public mutating func markCardFull(at now: Instant) {
+    mutating func markCardFull(at now: Instant) {
         cardFull.isOn = true
         cardFull.update(isBad: true, isGood: false, at: now)
     }

@@ -1,37 +1,28 @@
-public import ControlAPI
-public import NodeCore
+internal import ControlAPI
+internal import NodeCore
 internal import Settings
 internal import Wire
 
 /// The vitals that only a node itself knows.
-public struct VitalsSample: Hashable, Sendable {
+struct VitalsSample: Hashable, Sendable {
     /// The maximum length of the version on the wire, in bytes.
     static let maxVersionLength = 64
 
     /// What the lights show; nil for a signal that only a newer version knows.
-    public var signal: Signal?
+    var signal: Signal?
     /// Whether quiet hours keep the lights off.
-    public var isDark: Bool
+    var isDark: Bool
     /// The software version.
-    public var version: String
+    var version: String
     /// The time since the daemon started.
-    public var uptimeSeconds: UInt64
+    var uptimeSeconds: UInt64
     /// The sensors' state.
-    public var hardware: HardwareState
+    var hardware: HardwareState
     /// The machine's memory.
-    public var memory: NodeVitals.Space?
-
-    /// Creates a sample.
-    public init(
-        signal: Signal?, isDark: Bool, version: String, uptimeSeconds: UInt64, hardware: HardwareState,
-        memory: NodeVitals.Space?
-    ) {
-        (self.signal, self.isDark, self.version) = (signal, isDark, version)
-        (self.uptimeSeconds, self.hardware, self.memory) = (uptimeSeconds, hardware, memory)
-    }
+    var memory: NodeVitals.Space?
 
     /// Copies the sample into a node's entry of a report.
-    public func fill(_ vitals: inout NodeVitals) {
+    func fill(_ vitals: inout NodeVitals) {
         vitals.lights = signal.map { LightsReport($0, isDark: isDark) }
         (vitals.version, vitals.uptimeSeconds, vitals.memory) = (version, uptimeSeconds, memory)
         vitals.temperatureCelsius = hardware.temperatureCelsius
