@@ -54,6 +54,7 @@ func feature(
 
 let features: [Target] = [
     feature("Telemetry", dependencies: ["Balancing", "VRRP"]),
+    feature("Alerts", dependencies: ["Homes"]),
     feature(
         "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Exchange", "VRRP"],
         exclude: ["Logic"]),
@@ -139,7 +140,7 @@ let layers: [Target] = [
     .target(
         name: "Outside",
         dependencies: [
-            "LinuxPlatform", "Homes", "Alerting", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
+            "LinuxPlatform", "Homes", "Wire", "CExpat", crypto, httpClient, nioCore, nioPosix, nioHTTP1,
             nioSSL,
         ], path: "Sources/Platform/Outside",
         swiftSettings: small),
@@ -243,7 +244,7 @@ let tests: [Target] = [
     .testTarget(name: "WireTests", dependencies: ["Wire"], path: "Tests/Core/WireTests", swiftSettings: standard),
     .testTarget(
         name: "OutsideTests",
-        dependencies: ["Outside", "LinuxPlatform", "Alerting", "Wire", nioCore, nioPosix],
+        dependencies: ["Outside", "LinuxPlatform", "Wire", nioCore, nioPosix],
         path: "Tests/Platform/OutsideTests",
         swiftSettings: standard),
     .testTarget(
@@ -253,6 +254,12 @@ let tests: [Target] = [
     .testTarget(
         name: "JobCoordinationTests", dependencies: ["JobCoordination", "Homes", "ClusterState", "Wire"],
         path: "Tests/Admin/JobCoordinationTests", swiftSettings: standard),
+    .testTarget(
+        name: "AlertsTests",
+        dependencies: [
+            "Alerts", "CTestStartup", "DeploySources", "FeatureKit", "Settings", "Outside", "Alerting", "NodeCore",
+            "Membership", "ClusterState", "Wire",
+        ], path: "Tests/Features/AlertsTests", swiftSettings: standard),
     .testTarget(
         name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
         path: "Tests/Features/MirrorsTests", swiftSettings: standard),
@@ -391,7 +398,8 @@ let tests: [Target] = [
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
-            "CTestStartup", "TestSupport", "bramble", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings",
+            "Alerts", "CTestStartup", "TestSupport", "bramble", "BrambleDaemon", "OperatorTools", "ControlAPI",
+            "Settings",
             "WebServer",
             "HTTPCore",
             "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting", "Wire",
@@ -440,7 +448,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "CTestStartup", "DeploySources", "Mirrors", "SystemUpdates",
+    "CTestStartup", "Alerts", "DeploySources", "Mirrors", "SystemUpdates",
     "Telemetry", "Backups", "Deploying", "Updates", "Cards",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",

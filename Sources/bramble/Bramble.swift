@@ -61,7 +61,6 @@ struct Bramble: AsyncParsableCommand {
         Drill.self,
         Home.self,
         DNS.self,
-        AlertCommand.self,
 
         Tidy.self,
         PrintGitSettings.self,

@@ -205,8 +205,8 @@ public struct Configuration: Hashable, Sendable {
     @Boxed public var internet = Internet()
     /// `[dns]`
     @Boxed public var dns = DNS()
-    /// `[alerts]`, and each `[[alert]]`
-    @Boxed public var alerts = Alerts()
+    /// How long a failure must last until it is reported.
+    public var alertDelay = Duration.seconds(30)
     /// `[backup]`
     @Boxed public var backup = Backup()
     /// `[lights]`

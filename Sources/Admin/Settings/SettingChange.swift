@@ -1,5 +1,3 @@
-internal import Alerting
-
 /// A setting that differs after a reload.
 public struct SettingChange: Hashable, Sendable, CustomStringConvertible {
     /// The key, such as `floating.interval`.
@@ -28,14 +26,13 @@ extension Configuration {
             } else if old == new,
                 setting.path == "dns.secret" && dns.secret != newer.dns.secret
                     || setting.path == "backup.secret" && backup.bucket.secret != newer.backup.bucket.secret
-                    || setting.path == "alerts.heartbeat" && alerts.heartbeat != newer.alerts.heartbeat
+                    || setting.path == "alerts.heartbeat" && setting.differs(self, newer)
             {
                 (old, new) = ("old secret", "new secret")
             } else if old == new,
                 setting.path == "sites" && hosts != newer.hosts || setting.path == "app" && apps != newer.apps
                     || setting.path == "tunnel" && tunnels != newer.tunnels
                     || setting.entries != nil && setting.differs(self, newer)
-                    || setting.path == "alert" && alerts.targets != newer.alerts.targets
             {
                 (old, new) = ("old settings", "new settings")
             }

@@ -23,7 +23,7 @@ struct ConditionCollector {
         list = tracker.update(
             own: (features + members).map { snapshot.jobs.addingCardWarning(to: $0, at: node) }, peers: peers,
             dismissed: Dismissals(node.records),
-            delay: snapshot.configuration.alerts.delay, at: now)
+            delay: snapshot.configuration.alertDelay, at: now)
     }
 
     private static func features(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, at now: Instant) -> [Condition]
@@ -41,7 +41,6 @@ struct ConditionCollector {
         all += snapshot.internet.conditions
         all += HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).conditions
         all += HomeBackupRule(node.members)?.conditions(configuration.apps) ?? []
-        all += AlertTargets(snapshot).conditions
         return all + snapshot.jobs.flatMap { $0.conditions(snapshot.view, at: now) }
     }
 }

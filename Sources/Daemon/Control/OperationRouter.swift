@@ -38,7 +38,6 @@ struct OperationRouter {
                 let addresses = configuration.http.addresses.map(\.description)
                 respond(GetWebAddresses.reply(.init(addresses: addresses, httpsPort: configuration.https.port)))
             },
-            .init(TestAlert.self) { $2.alerts.test($0.name, respond: $3) },
             .init(CheckOutside.self) { $2.internet.check($0.site, respond: $3) },
             .init(SetUpRoute53Failover.self) { $2.dns.setRoute53Failover(isOn: true, respond: $3) },
             .init(RemoveRoute53Failover.self) { $2.dns.setRoute53Failover(isOn: false, respond: $3) },

@@ -159,7 +159,6 @@ struct Bootstrap {
             store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let dns = DNSService(
             .init(daemonState: daemonState, mailbox: mailbox, addresses: internet.addresses, logger: logger))
-        let alerts = AlertService(daemonState: daemonState, mailbox: mailbox, logger: logger)
         let reloader = ConfigurationReloader()
         // The reload that needs a restart also publishes the site folder.
         let restart = RestartTrigger(shutdown) { [folderPublisher] in
@@ -173,7 +172,7 @@ struct Bootstrap {
                 dashboard,
                 privatePages, daemonState, threshold, internet, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
-                certificates, accessLog, web, tunnels, dns, alerts, jobSettings,
+                certificates, accessLog, web, tunnels, dns, jobSettings,
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
@@ -212,7 +211,7 @@ struct Bootstrap {
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
                 mdns: mdns, internet: internet, drain: drain, site: site,
                 activator: activator,
-                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns, alerts: alerts,
+                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns,
                 maintenance: maintenance, jobs: jobs,
                 shutdown: shutdown,
                 logger: logger))
@@ -235,7 +234,6 @@ struct Bootstrap {
             .named(KeptAliveService(homeBackups)),
             .named(folderPublisher),
             .named(dns),
-            .named(alerts),
             .named(publishServer),
             .named(uploads),
             .named(fetcher),

@@ -1,4 +1,3 @@
-internal import Alerting
 internal import FeatureKit
 internal import Homes
 internal import Settings
@@ -24,9 +23,7 @@ struct OutsideServer: Hashable, Sendable {
     /// Returns the servers in the settings, each host once.
     static func all(_ configuration: Configuration, homes: [Home]) -> [Self] {
         let (dns, backup) = (configuration.dns, configuration.backup)
-        var urls = configuration.alerts.targets.map(\.serverURL)
-        urls.append(configuration.alerts.heartbeat)
-        urls += homes.flatMap(\.addresses).map(\.description)
+        var urls = homes.flatMap(\.addresses).map(\.description)
         if !configuration.https.names.isEmpty { urls.append(configuration.https.acmeDirectoryURL) }
         urls += Features.all.flatMap { $0.outsideServers(in: configuration) }
         if backup.destination == .bucket { urls.append(backup.bucket.server) }

@@ -2,73 +2,80 @@ internal import Alerting
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
-internal import Logging
 internal import NodeCore
 internal import Outside
-internal import ServiceLifecycle
 internal import Settings
+internal import Wire
 
 /// Sends alerts and heartbeats while this node is the sender, and test messages on any node. It is idle without
 /// `[[alert]]` and `heartbeat`.
-final class AlertService: Service, SettingsSubscriber {
-    private typealias Test = (name: String?, respond: @Sendable (ControlReply) -> Void)
+final class AlertJob: Job {
+    private let context: any FeatureContext
+    private let settings: LatestValue<Configuration>
+    /// A random ID for the test that runs, and for each that waits.
+    private let tests = LatestValue([UInt64]())
 
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
-    private let logger: Logger
-    private let settings: LatestValue<Configuration.Alerts>
-    /// The waiting tests, which run one at a time.
-    private let tests = AsyncStream.makeStream(of: Test.self, bufferingPolicy: .bufferingOldest(2))
+    private static let maxTests = 3
 
-    init(daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
-        settings = LatestValue(daemonState.snapshot.configuration.alerts)
+    init(_ context: any FeatureContext) {
+        (self.context, settings) = (context, LatestValue(context.node.view.configuration))
     }
 
-    var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.alerts) { self.settings.publish($0) }] }
+    var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.self) { self.settings.publish($0) }] }
 
-    /// Queues a test of one target, or of all and the heartbeat. Doesn't block.
-    func test(_ name: String?, respond: @escaping @Sendable (ControlReply) -> Void) {
-        if case .enqueued = tests.continuation.yield((name, respond)) { return }
-        respond(.failure("No test was sent, because this node is busy or is stopping. Try again in a minute."))
-    }
+    var stopStage: StopStage { .afterNode }
+
+    var handlers: [OperationHandler] { [OperationHandler(TestAlert.self) { try await self.test($0.name) }] }
 
     func run() async {
-        await cancelWhenGracefulShutdown {
-            await withDiscardingTaskGroup { group in
-                group.addTask {
-                    for await test in self.tests.stream { test.respond(await self.sendTest(to: test.name)) }
-                }
-                await self.settings.run(forEach: { $0.isEnabled ? true : nil }) { _ in await self.sendWhileSender() }
-            }
-        }
+        await settings.run(forEach: { $0.alerts.isEnabled ? true : nil }) { _ in await self.sendWhileSender() }
     }
 
+    func alertSubjects(in configuration: Configuration) -> [ConditionDefinition.SubjectKind: [String]] {
+        [.alertTarget: configuration.alerts.targets.map(\.name)]
+    }
+
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
+        let statuses = AlertTargets(view).statuses
+        report[.alerts] = statuses.isEmpty ? nil : statuses
+    }
+
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] { AlertTargets(view).conditions }
+
     private func sendWhileSender() async {
-        await WorkerRole(daemonState: daemonState, mailbox: mailbox).whileWorker(\.sendsAlerts) {
-            await self.settings.run(forEach: { $0.isEnabled ? $0.delay : nil }) { delay in
-                var sender = AlertSender(
-                    delay: delay, client: Self.makeClient(), daemonState: self.daemonState, mailbox: self.mailbox,
-                    logger: self.logger)
+        await context.changes.whileWorker(\.sendsAlerts) {
+            await self.settings.run(forEach: { $0.alerts.isEnabled ? $0.alertDelay : nil }) { delay in
+                var sender = AlertSender(delay: delay, client: Self.makeClient(), context: self.context)
                 await sender.run()
             }
         }
         // A target that is added later under an old name knows nothing.
-        guard !settings.value.isEnabled, daemonState.worker.value.sendsAlerts else { return }
-        mailbox.post(.updateRecords { AlertLedger().write(changesSince: AlertLedger($0.records), to: &$0) })
+        guard !settings.value.alerts.isEnabled, context.changes.worker.sendsAlerts else { return }
+        context.changes.post { AlertLedger().write(changesSince: AlertLedger($0.records), to: &$0) }
     }
 
-    private func sendTest(to name: String?) async -> ControlReply {
-        let snapshot = daemonState.snapshot
-        let (targets, client) = (AlertTargets(snapshot), Self.makeClient())
+    /// Tests one target, or all and the heartbeat. Tests run one at a time.
+    private func test(_ name: String?) async throws(Refusal) -> AlertTestResult {
+        let id = UInt64.random(in: 0 ... .max)
+        tests.update { if $0.count < Self.maxTests { $0.append(id) } }
+        defer { tests.update { $0.removeAll { $0 == id } } }
+        if tests.value.contains(id) {
+            for await queue in tests.values() where queue.first == id { return try await sendTest(to: name) }
+        }
+        throw Refusal("No test was sent, because this node is busy or is stopping. Try again in a minute.")
+    }
+
+    private func sendTest(to name: String?) async throws(Refusal) -> AlertTestResult {
+        let view = context.node.view
+        let (targets, client) = (AlertTargets(view), Self.makeClient())
         let selected = targets.statuses.filter { name == nil || $0.name == name }
         guard !selected.isEmpty else {
             let subject = name == nil ? "no alert yet" : "no alert with this name"
-            return .failure("No test was sent, because there is \(subject). `bramble alert add` makes one.")
+            throw Refusal("No test was sent, because there is \(subject). `bramble alert add` makes one.")
         }
-        let message = AlertMessage([], home: daemonState.homeLinks.homes?.alertName)
-        let heartbeat = snapshot.configuration.alerts.heartbeat
-        let alerts = await NodeRPC.map(selected) { status in
+        let message = AlertMessage([], home: context.homes.linked?.alertName)
+        let heartbeat = view.configuration.alerts.heartbeat
+        let alerts = await selected.concurrentMap(limit: selected.count) { status in
             var result = status
             if let target = targets.used.first(where: { $0.name == status.name }) {
                 result.problem = await client.send(message, to: target)?.reason
@@ -77,7 +84,7 @@ final class AlertService: Service, SettingsSubscriber {
             }
             return result
         }
-        return TestAlert.reply(AlertTestResult(alerts: alerts))
+        return AlertTestResult(alerts: alerts)
     }
 
     private static func makeClient() -> AlertClient { AlertClient(http: OutsideHTTPClient.forDaemon()) }

@@ -1,21 +1,16 @@
 /// A service that gets alerts, or the heartbeat. It has neither the URL nor the token.
-public struct AlertTargetStatus: Codable, Hashable, Sendable {
+struct AlertTargetStatus: Codable, Hashable, Sendable {
     /// The target's name; `heartbeat` for the heartbeat.
-    public var name: String
+    var name: String
     /// The kind, as in the settings; `heartbeat` for the heartbeat.
-    public var kind: String
+    var kind: String
     /// Why it doesn't take its messages, or hasn't taken the test, in full sentences; nil if nothing has failed.
-    public var problem: String?
+    var problem: String?
     /// True if this home doesn't send to it, because it is in the local network of another home; otherwise nil.
-    public var isElsewhere: Bool?
+    var isElsewhere: Bool?
 
     /// How long a client should wait for the result of a test.
-    public static let testTimeout = Duration.seconds(40)
-
-    /// Creates a status.
-    public init(name: String, kind: String, problem: String? = nil) {
-        (self.name, self.kind, self.problem) = (name, kind, problem)
-    }
+    static let testTimeout = Duration.seconds(40)
 
     enum CodingKeys: String, CodingKey {
         case name, kind, problem

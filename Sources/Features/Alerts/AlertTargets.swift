@@ -1,6 +1,7 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import NodeCore
 internal import Settings
@@ -12,9 +13,9 @@ struct AlertTargets: Sendable {
     /// All targets, and then the heartbeat.
     private(set) var statuses: [AlertTargetStatus] = []
 
-    init(_ snapshot: DaemonState.Snapshot) {
-        let settings = snapshot.configuration.alerts
-        guard settings.isEnabled, let node = snapshot.node else { return }
+    init(_ view: NodeView) {
+        let settings = view.configuration.alerts
+        guard settings.isEnabled, let node = view.node else { return }
         let failure = { (name: String) in
             node.records[RecordKey<DeliveryFailure>(name)].map { TerminalText.escape($0.reason) }
         }

@@ -1,3 +1,4 @@
+internal import Alerts
 internal import Cards
 internal import DeploySources
 internal import FeatureKit
@@ -9,6 +10,7 @@ internal import Telemetry
 package func registerFeatures() {
     Features.register([
         TelemetryFeature.self,
+        AlertsFeature.self,
         UpdatesFeature.self,
         SourcesFeature.self,
         MirrorsFeature.self,

@@ -1,4 +1,3 @@
-internal import Alerting
 internal import NodeCore
 internal import Settings
 
@@ -60,7 +59,7 @@ extension UpdateSettings {
 /// Parsing and validation.
 extension UpdateSettings {
     static func parseURL(_ node: TOMLNode) throws(SettingProblem) -> String {
-        guard case .string(let url) = node, url.utf8.count <= maxURLSize, url.isEmpty || AlertTarget.isValidURL(url)
+        guard case .string(let url) = node, url.utf8.count <= maxURLSize, url.isEmpty || URLText.isValid(url)
         else {
             throw SettingProblem(
                 "must be the URL of an update.json, which starts with https:// or http://",

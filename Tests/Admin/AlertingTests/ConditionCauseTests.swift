@@ -5,18 +5,6 @@ import Wire
 
 @Suite("Causes over time")
 struct ConditionCauseTests {
-    @Test("a problem that turns into a worse one isn't solved until that one is")
-    func superseded() {
-        var (tracker, inventory) = (ConditionTracker(), AlertInventory())
-        inventory.add(.app, ["shop", "wiki"])
-        let degraded = AlertSubject(.appDegraded, "shop")
-        let states = ["shop", "wiki"].map { app in
-            let list = tracker.update(own: [Condition(.appDown, app, message: "")], delay: .seconds(30), at: .zero)
-            return inventory.observations(of: list, earlier: [degraded]).first { $0.subject == degraded }?.state
-        }
-        #expect(states == [.unknown, .ok])
-    }
-
     @Test("a spare tunnel that has long been down hides no new outage", arguments: [(60, 1), (3600, 2)])
     func oldCause(seconds: Int, count: Int) {
         var tracker = ConditionTracker()

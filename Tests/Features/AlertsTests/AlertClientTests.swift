@@ -1,7 +1,9 @@
 import Alerting
 import FoundationEssentials
+import Settings
 import Testing
 
+@testable import Alerts
 @testable import Outside
 
 @Suite("The requests for alerts")
@@ -29,7 +31,7 @@ struct AlertClientTests {
 
     @Test("a name reaches no header, and the URL only encoded", arguments: AlertTarget.Kind.allCases)
     func headers(kind: AlertTarget.Kind) {
-        #expect(request(kind).headers == request(kind, ["oak"]).headers && AlertTarget.isValidURL(request(kind).url))
+        #expect(request(kind).headers == request(kind, ["oak"]).headers && URLText.isValid(request(kind).url))
     }
 
     @Test("a name has no markup and mentions nobody")

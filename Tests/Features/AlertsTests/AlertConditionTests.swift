@@ -1,8 +1,10 @@
 import ClusterState
+import Settings
 import Testing
 import Wire
 
 @testable import Alerting
+@testable import Alerts
 @testable import Membership
 
 @Suite("The conditions of nodes and homes, and the records of alerts")

@@ -2,6 +2,8 @@ import Alerting
 import Testing
 import Wire
 
+@testable import Alerts
+
 @Suite("Which alerts are sent, and when")
 struct AlertSchedulerTests {
     @Test("a failure is reported once after the delay, and so is its end")

@@ -2,6 +2,7 @@ import Alerting
 import ClusterState
 import Testing
 
+@testable import Alerts
 @testable import Settings
 
 @Suite("The settings of alerts")

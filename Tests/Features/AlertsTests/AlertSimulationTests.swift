@@ -2,6 +2,8 @@ import Alerting
 import Testing
 import Wire
 
+@testable import Alerts
+
 /// Three hours of random failures with dying senders and failing, slow targets, and then a calm time.
 private struct AlertSimulation {
     private struct Target {

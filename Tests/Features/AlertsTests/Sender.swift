@@ -1,6 +1,8 @@
 import Alerting
 import Wire
 
+@testable import Alerts
+
 /// A scheduler with its ledger, a clock that advances in seconds, and targets that answer at once.
 struct Sender {
     var scheduler = AlertScheduler(delay: .seconds(30))

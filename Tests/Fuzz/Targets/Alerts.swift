@@ -1,8 +1,10 @@
 import Alerting
 import ClusterState
+import Outside
+import Settings
 import Wire
 
-@testable import Outside
+@testable import Alerts
 
 extension FuzzTarget {
     /// What alerts take from others: a target's response, a record, a node's name and a URL.
@@ -20,10 +22,10 @@ extension FuzzTarget {
         let receipt = try? AlertReceipt(from: &reader)
         try require(receipt?.targets.count ?? 0 <= AlertTarget.maxCount, "a receipt has too many targets")
         let alert = Alert(AlertObservation(AlertSubject(.nodeGone, "1"), name: text, .ok, detail: text), .raised)
-        let url = AlertTarget.isValidURL(text) ? text : "https://example.org"
+        let url = URLText.isValid(text) ? text : "https://example.org"
         for kind in AlertTarget.Kind.allCases {
             let request = AlertRequest.make(AlertMessage([alert], home: text), for: AlertTarget(kind: kind, url: url))
-            try require(AlertTarget.isValidURL(request.url), "the URL has become invalid")
+            try require(URLText.isValid(request.url), "the URL has become invalid")
             try require(kind != .slack || request.body?.contains(0x3C) == false, "a name has markup for Slack")
         }
     }

@@ -1,6 +1,6 @@
-import Alerting
 import Settings
 
+@testable import Alerts
 @testable import DeploySources
 
 /// The target for pasted names and addresses.
@@ -16,6 +16,6 @@ extension FuzzTarget {
         let text = String(decoding: bytes, as: UTF8.self)
         _ = (PastedBucket(text), PastedRepository(text), Pasted.host(text), AlertLogin(stored: text))
         try require(Pasted.name(Pasted.name(text)) == Pasted.name(text), "a name changes again")
-        try require(!AlertTarget.isValidURL(text) || Pasted.url(text) == text, "a valid URL changes")
+        try require(!URLText.isValid(text) || Pasted.url(text) == text, "a valid URL changes")
     }
 }

@@ -170,11 +170,6 @@ extension Condition.Code {
         causes: [.backup])
     package static let appStateLost = Self("app_state_lost", .risk, .restore, "The apps' state of % is missing")
     package static let restoreFailed = Self("restore_failed", .risk, .restore, "The apps' data isn't restored")
-    package static let alertDelivery = Self(
-        "alert_delivery", .risk, .alerts, "Alerts to % don't arrive", of: .alertTarget, delay: 20,
-        causes: [.offline, .isolated])
-    package static let heartbeat = Self(
-        "heartbeat", .risk, .alerts, "The heartbeat doesn't arrive", delay: 20, causes: [.offline, .isolated])
 
     // MARK: - A node's hardware
 
@@ -244,7 +239,7 @@ extension Condition.Code {
         .accessLog, .certificate, .visitFailed, .appVisitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
         .tunnelDown, .tunnelDegraded, .publicAddress, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline, .publicDown,
-        .homeSync, .homeCertificate, .backup, .backupKey, .appStateLost, .restoreFailed, .alertDelivery, .heartbeat,
+        .homeSync, .homeCertificate, .backup, .backupKey, .appStateLost, .restoreFailed,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
         .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStopped, .appStateUnsaved,
         .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused, .releaseConflict,

@@ -13,7 +13,6 @@ public struct ConditionDefinition: Sendable {
         /// Identified by its name.
         package static let app = Self("app")
         package static let tunnel = Self("tunnel")
-        package static let alertTarget = Self("alert")
         /// There is at most one, with an empty ID.
         package static let backup = Self("backup")
     }
@@ -50,11 +49,11 @@ public struct ConditionDefinition: Sendable {
     public let traits: Traits
     let page: Fix.Page
     let action: Fix.Action
-    let subjectKind: SubjectKind?
+    package let subjectKind: SubjectKind?
     /// The conditions that hide this one.
     public let causes: [Condition.Code]
     /// The conditions that hide this one if they have the same subject.
-    let ownCauses: [Condition.Code]
+    package let ownCauses: [Condition.Code]
     /// In these templates, % stands for the subject's name.
     let title: String
     let recovery: String?
@@ -68,7 +67,7 @@ public struct ConditionDefinition: Sendable {
 
 extension Condition {
     /// Whether the catalog has this condition as a cause of another.
-    func explains(_ other: AlertSubject) -> Bool {
+    package func explains(_ other: AlertSubject) -> Bool {
         // Without a subject, the failure is the whole web server's.
         let isSameSubject = AlertSubject(other.kind, subject) == other || code == .visitFailed && subject.isEmpty
         return other.kind.definition.causes.contains(code)

@@ -53,7 +53,7 @@ public struct ConditionGossip: Hashable, Sendable {
             guard length <= max, let text = String(validating: try reader.readBytes(length), as: UTF8.self) else {
                 throw .badValue
             }
-            return Alert.plain(text, maxLength: max)
+            return PlainText.line(text, maxLength: max)
         }
 
         private static func write(_ text: String, max: Int, to writer: inout ByteWriter) {

@@ -5,9 +5,9 @@ public struct ConditionList: Sendable {
     /// What the owner is told, worst first.
     public internal(set) var shown: [Condition] = []
     /// The consequences of those in `shown`.
-    var hidden: [Condition] = []
+    package var hidden: [Condition] = []
     /// Those that are still normal.
-    var expected: [Condition] = []
+    package var expected: [Condition] = []
     /// What this node sees itself, before causes are applied.
     public internal(set) var own: [Condition] = []
 

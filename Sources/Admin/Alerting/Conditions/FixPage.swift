@@ -41,11 +41,10 @@ extension Fix {
         package static let tunnels = Self("tunnels", "Show the tunnels", "tunnel list")
         package static let outside = Self("outside", "Check from outside", "check --outside")
         package static let passwords = Self("passwords", "Set the password", "password --admin")
-        package static let alerts = Self("alerts", "Show the alerts", "alert list")
 
         private static let builtIn: [Self] = [
             .nodes, .sites, .private, .apps, .backups, .restore, .updates, .settings, .history, .certificates,
-            .homes, .dns, .tunnels, .outside, .passwords, .alerts,
+            .homes, .dns, .tunnels, .outside, .passwords,
         ]
     }
 }

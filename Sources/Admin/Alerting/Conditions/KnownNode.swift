@@ -25,7 +25,7 @@ public struct KnownNode: Sendable {
             + unseen.map { ($0.id, $0.name, .left) }
         return nodes.map { id, name, state in
             Self(
-                id: id, name: name.isEmpty ? id.short : Alert.plain(name, maxLength: 64), state: state,
+                id: id, name: name.isEmpty ? id.short : PlainText.line(name, maxLength: 64), state: state,
                 isDrained: records[.drain(of: id)]?.isDrained == true,
                 hardwareProblems: records.hardwareProblems(of: id))
         }

@@ -40,8 +40,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     public var tunnels: [TunnelStatus]?
     /// Where the names in `[dns]` point; nil without a DNS provider.
     @Boxed public var dns: DNSReport?
-    /// The services that get alerts, and the heartbeat; nil if there are none.
-    public var alerts: [AlertTargetStatus]?
     /// What is left to do after a restore; nil if nothing is.
     @Boxed public var restore: RestoreStatus?
     /// The nightly backup; nil if there is none.
@@ -97,7 +95,7 @@ public struct CoreStatus: Codable, Hashable, Sendable {
         case forwarding, backup
         case tunnels, addresses
         case problems = "troubles"
-        case dns, dashboard, alerts, restore, conditions
+        case dns, dashboard, restore, conditions
         case cardWarnings = "card_warnings"
         case realTime = "real_time"
     }

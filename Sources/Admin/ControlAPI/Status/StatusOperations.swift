@@ -50,29 +50,3 @@ package struct UndismissAdvice: ControlOperation {
     package var permissions: [Permission] { [.group] }
     package var persistence: Persistence { .records }
 }
-
-/// The result of ``TestAlert``.
-package struct AlertTestResult: Codable, Hashable, Sendable {
-    /// The tested targets. One that hasn't taken the test has a `problem`.
-    package let alerts: [AlertTargetStatus]
-
-    package init(alerts: [AlertTargetStatus]) { self.alerts = alerts }
-}
-
-/// Sends a test message.
-package struct TestAlert: ControlOperation {
-    package typealias Output = AlertTestResult
-    package static let signature = Signature.flat("test_alert")
-    package static let endpoints: [Endpoint<AlertTestResult>] = [
-        .init(
-            .post, "/api/alerts/test", scope: .admin, summary: "Sends a test message, as `bramble alert test` does.",
-            query: [.init("name", .string, "The name of one alert, or `heartbeat`. Default: all of them.")])
-    ]
-
-    /// The alert; nil for all of them and the heartbeat.
-    package var name: String?
-
-    package init(name: String? = nil) { self.name = name }
-
-    package var permissions: [Permission] { [.group] }
-}

@@ -99,5 +99,5 @@ extension HostName {
     }
 
     /// Whether the name can exist on the Internet.
-    package var isPublic: Bool { !AlertTarget(url: "http://\(self)").isLocal }
+    package var isPublic: Bool { !URLText.isLocal("http://\(self)") }
 }

@@ -7,7 +7,6 @@ enum DocumentMerge {
     private static let repeated: [String: (identity: String, secrets: Table)] = [
         "app": ("name", ["env": .table([:])]), "service": ("port", [:]), "protect": ("path", ["users": .table([:])]),
         "tunnel": ("name", ["token": .string(""), "files": .table([:])]),
-        "alert": ("name", ["url": .string(""), "token": .string("")]),
     ].merging(EntryKind.features.map { ($0.rawValue, ("name", emptySecrets(of: $0))) }) { builtIn, _ in builtIn }
 
     private static func emptySecrets(of kind: EntryKind) -> Table {

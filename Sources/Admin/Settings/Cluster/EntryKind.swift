@@ -1,4 +1,3 @@
-internal import Alerting
 internal import ClusterState
 internal import Wire
 
@@ -11,10 +10,9 @@ struct EntryKind: Hashable {
     static let app = Self("app")
     static let service = Self("service")
     static let tunnel = Self("tunnel")
-    static let alert = Self("alert")
     /// The features' sections.
     static let features = SettingDefinition.all.filter { $0.entries != nil }.map { Self($0.path) }
-    static let allCases = [sites, app, service, tunnel, alert] + features
+    static let allCases = [sites, app, service, tunnel] + features
 
     private init(_ rawValue: String) { self.rawValue = rawValue }
 
@@ -88,7 +86,6 @@ struct EntryKind: Hashable {
             defaults.targetPort = UInt16(key.parts[1]) ?? 0
             return Self.canonical(table, SectionField.service, defaults: defaults)
         case .tunnel: return Self.canonical(table, SectionField.tunnel, defaults: Configuration.Tunnel())
-        case .alert: return Self.canonical(table, SectionField.alert, defaults: AlertTarget())
         case .app:
             var result = Self.canonical(table, SectionField.app(), defaults: Configuration.App())
             // An app must have one of these fields. An empty list is how a file says that visitors can't open the app.

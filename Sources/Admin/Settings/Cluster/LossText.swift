@@ -25,7 +25,6 @@ enum LossText {
         case .app: "The app \(name) is removed, so visitors no longer reach it."
         case .service: "The service at port \(name) no longer answers at the floating address."
         case .tunnel: "The tunnel \(name) is removed, so visitors from the Internet no longer get in through it."
-        case .alert: "The alert \(name) is removed, so it no longer tells you about problems."
         default: kind.rules?.removal(name)
         }
     }
@@ -43,7 +42,6 @@ enum LossText {
         case "dns.names": "DNS for \(list(lost)) no longer follows your home's address."
         case "internet.forward_ports": "Your router is no longer asked to let in visitors from the Internet."
         case "http.trusted_proxies": "Proxies at \(list(lost)) are no longer trusted."
-        case "alerts.heartbeat": "The heartbeat stops, so its service reports an outage."
         case "backup.to": "Nightly backups stop."
         case "git.build": "Your site is no longer built after a git push."
         case _ where key.isSecret: "The setting \(key) is removed."

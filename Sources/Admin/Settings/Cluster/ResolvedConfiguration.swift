@@ -1,4 +1,3 @@
-internal import Alerting
 public import ClusterState
 internal import Wire
 
@@ -85,7 +84,6 @@ extension Configuration {
         apps = Self.ordered(apps, like: file.apps) { $0.name }
         services = Self.ordered(services, like: file.services) { $0.port }
         tunnels = Self.ordered(tunnels, like: file.tunnels) { $0.name }
-        alerts.targets = Self.ordered(alerts.targets, like: file.alerts.targets) { $0.name }
         for kind in EntryKind.features { kind.rules?.order(&self, file) }
         hosts = Self.ordered(hosts, like: file.hosts) { $0.host }
         protect = Self.ordered(protect, like: file.protect) { $0.path.lowercased() }

@@ -2,11 +2,11 @@ internal import ClusterState
 
 /// The placeholder that output has instead of a secret, and that input may have to keep the secret.
 package enum SecretMask {
-    static let text = "<secret>"
+    package static let text = "<secret>"
     package static let node = TOMLNode.string(text)
 
     /// The problem with a placeholder that stands for nothing. `name` is the user or the variable.
-    static func problem(for name: String? = nil) -> SettingProblem {
+    package static func problem(for name: String? = nil) -> SettingProblem {
         SettingProblem(
             "has the placeholder \(node.line)\(name.map { " for \($0)" } ?? ""), but there is no secret to keep",
             advice: "Write the real value.")

@@ -93,12 +93,10 @@ public struct SettingsRestore: Sendable {
         case ("tunnel", _): return "tunnels"
         case ("internet", "forward_ports"): return "port forwarding"
         case ("https", "names"): return "orders of certificates"
-        case ("alert", _), ("alerts", "heartbeat"): return "alerts"
         case ("backup", _): return "nightly backups"
         default:
-            if let name = SettingDefinition.all.first(where: { $0.section == key.parts.first })?.heldName {
-                return name
-            }
+            let firstOfSection = SettingDefinition.all.first { $0.section == key.parts.first }
+            if let name = key.definition?.heldName ?? firstOfSection?.heldName { return name }
             guard case .foreign = key.kind, !key.isFile else { return nil }
             return "settings of a newer version"
         }

@@ -34,7 +34,6 @@ struct StatedSetting {
         for kind in EntryKind.features {
             settings += sections(kind.rawValue, in: completed, identifiedBy: "name") { $0.text.flatMap(kind.key) }
         }
-        settings += sections("alert", in: root, identifiedBy: "name") { $0.text.flatMap(EntryKind.alert.key) }
         return settings + sections("service", in: root, identifiedBy: "port") { EntryKind.service.key(named: $0.line) }
     }
 

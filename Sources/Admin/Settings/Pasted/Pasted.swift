@@ -1,5 +1,3 @@
-internal import Alerting
-internal import FoundationEssentials
 internal import Homes
 internal import Wire
 
@@ -33,7 +31,7 @@ public enum Pasted {
 
     /// Returns `https://ntfy.sh/topic` for `ntfy.sh/topic`.
     public static func url(_ text: String) -> String {
-        guard !AlertTarget.isValidURL(text), let url = PastedURL(text) else { return text }
+        guard !URLText.isValid(text), let url = PastedURL(text) else { return text }
         return "\(url.root)\(url.path)\(url.query)"
     }
 
@@ -64,13 +62,5 @@ public enum Pasted {
         let host = (text.contains("/") ? host(text) : text).lowercased()
         let label = String(host.dropLast(host.hasSuffix(".local") ? 6 : 0))
         return label.contains(".") || label.isEmpty ? text : name(label)
-    }
-
-    /// Like ``url(_:)``, with the user and the password as an `AlertLogin`.
-    static func alertURL(_ text: String) -> String {
-        guard let url = PastedURL(text), let user = url.userInfo else { return Self.url(text) }
-        let login = Data(PercentDecoded((user.contains(":") ? user : user + ":").utf8).bytes)
-        let header = Configuration.HTTPS.encodeHMACKey(Array("Basic \(login.base64EncodedString())".utf8))
-        return AlertLogin(url: "\(url.origin)\(url.path)\(url.query)", encodedHeader: header).stored
     }
 }

@@ -33,12 +33,11 @@ package enum PastedSettings {
 
     private static func conversion(of path: String, among fields: Table) -> ((String) -> String)? {
         switch path {
-        case "app.name", "alert.name", "tunnel.name": return Pasted.name
+        case "app.name", "tunnel.name": return Pasted.name
         case "sites.names", "app.names", "app.check_host", "http.status_names":
             return Pasted.host
         case "dns.names", "https.names": return Pasted.domain
         case "app.routes": return Pasted.route
-        case "alert.url", "alerts.heartbeat": return Pasted.alertURL
         case "https.issuer", "internet.echo_servers": return Pasted.url
         case "floating.mdns": return Pasted.mdnsLabel
         case "dns.homes": return home

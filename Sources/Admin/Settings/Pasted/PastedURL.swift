@@ -1,4 +1,3 @@
-internal import Alerting
 internal import Homes
 package import Wire
 
@@ -29,7 +28,7 @@ package struct PastedURL {
         guard !tail.drop(while: { $0 != "#" }).contains("@"),
             scheme != nil || server.contains(where: { ".:".contains($0) }) && userInfo?.contains(":") != false
         else { return nil }
-        let isPlain = AlertTarget(url: "http://\(server)").isLocal && !server.hasSuffix("443")
+        let isPlain = URLText.isLocal("http://\(server)") && !server.hasSuffix("443")
         guard let origin = WebOrigin("\(scheme ?? (isPlain ? "http://" : "https://"))\(server)") else { return nil }
         self.origin = origin
         path = tail.prefix { !"?#".contains($0) }

@@ -197,7 +197,7 @@ struct KeyLocator {
     }
 
     /// Whether the byte can be part of an unquoted key. Non-ASCII bytes are accepted too.
-    static func isBareKey(_ byte: UInt8) -> Bool {
+    package static func isBareKey(_ byte: UInt8) -> Bool {
         byte >= 0x80 || byte == UInt8(ascii: "-") || byte == UInt8(ascii: "_")
             || Character(UnicodeScalar(byte)).isLetter || Character(UnicodeScalar(byte)).isNumber
     }

@@ -25,7 +25,7 @@ extension TOMLNode {
     static func key(_ name: String) -> String { isBareKey(name) ? name : escaped(name) }
 
     /// Whether TOML allows `name` as a key without quotes.
-    static func isBareKey(_ name: String) -> Bool {
+    package static func isBareKey(_ name: String) -> Bool {
         !name.isEmpty && name.utf8.allSatisfy { $0 < 0x80 && KeyLocator.isBareKey($0) }
     }
 

@@ -94,7 +94,8 @@ public struct SettingDefinition: Sendable {
     }
 
     /// Returns the setting, whose section waits for a confirmation after a restore, because a second cluster with it
-    /// would disturb the first. `name` stands for the section in a list of what waits.
+    /// would disturb the first. On any row but the section's first, only that setting waits. `name` stands for it in a
+    /// list of what waits.
     package func heldAfterRestore(as name: String) -> Self {
         var setting = self
         setting.heldName = name
@@ -160,12 +161,14 @@ extension SettingDefinition {
     /// The settings table. Settings are read in this order, and messages name them in this order.
     public static let all: [SettingDefinition] = Array(
         [
-            cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, alerts, backup,
+            cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, backup,
             features.elements,
             lights,
             log,
         ]
-        .joined())
+        .joined()
+    )
+    .moving(["alert", "alerts.delay", "alerts.heartbeat", "alerts.heartbeat_interval"], before: "backup.to")
 
     /// The table in the order of listings and change reports.
     static let listed = all.moving(["floating.interface"], before: "floating.mode")

@@ -120,7 +120,7 @@ extension Configuration.HTTPS {
     }
 
     /// Formats the HMAC key in Base64url without padding. The result is secret.
-    static func encodeHMACKey(_ key: [UInt8]) -> String {
+    package static func encodeHMACKey(_ key: [UInt8]) -> String {
         Data(key).base64EncodedString().filter { $0 != "=" }.replacing("+", with: "-").replacing("/", with: "_")
     }
 

@@ -33,7 +33,6 @@ struct NodeSetup: Sendable {
     var programs: ProgramDeployer
     var tunnels: TunnelService
     var dns: DNSService
-    var alerts: AlertService
     var maintenance: MaintenanceService
     var jobs: Jobs
     var shutdown: Shutdown

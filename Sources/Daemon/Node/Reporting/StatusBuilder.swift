@@ -54,8 +54,7 @@ enum StatusBuilder {
         report.cluster.keys = KeyReporting.report(node, file: snapshot.configuredKeys)
         report.dns = DNSReporting.report(configuration, node)
         let homes = HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).homes
-        let alerts = AlertTargets(snapshot).statuses
-        (report.homes, report.alerts) = (homes.isEmpty ? nil : homes, alerts.isEmpty ? nil : alerts)
+        report.homes = homes.isEmpty ? nil : homes
         for job in snapshot.jobs { job.addStatus(snapshot.view, at: now, to: &report) }
         report.dashboard = DashboardStatus(snapshot)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }

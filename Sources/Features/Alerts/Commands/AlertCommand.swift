@@ -1,9 +1,8 @@
-import Alerting
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 struct AlertCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -24,7 +23,7 @@ struct AlertCommand: ParsableCommand {
     /// Validates a name, and returns the path of its setting. The error omits the name, which may be a misplaced URL.
     static func path(for name: String) throws -> String {
         if name == AlertTarget.heartbeatName { return "alerts.heartbeat" }
-        guard Configuration.Alerts.isValidName(name) else {
+        guard AlertSettings.isValidName(name) else {
             throw ValidationError(
                 "Write a name, such as phone: 1 to 24 small letters, digits and hyphens. A URL doesn't go on the "
                     + "command line: `bramble alert add NAME` asks for it.")
@@ -123,7 +122,7 @@ struct AlertCommand: ParsableCommand {
         @OptionGroup var options: SettingsOptions
 
         func run() throws {
-            try options.print(try options.daemon.client.requireStatus().alerts ?? []) {
+            try options.print(try options.daemon.client.requireStatus()[.alerts] ?? []) {
                 AlertTable.text(of: $0, terminal: .detect(descriptor: STDOUT_FILENO))
             }
         }

@@ -1,17 +1,16 @@
+internal import Settings
 internal import Wire
-public import Alerting
-public import Settings
 
 /// The setting that `bramble alert add` writes, and the secrets that it asks for.
-public struct AlertEntry: Sendable {
+struct AlertEntry: Sendable {
     private let kind: AlertTarget.Kind?
     private let chat: String
 
     /// Creates an entry; without a kind, for the heartbeat.
-    public init(kind: AlertTarget.Kind?, chat: String) { (self.kind, self.chat) = (kind, chat) }
+    init(kind: AlertTarget.Kind?, chat: String) { (self.kind, self.chat) = (kind, chat) }
 
     /// A prompt for each secret.
-    public var prompts: [String] {
+    var prompts: [String] {
         switch kind {
         case nil: ["Paste the URL to ping: "]
         case .telegram: ["Paste the bot's token: "]
@@ -23,7 +22,7 @@ public struct AlertEntry: Sendable {
 
     /// Returns the value for `bramble config set`, given the answers to the prompts. It has the secret fields even if
     /// they are empty, because missing ones would keep their old values.
-    public func value(_ answers: [String]) throws(FileEditError) -> String {
+    func value(_ answers: [String]) throws(FileEditError) -> String {
         let secrets = answers.map { String($0.trimmed) }
         guard let first = secrets.first, !first.isEmpty else {
             throw FileEditError("the \(kind == .telegram ? "token" : "URL") is empty, so nothing was changed.")

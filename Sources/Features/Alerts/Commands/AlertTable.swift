@@ -1,12 +1,12 @@
-public import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Renders the targets of alerts, for `bramble alert list` and `bramble alert test`.
-public enum AlertTable {
+enum AlertTable {
     private static let elsewhere = "It is in the network of another home, and only that one sends to it."
 
     /// Returns the list. Every line ends with a newline.
-    public static func text(of targets: [AlertTargetStatus], terminal: TerminalInfo) -> String {
+    static func text(of targets: [AlertTargetStatus], terminal: TerminalInfo) -> String {
         guard !targets.isEmpty else {
             return "Nobody is told when something fails. `bramble alert add phone --kind ntfy` changes that.\n"
         }
@@ -22,7 +22,7 @@ public enum AlertTable {
     }
 
     /// Returns a line for each result of a test.
-    public static func text(ofTest results: [AlertTargetStatus]) -> String {
+    static func text(ofTest results: [AlertTargetStatus]) -> String {
         results.map { result in
             let outcome =
                 result.isElsewhere == true
@@ -33,7 +33,7 @@ public enum AlertTable {
     }
 
     /// Returns a sentence that names the targets whose test has failed; nil if there are none.
-    public static func failure(in results: [AlertTargetStatus]) -> String? {
+    static func failure(in results: [AlertTargetStatus]) -> String? {
         let names = results.filter { $0.problem != nil }.map(\.name)
         return names.isEmpty ? nil : "The test hasn't arrived at \(HumanFormat.list(names))."
     }

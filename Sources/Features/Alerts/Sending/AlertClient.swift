@@ -1,18 +1,18 @@
-public import Alerting
 internal import FoundationEssentials
+internal import Outside
 
 /// Sends alerts and heartbeats. Each call makes one request; the caller retries.
-public struct AlertClient: Sendable {
+struct AlertClient: Sendable {
     private let http: any OutsideHTTPTransport
 
     /// The pause after a 429 that doesn't name one.
     private static let defaultPause = Duration.seconds(60)
 
     /// Creates a client. Nothing is sent before its first use.
-    public init(http: any OutsideHTTPTransport) { self.http = http }
+    init(http: any OutsideHTTPTransport) { self.http = http }
 
     /// Sends a message. Returns nil if the target has taken it.
-    public func send(_ message: AlertMessage, to target: AlertTarget) async -> DeliveryError? {
+    func send(_ message: AlertMessage, to target: AlertTarget) async -> DeliveryError? {
         await execute(at: target.url) { url in
             var target = target
             target.url = url
@@ -21,10 +21,10 @@ public struct AlertClient: Sendable {
     }
 
     /// Pings a heartbeat URL, as healthchecks.io and Uptime Kuma expect it. Returns nil if the server has taken it.
-    public func ping(_ url: String) async -> DeliveryError? { await execute(at: url) { OutsideHTTPRequest(url: $0) } }
+    func ping(_ url: String) async -> DeliveryError? { await execute(at: url) { OutsideHTTPRequest(url: $0) } }
 
     /// Returns nil if the target's server answers at all. No message or secret is sent.
-    public func probe(_ target: AlertTarget) async -> DeliveryError? {
+    func probe(_ target: AlertTarget) async -> DeliveryError? {
         let error = await execute(OutsideHTTPRequest(method: "HEAD", url: target.serverURL))
         return error?.isUnreachable == true ? error : nil
     }
@@ -48,7 +48,7 @@ public struct AlertClient: Sendable {
 
     /// Returns the error that a response means; nil for success. It never has text from the response, which may repeat
     /// the secret URL.
-    public static func error(in response: OutsideHTTPResponse) -> DeliveryError? {
+    static func error(in response: OutsideHTTPResponse) -> DeliveryError? {
         let advice: String
         switch response.status {
         case 200..<300: return nil

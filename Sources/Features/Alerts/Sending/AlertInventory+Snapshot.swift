@@ -15,7 +15,6 @@ extension AlertInventory {
         add(node.members, unseen: node.unseenPeers, records: records)
         add(.app, configuration.apps.map(\.name))
         add(.tunnel, configuration.tunnels.map(\.name))
-        add(.alertTarget, configuration.alerts.targets.map(\.name))
         for job in jobs {
             for (kind, names) in job.alertSubjects(in: configuration) {
                 add(kind, names, isReportedElsewhere: job.scope == .allHomes && isWorkElsewhere)

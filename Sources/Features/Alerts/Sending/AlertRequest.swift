@@ -1,5 +1,6 @@
 internal import Alerting
 internal import FoundationEssentials
+internal import Outside
 
 /// Builds the HTTP request that gives a message to a target, in that service's format.
 ///

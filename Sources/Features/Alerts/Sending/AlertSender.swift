@@ -19,16 +19,16 @@ struct AlertSender {
     }
 
     private let client: AlertClient
-    private let daemonState: DaemonState
-    private let writer: RecordWriter
-    private let logger: Logger
+    private let context: any FeatureContext
     private let tickInterval: Duration
     private var scheduler: AlertScheduler
-    private var heartbeat: (settings: Configuration.Alerts, schedule: Heartbeat)?
+    private var heartbeat: (settings: AlertSettings, schedule: Heartbeat)?
 
-    init(delay: Duration, client: AlertClient, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        (self.client, self.daemonState, self.logger) = (client, daemonState, logger)
-        writer = RecordWriter(daemonState: daemonState, mailbox: mailbox)
+    /// The age from which the state that the node thread has published isn't believed.
+    private static let maxStateAge = Duration.seconds(2)
+
+    init(delay: Duration, client: AlertClient, context: any FeatureContext) {
+        (self.client, self.context) = (client, context)
         tickInterval = min(delay / 4, .seconds(1))
         scheduler = AlertScheduler(delay: delay)
     }
@@ -39,13 +39,15 @@ struct AlertSender {
         await withDiscardingTaskGroup { group in
             continuation.yield(.tick)
             for await event in events where !Task.isCancelled {
-                let old = AlertLedger(writer.records)
+                let old = AlertLedger(context.node.records)
                 var ledger = old
                 for work in handle(event, &ledger) { group.addTask { continuation.yield(await work()) } }
                 guard ledger != old else { continue }
                 report(failures: ledger.failures, after: old.failures)
                 // The next event must see this change, or a message would be sent again.
-                await writer.update({ [ledger] in ledger.write(changesSince: old, to: &$0) }) { AlertLedger($0) != old }
+                await context.node.update({ [ledger] in ledger.write(changesSince: old, to: &$0) }) {
+                    AlertLedger($0) != old
+                }
             }
         }
     }
@@ -64,8 +66,8 @@ struct AlertSender {
             scheduler.finish(target, error: error, ledger: &ledger, at: now)
             guard error == nil else { return [] }
             let text = "Sent to \(target): " + message.alerts.map(\.summary).joined(separator: " ")
-            logger.notice("an alert was sent to \(target): \(message.title)")
-            daemonState.events.record(.alert, text, level: .info)
+            context.logger.notice("an alert was sent to \(target): \(message.title)")
+            context.events.record(.alert, text, level: .info)
         case .probed(let target, let error): scheduler.finish(target, error: error, ledger: &ledger, at: now)
         case .pinged(let error): heartbeat?.schedule.finish(error: error, ledger: &ledger, at: now)
         }
@@ -73,8 +75,9 @@ struct AlertSender {
     }
 
     private mutating func dueRequests(_ ledger: inout AlertLedger, at now: Instant) -> [@Sendable () async -> Event] {
-        let (snapshot, homes, client) = (daemonState.snapshot, daemonState.homeLinks.homes, client)
-        guard let node = snapshot.node, !snapshot.isNodeStale(at: now) else { return [] }
+        let isStale = context.changes.publishedAt.duration(to: now) > Self.maxStateAge
+        let (view, homes, client) = (context.node.view, context.homes.linked, client)
+        guard let node = view.node, !isStale else { return [] }
         // Without a network, what this node knows about the others is wrong.
         if node.health.reasons.contains(where: \.isLinkDown)
             || node.problems.contains(where: { $0.problem == .isolated })
@@ -82,11 +85,11 @@ struct AlertSender {
             scheduler.reset()
             return []
         }
-        let conditions = ConditionCollector(snapshot, node, at: now).list
-        let inventory = AlertInventory(snapshot.configuration, node, homes: homes, jobs: snapshot.jobs)
+        guard let conditions = context.reports.conditions(at: now) else { return [] }
+        let inventory = AlertInventory(view.configuration, node, homes: homes, jobs: context.jobs)
         let input = AlertScheduler.Input(
             conditions: inventory.observations(of: conditions, earlier: scheduler.subjects(ledger)),
-            targets: AlertTargets(snapshot).used,
+            targets: AlertTargets(view).used,
             node: node.session.node)
         var requests: [@Sendable () async -> Event] = []
         for delivery in scheduler.update(input, ledger: &ledger, at: now) {
@@ -99,7 +102,7 @@ struct AlertSender {
                 .delivered(message, target: delivery.target.name, await client.send(message, to: delivery.target))
             }
         }
-        let settings = snapshot.configuration.alerts
+        let settings = view.configuration.alerts
         if settings.heartbeat.isEmpty {
             heartbeat = nil
             Heartbeat.removeFailure(from: &ledger)
@@ -116,8 +119,8 @@ struct AlertSender {
     /// Logs each target that has begun to fail.
     private func report(failures: [String: String], after old: [String: String]) {
         for (name, reason) in failures where old[name] == nil {
-            logger.warning("nothing arrives at \(name). \(reason) Bramble keeps trying")
-            daemonState.events.record(.alert, "Nothing arrives at \(name). \(reason)", level: .warning)
+            context.logger.warning("nothing arrives at \(name). \(reason) Bramble keeps trying")
+            context.events.record(.alert, "Nothing arrives at \(name). \(reason)", level: .warning)
         }
     }
 }

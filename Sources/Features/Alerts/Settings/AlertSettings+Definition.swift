@@ -1,28 +1,38 @@
-internal import Alerting
+internal import Settings
 
 /// The rows of the settings table for alerts.
-extension SettingDefinition {
+extension AlertSettings {
     /// `[[alert]]` and `[alerts]`
-    static let alerts: [Self] = [
-        Self(
-            "alert", .sections("[[alert]]", SectionField.alert, defaults: AlertTarget()),
-            [.secret, .reloadable, .credential], read: { $0.readAlertTargets(&$1) },
-            format: { TOMLNode.list($0.alerts.targets) }, copy: { $0.alerts.targets = $1.alerts.targets },
+    static let definitions: [SettingDefinition] = [
+        SettingDefinition.entries(
+            "alert", \.alerts.targets, fields: SectionField.alert, [.secret, .reloadable, .credential],
+            read: { readTargets(&$1) },
+            removal: { "The alert \($0) is removed, so it no longer tells you about problems." },
             help: "a service that gets [alerts](alerts.md)",
             comment: "A service that tells you when something fails: \"ntfy\", \"gotify\", \"slack\", \"discord\", "
                 + "\"telegram\", \"home-assistant\" or \"json\".\n"
-        ).onlyForRoot("An alert's url decides who gets its token, so only root may change it."),
-        Self(
-            "alerts.delay", \.alerts.delay, .duration(from: .seconds(1), to: .seconds(3600)), [.reloadable],
+        )
+        .onlyForRoot("An alert's url decides who gets its token, so only root may change it.")
+        .heldAfterRestore(as: "alerts")
+        .convertingPasted {
+            PastedSettings.convert("name", in: &$0, with: Pasted.name)
+            PastedSettings.convert("url", in: &$0, with: pastedURL)
+        },
+        SettingDefinition(
+            "alerts.delay", \.alertDelay, .duration(from: .seconds(1), to: .seconds(3600)), [.reloadable],
             help: "[how long a failure must last](alerts.md#what-is-reported) until it is reported",
             comment: "How long a failure must last until it is reported."),
-        Self(
+        SettingDefinition(
             "alerts.heartbeat", \.alerts.heartbeat,
-            .string(Configuration.Alerts.parseURL) { $0.isEmpty ? "" : SecretMask.text }, [.secret, .reloadable],
+            .string(AlertSettings.parseURL) { $0.isEmpty ? "" : SecretMask.text }, [.secret, .reloadable],
             help: "a URL that is [requested while all is well](alerts.md#the-heartbeat), at healthchecks.io or Uptime "
                 + "Kuma",
-            comment: "A URL of healthchecks.io or Uptime Kuma that is requested while all is well, and how often."),
-        Self(
+            comment: "A URL of healthchecks.io or Uptime Kuma that is requested while all is well, and how often."
+        )
+        .heldAfterRestore(as: "alerts")
+        .whenRemoved("The heartbeat stops, so its service reports an outage.")
+        .convertingPasted { PastedSettings.convert("heartbeat", in: &$0, with: pastedURL) },
+        SettingDefinition(
             "alerts.heartbeat_interval", \.alerts.heartbeatInterval, .duration(from: .seconds(1), to: .seconds(3600)),
             [.reloadable], help: "how often it is requested"),
     ]
@@ -32,18 +42,18 @@ extension SectionField<AlertTarget> {
     /// `[[alert]]`
     static let alert: [Self] = [
         Self(
-            "name", \.name, .string(Configuration.Alerts.parseName), isRequired: true, example: "\"phone\"",
+            "name", \.name, .string(AlertSettings.parseName), isRequired: true, example: "\"phone\"",
             help: "what you call it: at most 24 lowercase letters, digits and hyphens"),
         Self(
             "kind", \.kind, .choice, example: "\"ntfy\"",
             help: "the service. `\"json\"` sends to any URL"),
         Self(
-            "url", \.url, .string(Configuration.Alerts.parseURL), isSecret: true,
+            "url", \.url, .string(AlertSettings.parseURL), isSecret: true,
             example: "\"https://ntfy.sh/a-name-that-nobody-guesses\"",
             help: "where the messages go: the topic, the webhook or the server. It is secret, and at most 2 KB"),
         Self(
-            "token", \.token, .string(Configuration.Alerts.parseToken), isSecret: true,
+            "token", \.token, .string(SettingParser.token), isSecret: true,
             help: "the access token, if the service needs one. It is secret, and at most 2 KB"),
-        Self("chat", \.chat, .string(Configuration.Alerts.parseChat), help: "the ID of the chat, for Telegram"),
+        Self("chat", \.chat, .string(AlertSettings.parseChat), help: "the ID of the chat, for Telegram"),
     ]
 }

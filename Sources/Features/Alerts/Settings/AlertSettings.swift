@@ -1,37 +1,32 @@
-public import Alerting
+internal import FoundationEssentials
+internal import Settings
+internal import Wire
 
-extension Configuration {
-    /// Each `[[alert]]`, and the `[alerts]` section.
-    public struct Alerts: Hashable, Sendable {
-        /// The max size of a URL or a token, in bytes.
-        public static let maxSecretSize = 2 << 10
+/// Each `[[alert]]`, and the heartbeat.
+struct AlertSettings: Hashable, Sendable {
+    /// The services that get alerts.
+    var targets: [AlertTarget] = []
+    /// The URL that is requested while all is well; empty for none. It is a secret.
+    var heartbeat = ""
+    /// How often that URL is requested.
+    var heartbeatInterval = Duration.seconds(30)
 
-        /// The services that get alerts.
-        public var targets: [AlertTarget] = []
-        /// How long a failure must last until it is reported.
-        public var delay = Duration.seconds(30)
-        /// The URL that is requested while all is well; empty for none. It is a secret.
-        public var heartbeat = ""
-        /// How often that URL is requested.
-        public var heartbeatInterval = Duration.seconds(30)
+    /// Whether there is anything to send.
+    var isEnabled: Bool { !targets.isEmpty || !heartbeat.isEmpty }
 
-        /// Whether there is anything to send.
-        public var isEnabled: Bool { !targets.isEmpty || !heartbeat.isEmpty }
-
-        /// Whether `name` can be a target's name.
-        public static func isValidName(_ name: String) -> Bool {
-            name.utf8.count <= AlertTarget.maxNameLength && name != AlertTarget.heartbeatName
-                && (try? App.parseName(.string(name))) != nil
-        }
+    /// Whether `name` can be a target's name.
+    static func isValidName(_ name: String) -> Bool {
+        name.utf8.count <= AlertTarget.maxNameLength && name != AlertTarget.heartbeatName
+            && (try? Configuration.App.parseName(.string(name))) != nil
     }
 
     /// Reads each `[[alert]]`.
-    mutating func readAlertTargets(_ reader: inout SettingReader) {
+    static func readTargets(_ reader: inout SettingReader) -> [AlertTarget] {
         var targets: [AlertTarget] = []
         reader.forEachArrayTable("alert", keys: SectionField.alert.map(\.field.key)) { reader, section in
             let target = reader.read(SectionField.alert, in: section, defaults: AlertTarget())
             if !reader.hasErrors(in: section + ".") {
-                for (key, problem) in Alerts.problems(of: target, among: targets) {
+                for (key, problem) in problems(of: target, among: targets) {
                     reader.report("\(section).\(key)", nil, problem)
                 }
             }
@@ -41,12 +36,20 @@ extension Configuration {
             let problem = SettingProblem("there are \(targets.count) alerts, but the limit is \(AlertTarget.maxCount)")
             reader.report("alert[\(AlertTarget.maxCount)]", nil, problem)
         }
-        alerts.targets = targets
+        return targets
+    }
+}
+
+extension Configuration {
+    /// `[alerts]`, and each `[[alert]]`
+    var alerts: AlertSettings {
+        get { self[feature: "alerts", default: AlertSettings()] }
+        set { self[feature: "alerts", default: AlertSettings()] = newValue }
     }
 }
 
 /// Parsing and validation. No message includes a URL or a token.
-extension Configuration.Alerts {
+extension AlertSettings {
     static func parseName(_ node: TOMLNode) throws(SettingProblem) -> String {
         guard let name = node.text, isValidName(name) else {
             throw SettingProblem(
@@ -58,22 +61,21 @@ extension Configuration.Alerts {
 
     static func parseURL(_ node: TOMLNode) throws(SettingProblem) -> String {
         guard node != SecretMask.node else { throw SecretMask.problem() }
-        guard let url = node.text, url.utf8.count <= maxSecretSize, url.isEmpty || AlertTarget.isValidURL(url) else {
+        guard let url = node.text, url.utf8.count <= SettingParser.maxSecretSize, url.isEmpty || URLText.isValid(url)
+        else {
             throw SettingProblem(
-                "must be a URL of at most \(maxSecretSize >> 10) KB, such as https://ntfy.sh/topic",
+                "must be a URL of at most \(SettingParser.maxSecretSize >> 10) KB, such as https://ntfy.sh/topic",
                 advice: "It can't have spaces. In a password, write / as %2F, ? as %3F and # as %23.")
         }
         return url
     }
 
-    package static func parseToken(_ node: TOMLNode) throws(SettingProblem) -> String {
-        guard node != SecretMask.node else { throw SecretMask.problem() }
-        guard let token = node.text, token.utf8.count <= maxSecretSize,
-            token.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
-        else {
-            throw SettingProblem("must be at most \(maxSecretSize >> 10) KB of ASCII text without spaces, in quotes")
-        }
-        return token
+    /// Like `Pasted.url`, with the user and the password as an `AlertLogin`.
+    static func pastedURL(_ text: String) -> String {
+        guard let url = PastedURL(text), let user = url.userInfo else { return Pasted.url(text) }
+        let login = Data(PercentDecoded((user.contains(":") ? user : user + ":").utf8).bytes)
+        let header = Configuration.HTTPS.encodeHMACKey(Array("Basic \(login.base64EncodedString())".utf8))
+        return AlertLogin(url: "\(url.origin)\(url.path)\(url.query)", encodedHeader: header).stored
     }
 
     static func parseChat(_ node: TOMLNode) throws(SettingProblem) -> String {
@@ -89,8 +91,7 @@ extension Configuration.Alerts {
     }
 
     /// The problems with combinations of valid fields, each with its key.
-    fileprivate static func problems(of target: AlertTarget, among others: [AlertTarget]) -> [(String, SettingProblem)]
-    {
+    private static func problems(of target: AlertTarget, among others: [AlertTarget]) -> [(String, SettingProblem)] {
         var problems: [(String, SettingProblem)] = []
         let unused = SettingProblem("can't be used with kind = \"\(target.kind.rawValue)\"", advice: "Remove it.")
         if others.contains(where: { $0.name == target.name }) {

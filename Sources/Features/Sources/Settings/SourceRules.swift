@@ -26,7 +26,7 @@ enum SourceRules {
                 "must be an address such as \"https://github.com/you/blog\" or \"git@github.com:you/blog.git\"",
                 advice: "It can have at most \(GitAddress.maxLength) characters, and no spaces, ? or #.")
         }
-        if let token = splitCredential(text)?.token { _ = try Configuration.Alerts.parseToken(.string(token)) }
+        if let token = splitCredential(text)?.token { _ = try SettingParser.token(.string(token)) }
         return text
     }
 
@@ -81,7 +81,7 @@ enum SourceRules {
     }
 
     static func parseWebhookSecret(_ node: TOMLNode) throws(SettingProblem) -> String {
-        let secret = try Configuration.Alerts.parseToken(node)
+        let secret = try SettingParser.token(node)
         guard secret.isEmpty || secret.utf8.count >= minWebhookSecretSize else {
             throw SettingProblem(
                 "must have at least \(minWebhookSecretSize) characters",

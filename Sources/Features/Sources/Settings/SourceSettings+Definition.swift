@@ -89,7 +89,7 @@ extension SectionField<SourceSettings> {
             "time_limit", \.buildTimeout, .duration(from: .seconds(1), to: .seconds(3600)),
             help: "how long `build` may take, up to an hour"),
         Self(
-            "token", \.token, .string(Configuration.Alerts.parseToken), isSecret: true,
+            "token", \.token, .string(SettingParser.token), isSecret: true,
             help: "for a private repository over HTTPS: `\"TOKEN\"` or `\"USER:TOKEN\"`. It is secret, and at most 2 KB"
         ),
     ]

@@ -33,7 +33,7 @@ public enum URLEncoding {
     }
 
     /// A base URL without final slashes, so that a path can be appended.
-    static func base(_ url: String) -> String { url.hasSuffix("/") ? base(String(url.dropLast())) : url }
+    package static func base(_ url: String) -> String { url.hasSuffix("/") ? base(String(url.dropLast())) : url }
 
     /// The host with its port, and the path, of a URL without a query.
     static func authorityAndPath(of url: String) -> (authority: String, path: String) {

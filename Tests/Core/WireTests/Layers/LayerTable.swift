@@ -35,6 +35,7 @@ struct Layer: Sendable {
         Layer(name: "FeatureList", folder: "Features/List"),
         .feature("Cards", others: ["CYAML", "Subprocess", "SystemPackage"]),
         .feature("SystemUpdates", folder: "Updates", others: ["FoundationEssentials"]),
+        .feature("Alerts", others: ["FoundationEssentials"]),
         .feature("Mirrors"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
@@ -63,7 +64,7 @@ struct Layer: Sendable {
             others: ["CTOML", "Crypto", "FoundationEssentials", "Glibc", "Synchronization", "SystemPackage"]),
         Layer(
             name: "Outside", folder: "Platform/Outside",
-            butNot: ["HomeLink", "WebServer", "ReverseProxy", "Exchange", "NodeCore"],
+            butNot: ["HomeLink", "WebServer", "ReverseProxy", "Exchange", "Alerting", "NodeCore"],
             others: [
                 "AsyncHTTPClient", "CExpat", "Crypto", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1",
                 "NIOPosix", "NIOSSL", "Synchronization",

@@ -9,6 +9,7 @@ import Publishing
 import Testing
 import Wire
 
+@testable import Alerts
 @testable import BrambleDaemon
 @testable import ControlAPI
 @testable import NodeCore
@@ -141,11 +142,10 @@ struct ConditionCollectorTests {
     }
 
     @Test func aTargetThatTakesNoAlerts() {
-        let found = codes {
-            $0.configuration.alerts.targets = [AlertTarget(name: "phone", url: "https://example.org/")]
-            $0.node?.records = records(DeliveryFailure("No."), RecordKey("phone"))
-        }
-        #expect(found == [.alertDelivery])
+        var state = snapshot()
+        state.configuration.alerts.targets = [AlertTarget(name: "phone", url: "https://example.org/")]
+        state.node?.records = records(DeliveryFailure("No."), RecordKey("phone"))
+        #expect(AlertTargets(state.view).conditions.map(\.code) == [.alertDelivery])
     }
 
     @Test func appsAndRestores() {

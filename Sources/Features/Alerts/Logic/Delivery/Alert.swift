@@ -1,7 +1,9 @@
+internal import Alerting
+
 /// One event for a message: a failure, its end, or both.
-public struct Alert: Hashable, Sendable {
+struct Alert: Hashable, Sendable {
     /// What has happened. The raw values are in JSON messages.
-    public enum Change: String, Sendable {
+    enum Change: String, Sendable {
         /// The subject fails.
         case raised
         /// The subject works again.
@@ -11,28 +13,30 @@ public struct Alert: Hashable, Sendable {
     }
 
     /// What the alert is about.
-    public let subject: AlertSubject
+    let subject: AlertSubject
     /// What has happened.
-    public let change: Change
+    let change: Change
     /// The name of the node, home or app, without control characters.
-    public let name: String
+    let name: String
     /// Whether the subject has failed so often that further changes are held back.
-    public var isFlapping = false
+    var isFlapping = false
     /// How long ago the failure began, or the subject recovered.
-    public var age = Duration.zero
+    var age = Duration.zero
     private let detail: String
 
     /// The age from which the text says it.
     private static let lateAge = Duration.seconds(600)
 
     /// Creates an alert.
-    public init(_ condition: AlertObservation, _ change: Change) {
+    init(_ condition: AlertObservation, _ change: Change) {
         (subject, self.change) = (condition.subject, change)
-        (name, detail) = (Self.plain(condition.name, maxLength: 64), Self.plain(condition.detail, maxLength: 600))
+        (name, detail) = (
+            PlainText.line(condition.name, maxLength: 64), PlainText.line(condition.detail, maxLength: 600)
+        )
     }
 
     /// The event in one short sentence.
-    public var summary: String {
+    var summary: String {
         let definition = subject.kind.definition
         let (failure, recovery) = (definition.title(for: name) + ".", definition.recovery(for: name) + ".")
         return switch change {
@@ -43,7 +47,7 @@ public struct Alert: Hashable, Sendable {
     }
 
     /// The summary, followed by what still works and what to do.
-    public var text: String {
+    var text: String {
         var sentences = [summary]
         if change == .raised { sentences.append(detail) }
         if age >= Self.lateAge, change != .missed {
@@ -54,14 +58,5 @@ public struct Alert: Hashable, Sendable {
             sentences.append("This keeps happening, so the next message comes when it has stopped.")
         }
         return sentences.filter { !$0.isEmpty }.joined(separator: " ")
-    }
-
-    /// Returns untrusted text as one line of at most `maxLength` code points, without invisible characters.
-    static func plain(_ text: String, maxLength: Int) -> String {
-        let hidden: [Unicode.GeneralCategory] = [.control, .format, .lineSeparator, .paragraphSeparator]
-        let scalars = text.unicodeScalars.prefix(maxLength).map {
-            hidden.contains($0.properties.generalCategory) ? " " : $0
-        }
-        return String(String.UnicodeScalarView(scalars)) + (text.unicodeScalars.count > maxLength ? "..." : "")
     }
 }

@@ -2,24 +2,24 @@
 ///
 /// Earlier versions reject userinfo, so the credentials are stored as ntfy's `auth` parameter, which they pass on. A
 /// marker tells it from a parameter that the owner wrote. Unlike a separate setting, it can't outlive its URL.
-public struct AlertLogin: Sendable {
+struct AlertLogin: Sendable {
     /// The URL without the credentials.
-    public let url: String
+    let url: String
     /// The value of the `Authorization` header, in unpadded base64url.
-    public let encodedHeader: String
+    let encodedHeader: String
 
     private static let marker = "bramble-login&auth="
 
     /// Creates a login from its parts.
-    public init(url: String, encodedHeader: String) { (self.url, self.encodedHeader) = (url, encodedHeader) }
+    init(url: String, encodedHeader: String) { (self.url, self.encodedHeader) = (url, encodedHeader) }
 
     /// Splits a stored URL; nil if it has no credentials.
-    public init?(stored: String) {
+    init?(stored: String) {
         guard let range = stored.ranges(of: Self.marker).last else { return nil }
         (url, encodedHeader) = (String(stored[..<range.lowerBound].dropLast()), String(stored[range.upperBound...]))
         guard self.stored == stored else { return nil }
     }
 
     /// The value of the setting.
-    public var stored: String { url + (url.contains("?") ? "&" : "?") + Self.marker + encodedHeader }
+    var stored: String { url + (url.contains("?") ? "&" : "?") + Self.marker + encodedHeader }
 }

@@ -1,23 +1,25 @@
+internal import Alerting
+
 /// What one request tells a target: a group of alerts, or a test.
-public struct AlertMessage: Hashable, Sendable {
+struct AlertMessage: Hashable, Sendable {
     /// The alerts, most severe first; empty for a test.
-    public let alerts: [Alert]
+    let alerts: [Alert]
     /// The name of the sending home; nil if it has no linked homes.
-    public let home: String?
+    let home: String?
 
     /// Creates a message. Without alerts, it is a test.
-    public init(_ alerts: [Alert], home: String?) {
-        (self.alerts, self.home) = (alerts, home.map { Alert.plain($0, maxLength: 32) })
+    init(_ alerts: [Alert], home: String?) {
+        (self.alerts, self.home) = (alerts, home.map { PlainText.line($0, maxLength: 32) })
     }
 
     /// Whether something fails now.
-    public var isUrgent: Bool { alerts.contains { $0.change == .raised && !$0.subject.isNotice } }
+    var isUrgent: Bool { alerts.contains { $0.change == .raised && !$0.subject.isNotice } }
 
     /// Who sends the message, such as "Bramble at parents".
-    public var sender: String { "Bramble" + (home.map { " at \($0)" } ?? "") }
+    var sender: String { "Bramble" + (home.map { " at \($0)" } ?? "") }
 
     /// One line for the notification.
-    public var title: String {
+    var title: String {
         let raised = alerts.count { $0.change == .raised }
         let counts = [
             raised == 0 ? nil : "\(raised) \(raised == 1 ? "problem" : "problems")",
@@ -34,7 +36,7 @@ public struct AlertMessage: Hashable, Sendable {
     /// Returns a line for each alert, within a limit. If the full texts don't fit, it has the summaries; if those
     /// don't, the first of them and the number of the others.
     /// - Parameter escape: Makes text safe for the target's markup. The limit applies to its result.
-    public func body(maxBytes: Int, escape: (String) -> String = { $0 }) -> String {
+    func body(maxBytes: Int, escape: (String) -> String = { $0 }) -> String {
         guard !alerts.isEmpty else { return escape("This is a test. Alerts will arrive here.") }
         let full = alerts.map { escape($0.text) }.joined(separator: "\n")
         if full.utf8.count <= maxBytes { return full }
@@ -49,16 +51,16 @@ public struct AlertMessage: Hashable, Sendable {
 }
 
 /// Why a target hasn't taken a request.
-public struct DeliveryError: Error, Hashable, Sendable {
+struct DeliveryError: Error, Hashable, Sendable {
     /// What happened and what to do, in full sentences without secrets.
-    public let reason: String
+    let reason: String
     /// The pause that the target has asked for.
-    public let retryAfter: Duration?
+    let retryAfter: Duration?
     /// Whether there was no response at all.
-    public let isUnreachable: Bool
+    let isUnreachable: Bool
 
     /// Creates an error.
-    public init(_ reason: String, retryAfter: Duration? = nil, isUnreachable: Bool = false) {
+    init(_ reason: String, retryAfter: Duration? = nil, isUnreachable: Bool = false) {
         (self.reason, self.retryAfter, self.isUnreachable) = (reason, retryAfter, isUnreachable)
     }
 }

@@ -1,32 +1,33 @@
-public import ClusterState
-public import Wire
+internal import Alerting
+internal import ClusterState
+internal import Wire
 
 /// The shared record of a raised alert: the targets that have got it, and not yet its resolution.
 ///
 /// It is written after a delivery, so a node without a network records nothing.
-public struct AlertReceipt: RecordValue {
+struct AlertReceipt: RecordValue {
     /// The first word of the records' names.
-    public static let kind = "alert"
+    static let kind = "alert"
     /// The value fits into one record.
-    public static let isMultipart = false
+    static let isMultipart = false
 
     /// The names of the targets, sorted.
-    public let targets: [String]
+    let targets: [String]
 
     /// Creates a receipt for at most ``AlertTarget/maxCount`` targets.
-    public init(targets: some Sequence<String>) {
+    init(targets: some Sequence<String>) {
         self.targets = Array(Set(targets).sorted().prefix(AlertTarget.maxCount))
     }
 
     /// Decodes a receipt.
-    public init(from reader: inout ByteReader) throws(DecodeError) {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         var targets: [String] = []
         for _ in 0..<(try reader.readInteger(UInt8.self)) { targets.append(try reader.readString()) }
         self.init(targets: targets)
     }
 
     /// Encodes the receipt.
-    public func write(to writer: inout ByteWriter) {
+    func write(to writer: inout ByteWriter) {
         writer.writeInteger(UInt8(targets.count))
         for target in targets { writer.writeString(target) }
     }
@@ -34,43 +35,43 @@ public struct AlertReceipt: RecordValue {
 
 /// The shared record of a target that doesn't take its messages, so that every node can show it. Its ID is the
 /// target's name.
-public struct DeliveryFailure: RecordValue {
+struct DeliveryFailure: RecordValue {
     /// The first word of the records' names.
-    public static let kind = "alert-failure"
+    static let kind = "alert-failure"
     /// The value fits into one record.
-    public static let isMultipart = false
+    static let isMultipart = false
 
     /// Why the last attempt failed and what to do, in full sentences and at most 255 bytes.
-    public let reason: String
+    let reason: String
 
     /// Creates a failure.
-    public init(_ reason: String) { self.reason = reason }
+    init(_ reason: String) { self.reason = reason }
 
     /// Decodes a failure.
-    public init(from reader: inout ByteReader) throws(DecodeError) { reason = try reader.readString() }
+    init(from reader: inout ByteReader) throws(DecodeError) { reason = try reader.readString() }
 
     /// Encodes the failure.
-    public func write(to writer: inout ByteWriter) { writer.writeString(reason) }
+    func write(to writer: inout ByteWriter) { writer.writeString(reason) }
 }
 
 /// All records of alerting.
-public struct AlertLedger: Hashable, Sendable {
+struct AlertLedger: Hashable, Sendable {
     /// The targets that know of each alert, by the ID of its record.
     private var receipts: [String: Set<String>] = [:]
     /// Why each failing target fails, by its name.
-    public internal(set) var failures: [String: String] = [:]
+    var failures: [String: String] = [:]
 
     /// Creates an empty ledger.
-    public init() {}
+    init() {}
 
     /// Reads the ledger from the shared records.
-    public init(_ records: SharedRecords) {
+    init(_ records: SharedRecords) {
         for (key, receipt) in records.values(of: AlertReceipt.self) { receipts[key.id] = Set(receipt.targets) }
         for (key, failure) in records.values(of: DeliveryFailure.self) { failures[key.id] = failure.reason }
     }
 
     /// Writes what differs from `old`, so that concurrent changes of other records stay.
-    public func write(changesSince old: AlertLedger, to replica: inout RecordReplica) {
+    func write(changesSince old: AlertLedger, to replica: inout RecordReplica) {
         for id in Set(receipts.keys).union(old.receipts.keys).sorted() where receipts[id] != old.receipts[id] {
             replica.write(receipts[id].map { AlertReceipt(targets: $0) }, to: RecordKey(id))
         }

@@ -1,9 +1,10 @@
+internal import Settings
 internal import Wire
 
 /// A service that gets alerts: one `[[alert]]` section.
-public struct AlertTarget: Hashable, Sendable, CustomStringConvertible {
+struct AlertTarget: NamedEntry {
     /// The format of the requests.
-    public enum Kind: String, CaseIterable, Sendable {
+    enum Kind: String, CaseIterable, Sendable {
         /// A topic of an ntfy server.
         case ntfy
         /// A Gotify server.
@@ -21,51 +22,29 @@ public struct AlertTarget: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The max number of targets.
-    public static let maxCount = 8
+    static let maxCount = 8
     /// The max length of a name, in bytes.
-    public static let maxNameLength = 24
+    static let maxNameLength = 24
     /// The name of the heartbeat in reports and commands. No target may have it.
-    public static let heartbeatName = "heartbeat"
+    static let heartbeatName = "heartbeat"
 
     /// What the owner calls the target.
-    public var name: String
+    var name = ""
     /// The format of the requests.
-    public var kind: Kind
+    var kind = Kind.json
     /// Where the requests go. It is a secret.
-    public var url: String
+    var url = ""
     /// The access token; empty for none. It is a secret.
-    public var token = ""
+    var token = ""
     /// The ID of the Telegram chat.
-    public var chat = ""
-
-    /// Creates a target.
-    public init(name: String = "", kind: Kind = .json, url: String = "") {
-        (self.name, self.kind, self.url) = (name, kind, url)
-    }
+    var chat = ""
 
     /// A summary without the secrets.
-    public var description: String { "\(name): \(kind.rawValue)" }
+    var description: String { "\(name): \(kind.rawValue)" }
 
     /// The root of the target's server, which has no secret.
-    public var serverURL: String { (Self.origin(of: url)?.description ?? "https://api.telegram.org") + "/" }
+    var serverURL: String { (URLText.origin(of: url)?.description ?? "https://api.telegram.org") + "/" }
 
     /// Whether the URL names a host in the local network, which is another machine in each home.
-    public var isLocal: Bool {
-        guard let host = Self.origin(of: url)?.host else { return false }
-        if let address = IPAddress(host) { return !address.isPublic }
-        let suffixes = [".local", ".localhost", ".lan", ".home", ".home.arpa", ".internal", ".fritz.box"]
-        return !host.contains(".") || suffixes.contains(where: host.hasSuffix)
-    }
-
-    /// Whether `text` is an `http` or `https` URL without credentials and fragment, in which nothing needs encoding.
-    public static func isValidURL(_ text: String) -> Bool {
-        origin(of: text) != nil
-            && text.utf8.allSatisfy { (0x21...0x7E).contains($0) && !"\"#<>\\^`{|}".utf8.contains($0) }
-    }
-
-    private static func origin(of url: String) -> WebOrigin? {
-        WebOrigin(
-            url.prefix { $0 != "?" }.split(separator: "/", omittingEmptySubsequences: false).prefix(3).joined(
-                separator: "/"))
-    }
+    var isLocal: Bool { URLText.isLocal(url) }
 }

@@ -1,3 +1,4 @@
+internal import Alerting
 internal import Wire
 
 /// The delivery state of one target: its request in flight, its backoff, and the alerts that it has missed.

@@ -1,9 +1,10 @@
-public import ClusterState
-public import Membership
+internal import Alerting
+internal import ClusterState
+internal import Membership
 internal import Wire
 
 /// The subjects that exist. It tells a problem that was solved from one whose subject was removed or can't be seen.
-public struct AlertInventory: Sendable {
+struct AlertInventory: Sendable {
     private struct Entry {
         let id: String
         let name: String
@@ -16,10 +17,10 @@ public struct AlertInventory: Sendable {
     private var isWatched = false
 
     /// Creates an empty inventory.
-    public init() {}
+    init() {}
 
     /// Adds subjects that are identified by their names.
-    public mutating func add(
+    mutating func add(
         _ kind: ConditionDefinition.SubjectKind, _ names: [String], isReportedElsewhere: Bool = false
     ) {
         entries[kind] = names.map { Entry(id: $0, name: $0, isReportedElsewhere: isReportedElsewhere) }
@@ -27,7 +28,7 @@ public struct AlertInventory: Sendable {
 
     /// Adds the nodes. Drained ones don't count while they are away: their alerts would never end, and keep the
     /// heartbeat silent.
-    public mutating func add(_ members: [Member], unseen: [KnownPeer], records: SharedRecords) {
+    mutating func add(_ members: [Member], unseen: [KnownPeer], records: SharedRecords) {
         entries[.node] = KnownNode.all(members, unseen: unseen, records: records)
             .filter { $0.state.isPresent || !$0.isDrained }
             .map { Entry(id: "\($0.id)", name: $0.name, isVisible: $0.state == .alive) }
@@ -36,7 +37,7 @@ public struct AlertInventory: Sendable {
     /// Adds the other homes. Each is reported by the first of the remaining homes that can be reached, so that a shared
     /// target gets one message.
     /// - Parameter homes: All homes, in an order on which they agree.
-    public mutating func add(_ homes: [ObservedHome]) {
+    mutating func add(_ homes: [ObservedHome]) {
         isWatched = homes.contains { !$0.isOwn && $0.sendsAlerts }
         entries[.home] = homes.filter { !$0.isOwn }.map { home in
             let reporter = homes.first { $0.id != home.id && ($0.isOwn || $0.isReachable && $0.sendsAlerts) }
@@ -45,7 +46,7 @@ public struct AlertInventory: Sendable {
     }
 
     /// Returns the scheduler's input: the conditions that alert, and the state of the subjects that have failed before.
-    public func observations(of list: ConditionList, earlier: [AlertSubject]) -> [AlertObservation] {
+    func observations(of list: ConditionList, earlier: [AlertSubject]) -> [AlertObservation] {
         let alerting = (list.shown + list.expected).filter {
             $0.severity != .advice || $0.id.isNotice && !$0.isDismissed
         }
@@ -95,21 +96,15 @@ public struct AlertInventory: Sendable {
 }
 
 /// A linked home, as far as alerts need it.
-public struct ObservedHome: Hashable, Sendable {
+struct ObservedHome: Hashable, Sendable {
     /// The home's ID.
-    public let id: String
+    let id: String
     /// The home's name.
-    public let name: String
+    let name: String
     /// Whether it is this home.
-    public let isOwn: Bool
+    let isOwn: Bool
     /// Whether there is a link to it, directly or through another home.
-    public let isReachable: Bool
+    let isReachable: Bool
     /// Whether it has the shared targets.
-    public let sendsAlerts: Bool
-
-    /// Creates an entry.
-    public init(id: String, name: String, isOwn: Bool, isReachable: Bool, sendsAlerts: Bool) {
-        (self.id, self.name, self.isOwn) = (id, name, isOwn)
-        (self.isReachable, self.sendsAlerts) = (isReachable, sendsAlerts)
-    }
+    let sendsAlerts: Bool
 }

@@ -1,34 +1,30 @@
-public import Wire
+internal import Alerting
+internal import Wire
 
 /// Decides which messages the sending node sends, and when.
 ///
 /// A message is the difference between the raised alerts and what the ``AlertLedger`` says that a target knows. So a new
 /// sender needs only the ledger to carry on. It repeats a message only if its predecessor died between the delivery
 /// and the replication of the receipt.
-public struct AlertScheduler: Sendable {
+struct AlertScheduler: Sendable {
     /// What the sender sees at one moment.
-    public struct Input: Sendable {
+    struct Input: Sendable {
         /// The subjects that fail, and those that have failed and still exist.
-        public var conditions: [AlertObservation]
+        var conditions: [AlertObservation]
         /// The targets to which this home sends.
-        public var targets: [AlertTarget]
+        var targets: [AlertTarget]
         /// The sending node.
-        public var node: NodeID
-
-        /// Creates an input.
-        public init(conditions: [AlertObservation], targets: [AlertTarget], node: NodeID) {
-            (self.conditions, self.targets, self.node) = (conditions, targets, node)
-        }
+        var node: NodeID
     }
 
     /// A request to make. Report its result with ``AlertScheduler/finish(_:error:ledger:at:)``.
-    public struct Delivery: Sendable {
+    struct Delivery: Sendable {
         /// Where to send it.
-        public let target: AlertTarget
+        let target: AlertTarget
         /// What to send, most severe first.
-        public let alerts: [Alert]
+        let alerts: [Alert]
         /// Whether to send nothing, and only find out if the target's server answers.
-        public let isProbe: Bool
+        let isProbe: Bool
     }
 
     private let timing: AlertTiming
@@ -41,22 +37,22 @@ public struct AlertScheduler: Sendable {
 
     /// Creates a scheduler.
     /// - Parameter delay: How long a failure must last. All other intervals follow from it.
-    public init(delay: Duration) { timing = AlertTiming(delay: delay) }
+    init(delay: Duration) { timing = AlertTiming(delay: delay) }
 
     /// Forgets all observations. Call it instead of `update` while this node has no network.
-    public mutating func reset() { self = AlertScheduler(delay: timing.delay) }
+    mutating func reset() { self = AlertScheduler(delay: timing.delay) }
 
     /// Whether no alert is raised, on this node or by an earlier sender, apart from notices and subjects that work now.
-    public func isAllWell(_ ledger: AlertLedger) -> Bool {
+    func isAllWell(_ ledger: AlertLedger) -> Bool {
         states.allSatisfy { !$0.key.stopsHeartbeat || !$0.value.isRaised }
             && ledger.subjects.allSatisfy { !$0.stopsHeartbeat || states[$0]?.condition.state == .ok }
     }
 
     /// The subjects that have failed, on this node or under an earlier sender.
-    public func subjects(_ ledger: AlertLedger) -> [AlertSubject] { Set(states.keys).union(ledger.subjects).sorted() }
+    func subjects(_ ledger: AlertLedger) -> [AlertSubject] { Set(states.keys).union(ledger.subjects).sorted() }
 
     /// Applies the current conditions, and returns the requests that are due. Call it at least once a second.
-    public mutating func update(_ input: Input, ledger: inout AlertLedger, at now: Instant) -> [Delivery] {
+    mutating func update(_ input: Input, ledger: inout AlertLedger, at now: Instant) -> [Delivery] {
         queues = Dictionary(input.targets.map { ($0.name, queues[$0.name] ?? TargetQueue($0)) }) { first, _ in first }
         updateStates(input.conditions, ledger: &ledger, at: now)
         // The others have reported this node as gone, so it was cut off itself.
@@ -82,7 +78,7 @@ public struct AlertScheduler: Sendable {
     }
 
     /// Records the result of the request to a target. `error` is nil if the target has taken it.
-    public mutating func finish(_ target: String, error: DeliveryError?, ledger: inout AlertLedger, at now: Instant) {
+    mutating func finish(_ target: String, error: DeliveryError?, ledger: inout AlertLedger, at now: Instant) {
         guard var queue = queues[target], let alerts = queue.inFlight else { return }
         let wasProbe = queue.needsProbe
         queue.finish(error, timing, at: now)

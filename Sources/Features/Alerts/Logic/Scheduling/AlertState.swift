@@ -1,3 +1,4 @@
+internal import Alerting
 internal import Wire
 
 /// Debounces the condition of one subject, and detects flapping.

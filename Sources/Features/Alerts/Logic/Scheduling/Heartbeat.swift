@@ -1,7 +1,7 @@
-public import Wire
+internal import Wire
 
 /// Decides when the sending node pings the heartbeat URL.
-public struct Heartbeat: Sendable {
+struct Heartbeat: Sendable {
     private let interval: Duration
     private var notBefore: Instant?
     private var isInFlight = false
@@ -11,17 +11,17 @@ public struct Heartbeat: Sendable {
     private static let reportedFailures = 3
 
     /// Creates a heartbeat whose first ping is due at once.
-    public init(interval: Duration) { self.interval = interval }
+    init(interval: Duration) { self.interval = interval }
 
     /// Returns whether to ping now. Report the result with ``finish(error:ledger:at:)``.
-    public mutating func start(isAllWell: Bool, at now: Instant) -> Bool {
+    mutating func start(isAllWell: Bool, at now: Instant) -> Bool {
         guard isAllWell, !isInFlight, notBefore ?? now <= now else { return false }
         (isInFlight, notBefore) = (true, now.advanced(by: interval))
         return true
     }
 
     /// Records the result of a ping. A failed one isn't repeated before the next is due.
-    public mutating func finish(error: DeliveryError?, ledger: inout AlertLedger, at now: Instant) {
+    mutating func finish(error: DeliveryError?, ledger: inout AlertLedger, at now: Instant) {
         isInFlight = false
         failures = error == nil ? 0 : failures + 1
         if let pause = error?.retryAfter { notBefore = max(notBefore ?? now, now.advanced(by: pause)) }
@@ -31,7 +31,7 @@ public struct Heartbeat: Sendable {
     }
 
     /// Removes the recorded failure, when there is no heartbeat any more.
-    public static func removeFailure(from ledger: inout AlertLedger) {
+    static func removeFailure(from ledger: inout AlertLedger) {
         ledger.failures[AlertTarget.heartbeatName] = nil
     }
 }
