@@ -54,6 +54,8 @@ func feature(
 
 let features: [Target] = [
     feature("Telemetry", dependencies: ["Balancing", "VRRP"]),
+    feature("Internet", dependencies: ["Homes", "VRRP"]),
+    feature("DNS", dependencies: ["Homes"]),
     feature("Alerts", dependencies: ["Homes"]),
     feature(
         "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Exchange", "VRRP"],
@@ -95,7 +97,7 @@ let layers: [Target] = [
         name: "FeatureKit",
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
-            "Outside", "WebServer", "Exchange", "Membership", "Publishing", "Homes",
+            "Outside", "WebServer", "Exchange", "Membership", "Publishing", "Homes", "DHCP",
             "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(
@@ -260,6 +262,14 @@ let tests: [Target] = [
             "Alerts", "CTestStartup", "DeploySources", "FeatureKit", "Settings", "Outside", "Alerting", "NodeCore",
             "Membership", "ClusterState", "Wire",
         ], path: "Tests/Features/AlertsTests", swiftSettings: standard),
+    .testTarget(
+        name: "InternetTests",
+        dependencies: [
+            "Internet", "CTestStartup", "OperatorTools", "ControlAPI", "Outside", "LinuxPlatform", "Homes", "Wire",
+        ], path: "Tests/Features/InternetTests", swiftSettings: standard),
+    .testTarget(
+        name: "DNSTests", dependencies: ["DNS", "CTestStartup", "OperatorTools", "ControlAPI"],
+        path: "Tests/Features/DNSTests", swiftSettings: standard),
     .testTarget(
         name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
         path: "Tests/Features/MirrorsTests", swiftSettings: standard),
@@ -449,7 +459,7 @@ let simulator: [Target] = [
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "CTestStartup", "Alerts", "DeploySources", "Mirrors", "SystemUpdates",
-    "Telemetry", "Backups", "Deploying", "Updates", "Cards",
+    "Telemetry", "Backups", "Deploying", "Updates", "Cards", "Internet",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",

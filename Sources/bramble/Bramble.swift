@@ -60,7 +60,6 @@ struct Bramble: AsyncParsableCommand {
         Admit.self,
         Drill.self,
         Home.self,
-        DNS.self,
 
         Tidy.self,
         PrintGitSettings.self,

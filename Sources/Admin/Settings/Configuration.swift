@@ -201,8 +201,6 @@ public struct Configuration: Hashable, Sendable {
     @Boxed public var https = HTTPS()
     /// `[dashboard]`
     @Boxed public var dashboard = DashboardSettings()
-    /// `[internet]`
-    @Boxed public var internet = Internet()
     /// `[dns]`
     @Boxed public var dns = DNS()
     /// How long a failure must last until it is reported.

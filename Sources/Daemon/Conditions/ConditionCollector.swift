@@ -37,8 +37,6 @@ struct ConditionCollector {
         all += (AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? []).flatMap { AppConditions(app: $0).all }
         all += SharingReporting.conditions(snapshot, node)
         all += (TunnelStatusBuilder.status(snapshot, of: node) ?? []).flatMap(TunnelStatusBuilder.conditions)
-        all += DNSReporting.conditions(configuration, node)
-        all += snapshot.internet.conditions
         all += HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).conditions
         all += HomeBackupRule(node.members)?.conditions(configuration.apps) ?? []
         return all + snapshot.jobs.flatMap { $0.conditions(snapshot.view, at: now) }

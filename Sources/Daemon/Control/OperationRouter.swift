@@ -38,9 +38,6 @@ struct OperationRouter {
                 let addresses = configuration.http.addresses.map(\.description)
                 respond(GetWebAddresses.reply(.init(addresses: addresses, httpsPort: configuration.https.port)))
             },
-            .init(CheckOutside.self) { $2.internet.check($0.site, respond: $3) },
-            .init(SetUpRoute53Failover.self) { $2.dns.setRoute53Failover(isOn: true, respond: $3) },
-            .init(RemoveRoute53Failover.self) { $2.dns.setRoute53Failover(isOn: false, respond: $3) },
             .init(HomeRequest.self) {
                 $2.daemonState.homeLinks.commands.continuation.yield(.init(request: $0, respond: $3))
             },

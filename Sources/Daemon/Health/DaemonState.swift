@@ -143,8 +143,6 @@ final class DaemonState: Sendable {
         var services: [Configuration.Service] = []
         /// The cluster's mDNS name and its status; nil if none is published.
         var mdnsName: (name: String, status: MDNSStatus)?
-        /// The state of the public address and of the router's port mappings.
-        @Boxed var internet = InternetState()
         /// When this node saw each home's link go up or down, by the record's ID. For `status` without a clock.
         var homeLinkChanges: [String: (isReachable: Bool, at: Instant)] = [:]
         /// The results of the user's hooks.
@@ -189,10 +187,7 @@ final class DaemonState: Sendable {
         }
 
         /// The floating address that the cluster has leased by DHCP; nil while it has none.
-        var leasedAddress: IPAddress? {
-            guard case .leased(let lease)? = node?.lease?.phase else { return nil }
-            return .v4(lease.address)
-        }
+        var leasedAddress: IPAddress? { node?.leasedAddress }
     }
 
     /// The last day's visit statistics, which have their own lock.

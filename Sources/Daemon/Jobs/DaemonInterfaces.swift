@@ -18,7 +18,7 @@ struct DaemonInterfaces: FeatureContext {
     var homes: any HomeAccess { parts.daemonState.homeLinks }
     var links: any HomeMessaging { parts.daemonState.homeLinks }
     var certificates: any CertificateAccess { parts.daemonState }
-    var publicAddress: any PublicAddressAccess { parts.publicAddress }
+    var publicAddress: any PublicAddressAccess { parts.daemonState.publicAddress }
     var events: any EventSink { parts.daemonState.events }
     var telemetry: any TelemetryAccess { parts }
     var peers: any PeerAccess { parts.daemonState.nodeRPC }
@@ -27,6 +27,15 @@ struct DaemonInterfaces: FeatureContext {
     var appState: any AppStateAccess { parts.backups.states.monitor }
     var logger: Logger { parts.logger }
     var jobs: [any Job] { parts.daemonState.snapshot.jobs }
+}
+
+extension DaemonState {
+    var publicAddress: any PublicAddressAccess {
+        guard let job = snapshot.jobs.first((any PublicAddressAccess).self) else {
+            preconditionFailure("the public address is used before its feature has made its jobs")
+        }
+        return job
+    }
 }
 
 extension DaemonState: ReportAccess {

@@ -20,7 +20,6 @@ struct JobContext: Sendable {
     let backups: BackupCreator
     let site: ServedSite
     let siteMonitor: SiteSettingsMonitor
-    let publicAddress: any PublicAddressAccess
     let files: NodeFiles
     let fileWriter: NodeFileWriter
     let logger: Logger

@@ -154,11 +154,8 @@ struct Bootstrap {
             backups: DashboardBackups(creator: backups, events: daemonState.events),
             access: AccessService(files: files, daemonState: daemonState, mailbox: mailbox, logger: logger),
             daemonState: daemonState, logger: logger)
-        let internet = InternetServices(daemonState: daemonState, logger: logger)
         let tunnels = TunnelService(
             store: store, site: site, drain: drain, daemonState: daemonState, mailbox: mailbox, logger: logger)
-        let dns = DNSService(
-            .init(daemonState: daemonState, mailbox: mailbox, addresses: internet.addresses, logger: logger))
         let reloader = ConfigurationReloader()
         // The reload that needs a restart also publishes the site folder.
         let restart = RestartTrigger(shutdown) { [folderPublisher] in
@@ -170,9 +167,9 @@ struct Bootstrap {
             subscribers: [
                 // First, because it gives up a port that an app or the site gets.
                 dashboard,
-                privatePages, daemonState, threshold, internet, mailbox, mdns, site, apps, programs, services,
+                privatePages, daemonState, threshold, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
-                certificates, accessLog, web, tunnels, dns, jobSettings,
+                certificates, accessLog, web, tunnels, jobSettings,
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
@@ -180,7 +177,7 @@ struct Bootstrap {
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
                 publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
-                publicAddress: internet.addresses, files: files, fileWriter: fileWriter, logger: logger))
+                files: files, fileWriter: fileWriter, logger: logger))
         jobSettings.set(jobs)
         daemonState.recovery?.report(startup.repair)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)
@@ -191,7 +188,7 @@ struct Bootstrap {
             settings: settingsService, daemonState: daemonState, shutdown: shutdown, logger: logger)
         let homeLinks = HomeLinkService(
             settings: settingsService, daemonState: daemonState, mailbox: mailbox, apps: apps.registry,
-            addressMonitor: internet.addresses, logger: logger)
+            addressMonitor: daemonState.publicAddress, logger: logger)
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
             apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
@@ -209,9 +206,9 @@ struct Bootstrap {
                 files: files, fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox,
                 pairingSecret: keys.pairing?.identity.bytes ?? [],
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
-                mdns: mdns, internet: internet, drain: drain, site: site,
+                mdns: mdns, drain: drain, site: site,
                 activator: activator,
-                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels, dns: dns,
+                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels,
                 maintenance: maintenance, jobs: jobs,
                 shutdown: shutdown,
                 logger: logger))
@@ -230,10 +227,8 @@ struct Bootstrap {
             .named(KeptAliveService(programs)),
             .named(KeptAliveService(services)),
             .named(certificates),
-            .named(internet),
             .named(KeptAliveService(homeBackups)),
             .named(folderPublisher),
-            .named(dns),
             .named(publishServer),
             .named(uploads),
             .named(fetcher),

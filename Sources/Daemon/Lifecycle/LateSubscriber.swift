@@ -12,11 +12,5 @@ final class LateSubscriber: SettingsSubscriber {
         target.withLock { $0 = subscriptions }
     }
 
-    var subscriptions: [SettingsSubscription] {
-        [
-            SettingsSubscription(to: \.self) { configuration in
-                for subscription in self.target.withLock({ $0 }) { await subscription.apply(configuration) }
-            }
-        ]
-    }
+    var subscriptions: [SettingsSubscription] { target.withLock { $0 } }
 }

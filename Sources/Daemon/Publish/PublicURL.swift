@@ -29,5 +29,6 @@ extension VisitorNames {
             },
             certified: snapshot.certifiedNames, hasOwnCertificate: snapshot.ownCertificates?.primary != nil,
             tunneled: node.records.names(for: TunnelNames.stateKey))
+        forwardsPorts = snapshot.jobs.first((any PublicAddressAccess).self)?.forwardsPorts(in: configuration) ?? false
     }
 }

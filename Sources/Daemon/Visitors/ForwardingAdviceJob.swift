@@ -19,18 +19,20 @@ final class ForwardingAdviceJob: Job {
 
     init(_ context: JobContext) { self.context = context }
 
+    private var router: any PublicAddressAccess { context.daemonState.publicAddress }
+
     private static func key(_ port: UInt16) -> String { "open-port-\(port)" }
 
     func stateKeys(in configuration: Configuration) -> [String] {
-        configuration.internet.forwardsPorts ? Self.ports.map(Self.key) : []
+        router.forwardsPorts(in: configuration) ? Self.ports.map(Self.key) : []
     }
 
-    func conditions(_ view: NodeView, at now: Instant) -> [Condition] { Self.advice(context.daemonState.snapshot) }
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] { Self.advice(router.forwarding, view) }
 
-    static func advice(_ snapshot: DaemonState.Snapshot) -> [Condition] {
-        guard let forwarding = snapshot.internet.forwarding else { return [] }
+    static func advice(_ forwarding: (ports: [UInt16], problems: [String])?, _ view: NodeView) -> [Condition] {
+        guard let forwarding else { return [] }
         let isForwardedByHand = Self.ports.contains {
-            !forwarding.ports.contains($0) && snapshot.node?.records.jobState(Self.key($0)) == [1]
+            !forwarding.ports.contains($0) && view.node?.records.jobState(Self.key($0)) == [1]
         }
         return isForwardedByHand ? [] : forwarding.problems.map { Condition(.portForwarding, message: $0) }
     }
@@ -40,14 +42,14 @@ final class ForwardingAdviceJob: Job {
         var quietTimes = [MonotonicClock.now()]
         while await sleepUnlessCancelled(.seconds(2)) {
             let (snapshot, now) = (context.daemonState.snapshot, MonotonicClock.now())
-            let isOwn = !Self.advice(snapshot).isEmpty
+            let isOwn = !Self.advice(router.forwarding, snapshot.view).isEmpty
             let isAdvised = isOwn || snapshot.peerConditions.contains { $0.code == .portForwarding }
             if !isAdvised { quietTimes = quietTimes.suffix(2) + [now] }
             let start = (isOwn ? quietTimes.last : quietTimes.first) ?? now
-            for port in Self.ports where snapshot.configuration.internet.forwardsPorts {
+            for port in Self.ports where router.forwardsPorts(in: snapshot.configuration) {
                 if isAdvised, context.daemonState.arrivals.hasArrived(isSecure: port == 443, after: start) {
                     await context.records.setState([1], for: Self.key(port))
-                } else if snapshot.internet.forwarding?.problems == [], context.records.state(Self.key(port)) == [1] {
+                } else if router.forwarding?.problems == [], context.records.state(Self.key(port)) == [1] {
                     await context.records.setState([0], for: Self.key(port))
                 }
             }

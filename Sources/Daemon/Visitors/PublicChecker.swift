@@ -22,7 +22,6 @@ actor PublicChecker {
 
     private let context: JobContext
     private let daemonState: DaemonState
-    private let monitor: PublicAddressMonitor
     private var histories: [HostName: History] = [:]
     /// The last lookup of this home's addresses, and the names' addresses at that time.
     private var lookup: (own: [IPAddress], targets: Set<IPAddress>, at: Instant)?
@@ -41,7 +40,6 @@ actor PublicChecker {
 
     init(_ context: JobContext) {
         (self.context, daemonState) = (context, context.daemonState)
-        monitor = PublicAddressMonitor(daemonState: context.daemonState, logger: context.logger)
     }
 
     /// Checks all names once.
@@ -131,12 +129,13 @@ actor PublicChecker {
             daemonState.arrivals.record(isSecure: target?.port == 443)
         }
 
-        let report = DNSReporting.report(names.configuration, node)
-        guard let written = report?.names.first(where: { $0.name == "\(host)" })?.addresses else { return verdict }
+        let view = NodeView(configuration: names.configuration, node: node)
+        let managed = daemonState.snapshot.jobs.first((any DNSNameAccess).self)?.state(ofName: "\(host)", view)
+        guard let (written, isProviderFailing) = managed else { return verdict }
         if !written.isEmpty, written != history.written.addresses { history.written = (written, now) }
         // Resolvers may still have the previous record.
         let isPropagating =
-            report?.conditions?.contains { $0.code == .dnsProvider } != true
+            !isProviderFailing
             && !written.contains { $0 == target?.ip.description }
             && history.written.since.duration(to: now) < names.configuration.dns.ttl + .seconds(15)
         return verdict.problem != nil && isPropagating ? .unknown : verdict
@@ -150,7 +149,7 @@ actor PublicChecker {
         }
         let hasIPv6 = daemonState.snapshot.interfaceAddresses.contains { !$0.isIPv4 && $0.isPublic }
         let usable = records.filter { $0.isPublic && ($0.isIPv4 || hasIPv6) }
-        let own = daemonState.homeLinks.publicAddresses.value
+        let own = daemonState.publicAddress.watched.value
         guard let ip = usable.first(where: { $0.isIPv4 && own.contains($0) }) ?? usable.first else {
             let exists = records.isEmpty ? await dns.hasAuthoritativeAddress(host) : true
             return PublicEvidence(route: exists ? .unknown : .nowhere)
@@ -178,12 +177,12 @@ actor PublicChecker {
     }
 
     private func ownAddresses(for targets: Set<IPAddress>) async -> [IPAddress] {
-        let (watched, now) = (daemonState.homeLinks.publicAddresses.value, MonotonicClock.now())
+        let (watched, now) = (daemonState.publicAddress.watched.value, MonotonicClock.now())
         guard watched.isEmpty else { return watched }
         if let lookup, targets.isSubset(of: lookup.targets), lookup.at.duration(to: now) < Self.lookupLifetime {
             return lookup.own
         }
-        let own = await monitor.lookUp()
+        let own = await daemonState.publicAddress.lookUp()
         // A name may rotate through several addresses.
         lookup = (own, targets.union((lookup?.targets ?? []).prefix(64)), now)
         return own

@@ -1,9 +1,9 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
 
-struct DNS: ParsableCommand {
+struct DNSCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dns",
         abstract: "Show where your DNS names point, and why.",
@@ -37,7 +37,7 @@ struct DNS: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            guard let report = try options.client.requireStatus().dns else {
+            guard let report = try options.client.requireStatus()[.dns] else {
                 Output.writeDiagnostic(
                     "bramble: no DNS provider is in use. Set provider, secret and names under [dns], with "
                         + "`sudo bramble config edit`. route53 also needs key_id, and rfc2136 and dyndns2 need key_id and "

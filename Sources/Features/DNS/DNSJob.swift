@@ -1,63 +1,82 @@
+internal import Alerting
+internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
 internal import Homes
-internal import ServiceLifecycle
+internal import NodeCore
 internal import Settings
 internal import Synchronization
+internal import Wire
 
 /// Keeps the names in `[dns]` current while this node is the home's worker, and runs `bramble dns route53` on any node.
 /// It is idle without names.
-final class DNSService: Service, SettingsSubscriber {
-    private typealias Command = (isOn: Bool, respond: @Sendable (ControlReply) -> Void)
-
-    private let context: DNSWorker.Context
+final class DNSJob: Job, DNSNameAccess {
+    private let context: any FeatureContext
     private let inputs: LatestValue<DNSInputs>
     private let worker = Mutex<DNSWorker?>(nil)
     private let calls = Mutex<ProviderCallRunner?>(nil)
-    /// The waiting commands, which run one at a time.
-    private let commands = AsyncStream.makeStream(of: Command.self, bufferingPolicy: .bufferingOldest(1))
+    private let commands = CommandQueue(
+        maxWaiting: 1,
+        busyMessage: "Nothing was changed, because this node is busy or is stopping. Try again in a minute.")
 
-    init(_ context: DNSWorker.Context) {
+    init(_ context: any FeatureContext) {
         self.context = context
-        let links = context.daemonState.homeLinks
-        inputs = LatestValue(DNSInputs(context.daemonState.snapshot.configuration, homes: links.homes))
-        links.onRequest(.dns) { [weak self] home, body in
+        inputs = LatestValue(DNSInputs(context.node.view.configuration, homes: context.homes.linked))
+        context.links.onRequest(.dns) { [weak self] home, body in
             guard home.getsCredentials else { return [] }
             return self?.worker.withLock { $0 }?.exchange(body, with: home.id) ?? []
         }
     }
 
+    var stopStage: StopStage { .afterNode }
+
     var subscriptions: [SettingsSubscription] {
         [SettingsSubscription(to: \.self) { new in self.inputs.update { $0 = DNSInputs(new, homes: $0.homes) } }]
     }
 
-    /// Queues a request to set up or remove Route 53's own failover. Doesn't block.
-    func setRoute53Failover(isOn: Bool, respond: @escaping @Sendable (ControlReply) -> Void) {
-        if case .enqueued = commands.continuation.yield((isOn, respond)) { return }
-        respond(.failure("Nothing was changed, because this node is busy or is stopping. Try again in a minute."))
+    var handlers: [OperationHandler] {
+        [
+            .init(SetUpRoute53Failover.self) { _ in try await self.setRoute53Failover(isOn: true) },
+            .init(RemoveRoute53Failover.self) { _ in try await self.setRoute53Failover(isOn: false) },
+        ]
+    }
+
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
+        report[.dns] = view.node.flatMap { DNSReporting.report(view.configuration, $0) }
+    }
+
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        view.node.map { DNSReporting.conditions(view.configuration, $0) } ?? []
+    }
+
+    func state(ofName name: String, _ view: NodeView) -> (addresses: [String], isProviderFailing: Bool)? {
+        guard let node = view.node, let report = DNSReporting.report(view.configuration, node),
+            let entry = report.names.first(where: { $0.name == name })
+        else { return nil }
+        return (entry.addresses, report.conditions?.contains { $0.code == .dnsProvider } == true)
     }
 
     func run() async {
-        await cancelWhenGracefulShutdown {
-            await withDiscardingTaskGroup { group in
-                group.addTask {
-                    for await stored in self.context.daemonState.homeLinks.stored.values() {
-                        self.inputs.update { $0.homes = stored.linked }
-                    }
+        await withDiscardingTaskGroup { group in
+            group.addTask {
+                for await stored in self.context.homes.stored.values() {
+                    self.inputs.update { $0.homes = stored.linked }
                 }
-                group.addTask {
-                    for await command in self.commands.stream {
-                        let route53 = Route53Command(inputs: self.inputs.value, daemonState: self.context.daemonState)
-                        command.respond(await route53.run(isOn: command.isOn))
-                    }
-                }
-                await self.inputs.run(forEach: { $0.hasWork ? true : nil }) { _ in await self.workWhileWorker() }
             }
+            group.addTask { await self.commands.run() }
+            // Not `work`, which would move DNS off a worker that has an older version.
+            await inputs.run(forEach: { $0.hasWork ? true : nil }) { _ in await self.workWhileWorker() }
+        }
+    }
+
+    private func setRoute53Failover(isOn: Bool) async throws -> ControlReply {
+        try await commands.submit {
+            await Route53Command(inputs: self.inputs.value, view: self.context.node.view).run(isOn: isOn)
         }
     }
 
     private func workWhileWorker() async {
-        await WorkerRole(daemonState: context.daemonState, mailbox: context.mailbox).whileWorker {
+        await context.changes.whileWorker(\.isWorker) {
             await self.inputs.run(forEach: { $0.hasWork ? $0 : nil }) { inputs in
                 let calls = self.calls.withLock { calls in
                     calls = ProviderCallRunner(inputs, after: calls)

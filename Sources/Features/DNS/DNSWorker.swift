@@ -1,26 +1,16 @@
 internal import Alerting
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import Homes
 internal import LinuxPlatform
 internal import Logging
 internal import Membership
 internal import NodeCore
-internal import Outside
 internal import Synchronization
 internal import Wire
 
 /// Runs the `Failover` state machine on the home's worker: it passes events in, and executes the actions.
 final class DNSWorker: Sendable {
-    /// What the worker uses of the daemon.
-    struct Context: Sendable {
-        let daemonState: DaemonState
-        let mailbox: Mailbox
-        let addresses: PublicAddressMonitor
-        let logger: Logger
-    }
-
     /// The shortest time between two writes of the shared report, which goes to the nodes' cards.
     private static let reportInterval = Duration.seconds(2)
     /// How often the shared report is compared, in case a second worker has overwritten it.
@@ -31,13 +21,13 @@ final class DNSWorker: Sendable {
     private let inputs: DNSInputs
     private let settings: FailoverSettings
     private let calls: ProviderCallRunner
-    private let context: Context
+    private let context: any FeatureContext
     private let machine: Mutex<Failover>
     private let actions = AsyncStream.makeStream(of: Failover.Action.self)
 
     /// Creates a worker; nil before the node has started.
-    init?(_ inputs: DNSInputs, calls: ProviderCallRunner, _ context: Context) {
-        guard let node = context.daemonState.snapshot.node else { return nil }
+    init?(_ inputs: DNSInputs, calls: ProviderCallRunner, _ context: any FeatureContext) {
+        guard let node = context.node.view.node else { return nil }
         let settings = inputs.failoverSettings(on: node)
         (self.inputs, self.settings, self.calls, self.context) = (inputs, settings, calls, context)
         machine = Mutex(Failover(settings, seed: .random(in: 0 ... .max), at: MonotonicClock.now()))
@@ -52,15 +42,13 @@ final class DNSWorker: Sendable {
     /// Works until the task is cancelled.
     func run() async {
         let owner = DNSOwner(settings.own)
-        if context.daemonState.snapshot.node?.records[owner.key] == nil {
-            context.mailbox.post(.updateRecords { $0.write(owner, to: owner.key) })
+        if context.node.view.node?.records[owner.key] == nil {
+            context.changes.post { $0.write(owner, to: owner.key) }
         }
         await withDiscardingTaskGroup { group in
-            group.addTask { await self.context.addresses.watch { self.handle(.addresses(AddressPair($0))) } }
+            group.addTask { await self.context.publicAddress.watch { self.handle(.addresses(AddressPair($0))) } }
             group.addTask {
-                for await homes in self.context.daemonState.homeLinks.connected.values() {
-                    self.handle(.connected(homes))
-                }
+                for await homes in self.context.homes.connected.values() { self.handle(.connected(homes)) }
             }
             group.addTask {
                 repeat { self.tick() } while await sleepUnlessCancelled(FailoverTiming.tick)
@@ -77,9 +65,9 @@ final class DNSWorker: Sendable {
     }
 
     private func tick() {
-        let members = context.daemonState.snapshot.node?.members ?? []
+        let members = context.node.view.node?.members ?? []
         let isServing = members.contains { $0.state.isPresent && $0.info.isServing && !$0.info.isDraining }
-        handle(.canServe(isServing && !context.daemonState.homeLinks.awaitsFirstCopy.value))
+        handle(.canServe(isServing && !context.homes.awaitsFirstCopy.value))
     }
 
     private func execute(_ action: Failover.Action) async {
@@ -93,10 +81,10 @@ final class DNSWorker: Sendable {
             let works = await HomeProber(inputs: inputs).works(target)
             if !Task.isCancelled { handle(.probed(target, works: works)) }
         case .exchange(let home):
-            let (links, report) = (context.daemonState.homeLinks, machine.withLock { $0.report })
-            let response = try? await links.request(.dns, report.encoded, to: home, timeout: .seconds(5))
+            let report = machine.withLock { $0.report }
+            let response = try? await context.links.request(.dns, report.encoded, to: home, timeout: .seconds(5))
             if let response, let other = try? FailoverReport(decoding: response) { handle(.report(other, from: home)) }
-        case .refreshAddresses: context.addresses.checkSoon()
+        case .refreshAddresses: context.publicAddress.checkSoon()
         }
     }
 
@@ -133,9 +121,9 @@ final class DNSWorker: Sendable {
                 context.logger.warning("\(warning)")
             }
             last = (report, now)
-            guard context.daemonState.snapshot.node?.records[SharedDNSReport.key]?.report != report else { continue }
+            guard context.node.view.node?.records[SharedDNSReport.key]?.report != report else { continue }
             let record = SharedDNSReport(report)
-            context.mailbox.post(.updateRecords { $0.write(record, to: SharedDNSReport.key) })
+            context.changes.post { $0.write(record, to: SharedDNSReport.key) }
         }
     }
 }

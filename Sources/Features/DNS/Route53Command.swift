@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import FeatureKit
 internal import Homes
 internal import Outside
 internal import Settings
@@ -12,7 +13,7 @@ struct Route53Command {
     private struct Refusal: Error { let reason: String }
 
     let inputs: DNSInputs
-    let daemonState: DaemonState
+    let view: NodeView
 
     func run(isOn: Bool) async -> ControlReply {
         var lines: [String] = []
@@ -23,11 +24,11 @@ struct Route53Command {
             guard inputs.homes?.isFollowing != true else {
                 throw Refusal(reason: "This home only follows. Run the command in another home.")
             }
-            guard let node = daemonState.snapshot.node else {
+            guard let node = view.node else {
                 throw Refusal(reason: "This node is starting. Try again.")
             }
             let settings = inputs.failoverSettings(on: node)
-            let report = DNSReporting.report(daemonState.snapshot.configuration, node)
+            let report = DNSReporting.report(view.configuration, node)
             let members = isOn ? try Self.members(settings, report) : []
             for name in inputs.dns.names {
                 let old = try await Self.read(name, calls, settings).record

@@ -1,7 +1,9 @@
 internal import Alerts
 internal import Cards
+internal import DNS
 internal import DeploySources
 internal import FeatureKit
+internal import Internet
 internal import Mirrors
 internal import SystemUpdates
 internal import Telemetry
@@ -10,6 +12,8 @@ internal import Telemetry
 package func registerFeatures() {
     Features.register([
         TelemetryFeature.self,
+        InternetFeature.self,
+        DNSFeature.self,
         AlertsFeature.self,
         UpdatesFeature.self,
         SourcesFeature.self,

@@ -46,18 +46,11 @@ struct Check: ParsableCommand {
         }
     }
 
-    func run() throws { outside ? try checkOutside() : try checkNode() }
-
-    private func checkOutside() throws {
-        if isatty(STDERR_FILENO) == 1 { Output.writeDiagnostic("Checking. This can take half a minute.") }
-        let facts = try options.send(CheckOutside(site: name), timeout: .seconds(150))
-        let report = OutsideReport(facts)
-        if json {
-            Output.writeLine(try JSONCoding.string(report, isPretty: true))
-        } else {
-            Output.write(report.text(terminal: .detect(descriptor: STDOUT_FILENO)))
+    func run() throws {
+        guard outside else { return try checkNode() }
+        for case let feature as any OutsideCheckCommand.Type in Features.all {
+            try feature.checkOutside(name, json: json, options: options)
         }
-        if report.exitStatus != 0 { throw ExitCode(report.exitStatus) }
     }
 
     private func checkNode() throws {

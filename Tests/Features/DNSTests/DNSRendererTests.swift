@@ -1,7 +1,8 @@
 import ControlAPI
+import OperatorTools
 import Testing
 
-@testable import OperatorTools
+@testable import DNS
 
 struct DNSRendererTests {
     /// A report as the nodes store it. Every later version must read it.
@@ -22,7 +23,7 @@ struct DNSRendererTests {
         #expect(renderer.text.hasPrefix(first))
         #expect(renderer.text.contains("home (address unknown), then parents (192.0.2.7)"))
         #expect(renderer.text.contains("! A CNAME.") && !renderer.text.utf8.contains(0x1B))
-        #expect(renderer.summary == "a.org and b.org point to parents (192.0.2.7); c.org points to no known address")
+        #expect(report.summary == "a.org and b.org point to parents (192.0.2.7); c.org points to no known address")
     }
 
     @Test("it says so if the home has no names")

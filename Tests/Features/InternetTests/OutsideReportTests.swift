@@ -1,8 +1,9 @@
 import ControlAPI
 import Homes
+import OperatorTools
 import Testing
 
-@testable import OperatorTools
+@testable import Internet
 
 struct OutsideReportTests {
     private static let (ipv4, ipv6) = ("203.0.113.7", "2001:db8::250")

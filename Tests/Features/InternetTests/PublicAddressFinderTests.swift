@@ -3,7 +3,7 @@ import Synchronization
 import Testing
 import Wire
 
-@testable import Outside
+@testable import Internet
 
 struct PublicAddressFinderTests {
     private static let stun = (1...3).map { AddressSource.stun(host: "stun\($0)", port: 3478) }

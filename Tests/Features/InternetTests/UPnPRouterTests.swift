@@ -2,6 +2,7 @@ import Synchronization
 import Testing
 import Wire
 
+@testable import Internet
 @testable import Outside
 
 /// What real routers do and miniupnpd in the lab doesn't.

@@ -1,6 +1,7 @@
 import Homes
-import Outside
 import Wire
+
+@testable import Internet
 
 /// Targets for the answers of STUN servers and routers, and for another home's request for a probe.
 extension FuzzTarget {

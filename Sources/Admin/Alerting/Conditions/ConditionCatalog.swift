@@ -136,9 +136,6 @@ extension Condition.Code {
     package static let tunnelDegraded = Self(
         "tunnel_degraded", .risk, .tunnels, "The tunnel % fails on some Pis", of: .tunnel, traits: .noLight,
         causes: [.offline, .nodeOffline], ownCauses: [.tunnelDown])
-    package static let publicAddress = Self(
-        "public_address", .risk, .outside, "The public address isn't known", delay: 4, traits: .local,
-        causes: [.offline, .isolated])
     package static let dnsProvider = Self(
         "dns_provider", .risk, .dns, "Bramble can't update DNS", causes: [.offline, .isolated])
     package static let dnsName = Self("dns_name", .risk, .dns, "Bramble can't update %", causes: [.dnsProvider])
@@ -238,7 +235,7 @@ extension Condition.Code {
         .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped, .webPort,
         .accessLog, .certificate, .visitFailed, .appVisitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
-        .tunnelDown, .tunnelDegraded, .publicAddress, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline, .publicDown,
+        .tunnelDown, .tunnelDegraded, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline, .publicDown,
         .homeSync, .homeCertificate, .backup, .backupKey, .appStateLost, .restoreFailed,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
         .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStopped, .appStateUnsaved,

@@ -1,5 +1,3 @@
-package import Wire
-
 /// Returns a report on the certificate that clients get.
 package struct GetCertificate: ControlOperation {
     package typealias Output = CertificateReport
@@ -29,41 +27,4 @@ package struct RenewCertificate: ControlOperation {
 
     package var permissions: [Permission] { [.group] }
     package var persistence: Persistence { .records }
-}
-
-/// Finds out whether visitors from the Internet reach a site.
-package struct CheckOutside: ControlOperation {
-    package typealias Output = OutsideFacts
-    package static let signature = Signature.flat("check_outside", output: ["outside"])
-
-    /// The site's name; nil for the first in the settings.
-    package var site: HostName?
-
-    package init(site: HostName? = nil) { self.site = site }
-
-    package var permissions: [Permission] { [.group] }
-}
-
-/// Sets up Route 53's own failover records for the names in `[dns]`.
-package struct SetUpRoute53Failover: ControlOperation {
-    package static let signature = Signature.flat("route53_setup")
-    package static let endpoints: [Endpoint<ControlReply>] = [
-        .action(.put, "/api/dns/route53-failover", "Sets up Route 53's own failover records with health checks.")
-    ]
-
-    package init() {}
-
-    package var permissions: [Permission] { [.group] }
-}
-
-/// Removes Route 53's own failover records.
-package struct RemoveRoute53Failover: ControlOperation {
-    package static let signature = Signature.flat("route53_remove")
-    package static let endpoints: [Endpoint<ControlReply>] = [
-        .action(.delete, "/api/dns/route53-failover", "Removes Route 53's own failover records.")
-    ]
-
-    package init() {}
-
-    package var permissions: [Permission] { [.group] }
 }

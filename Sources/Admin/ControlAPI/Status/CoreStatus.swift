@@ -22,8 +22,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     @Boxed public var lease: LeaseReport?
     /// The state of the cluster's mDNS name; nil if none is published.
     @Boxed public var mdns: MDNSReport?
-    /// The ports that the router forwards at this node's request; nil unless this node holds the floating address.
-    @Boxed public var forwarding: ForwardingStatus?
     /// The problems between this node and others, most severe first; nil from an older version.
     public var problems: [ClusterProblemStatus]?
     /// The pairing state; nil if pairing is disabled.
@@ -38,8 +36,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     public var homes: [HomeStatus]?
     /// The tunnels and their connectors; nil if there are none.
     public var tunnels: [TunnelStatus]?
-    /// Where the names in `[dns]` point; nil without a DNS provider.
-    @Boxed public var dns: DNSReport?
     /// What is left to do after a restore; nil if nothing is.
     @Boxed public var restore: RestoreStatus?
     /// The nightly backup; nil if there is none.
@@ -92,10 +88,10 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings, homes
-        case forwarding, backup
+        case backup
         case tunnels, addresses
         case problems = "troubles"
-        case dns, dashboard, restore, conditions
+        case dashboard, restore, conditions
         case cardWarnings = "card_warnings"
         case realTime = "real_time"
     }

@@ -2,6 +2,8 @@ package import Settings
 package import Wire
 
 /// The addresses at which visitors from the Internet reach this home, and the router's port mappings.
+///
+/// It exists once the feature `internet` has made its jobs. Earlier features must ask for it at the time of use.
 package protocol PublicAddressAccess: Sendable {
     /// The last known addresses, IPv4 first; empty while nobody watches. They stay while the line is down.
     var watched: LatestValue<[IPAddress]> { get }

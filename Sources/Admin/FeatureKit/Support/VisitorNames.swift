@@ -14,6 +14,8 @@ package struct VisitorNames: Sendable {
     package var hasOwnCertificate: Bool
     /// The result of ``TunnelNames``.
     package var tunneled: [HostName]
+    /// Whether the settings ask the router to forward ports.
+    package var forwardsPorts = false
 
     /// The max number of names that are checked from outside.
     package static let maxPublicCount = 16
@@ -44,7 +46,7 @@ package struct VisitorNames: Sendable {
     package var publicNames: [HostName] {
         let isPublic =
             configuration.dns.hasProvider || !configuration.https.names.isEmpty || !configuration.tunnels.isEmpty
-            || configuration.internet.forwardsPorts
+            || forwardsPorts
         var seen = Set<HostName>()
         let names = (configured + tunneled).filter { seen.insert($0).inserted }
         return isPublic ? Array(names.filter(\.isPublic).prefix(Self.maxPublicCount)) : []

@@ -8,6 +8,8 @@ public struct CheckReport: Hashable, Sendable, Codable {
     /// The findings, starting with those about the configuration.
     public var findings: [Finding]
 
+    package init(file: String? = nil, findings: [Finding]) { (self.file, self.findings) = (file, findings) }
+
     /// Whether there are only good findings and warnings, so that `bramble check` exits with 0.
     public var hasPassed: Bool { findings.allSatisfy { $0.severity != .problem } }
 
@@ -40,12 +42,5 @@ public struct CheckReport: Hashable, Sendable, Codable {
             LineWrap.lines(of: TerminalText.escape($0), width: terminal.width - 2, indent: 4)
         }
         return wrapped.enumerated().map { ($0 == 0 ? symbol : " ") + " " + $1 }
-    }
-}
-
-extension OutsideReport {
-    /// Renders the findings and the verdict.
-    public func text(terminal: TerminalInfo) -> String {
-        CheckReport(findings: findings).text(terminal: terminal, summary: TerminalText.escape(summary))
     }
 }

@@ -195,7 +195,6 @@ public struct StatusRenderer: Sendable {
         ]
         if let dashboard = report.dashboard { rows.append(("dashboard", dashboard.url)) }
         if let pairing = report.pairing?.text { rows.append(("pairing", pairing)) }
-        if let forwarding = report.forwarding { rows.append(("router", forwarding.text)) }
 
         if let mdns = report.mdns { rows.append(("name", mdns.text)) }
 
@@ -214,7 +213,6 @@ public struct StatusRenderer: Sendable {
         if let addresses = report.addresses, !addresses.isEmpty {
             rows.append(("visitors", addresses.map(\.text).joined(separator: ", ")))
         }
-        if let dns = report.dns.flatMap({ DNSRenderer($0, terminal: terminal).summary }) { rows.append(("dns", dns)) }
         if let backup = report.backup { rows.append(("backup", NightlyText.summary(backup))) }
         rows += featureRows
         let dismissed = Set((report.conditions ?? []).filter(\.isDismissed).map(\.code.rawValue)).sorted()

@@ -161,7 +161,7 @@ extension SettingDefinition {
     /// The settings table. Settings are read in this order, and messages name them in this order.
     public static let all: [SettingDefinition] = Array(
         [
-            cluster, node, floating, hooks, site, git, http, https, dashboard, internet, routing, dns, backup,
+            cluster, node, floating, hooks, site, git, http, https, dashboard, routing, dns, backup,
             features.elements,
             lights,
             log,
@@ -169,6 +169,7 @@ extension SettingDefinition {
         .joined()
     )
     .moving(["alert", "alerts.delay", "alerts.heartbeat", "alerts.heartbeat_interval"], before: "backup.to")
+    .moving(features.elements.filter { $0.section == "internet" }.map(\.path), before: "protect")
 
     /// The table in the order of listings and change reports.
     static let listed = all.moving(["floating.interface"], before: "floating.mode")

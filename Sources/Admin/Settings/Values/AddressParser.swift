@@ -1,7 +1,7 @@
-internal import Wire
+package import Wire
 
 /// Parses and validates settings whose values are IP addresses or networks.
-enum AddressParser {
+package enum AddressParser {
     /// The source of a floating address: DHCP or a static value.
     enum FloatingAddressSource: Hashable {
         /// Leased from the LAN's DHCP server.
@@ -80,7 +80,7 @@ enum AddressParser {
     }
 
     /// Parses an address at which visitors reach the home. It may be private, for names that only a LAN or VPN uses.
-    static func publicAddress(_ node: TOMLNode) throws(SettingProblem) -> IPAddress {
+    package static func publicAddress(_ node: TOMLNode) throws(SettingProblem) -> IPAddress {
         let ip = try address(node, example: "\"203.0.113.7\"")
         if let purpose = specialPurpose(of: ip) ?? (ip.isHostOrLinkLocal ? "a link-local address" : nil) {
             throw SettingProblem("must be the address that visitors use; this is \(purpose)")

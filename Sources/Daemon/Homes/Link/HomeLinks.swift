@@ -42,8 +42,6 @@ final class HomeLinks: HomeAccess, HomeMessaging {
     let connected = LatestValue(Set<HomeID>())
     /// The connected homes whose latest sites and private paths this home has. Only set on the worker.
     let caughtUp = LatestValue(Set<HomeID>())
-    /// This home's public addresses, if a service has looked them up. The worker tells them to the other homes.
-    let publicAddresses = LatestValue([IPAddress]())
     /// The public addresses that each home last reported. Only set on the worker, and kept while the link is down.
     let reportedAddresses = LatestValue([HomeID: [IPAddress]]())
     /// The address from which each connected home has dialed this one, or that of an untrusted proxy. Only set on the worker.

@@ -32,7 +32,9 @@ final class PeerSession: Sendable {
         )
         await withDiscardingTaskGroup { group in
             group.addTask { for await _ in links.stored.values() { changes.continuation.yield() } }
-            group.addTask { for await _ in links.publicAddresses.values() { changes.continuation.yield() } }
+            group.addTask {
+                for await _ in self.context.addressMonitor.watched.values() { changes.continuation.yield() }
+            }
             group.addTask { await self.announce(on: changes.stream) }
             group.addTask { await self.serveWhileLinked() }
             group.addTask {
@@ -58,7 +60,7 @@ final class PeerSession: Sendable {
 
     private func announcement(_ linked: LinkedHomes) -> HomeMessage {
         guard linked.other(peer) != nil else { return .announcement(.init(list: linked.list(for: peer))) }
-        let addresses = context.links.publicAddresses.value.map(linked.own.address)
+        let addresses = context.addressMonitor.watched.value.map(linked.own.address)
         return .announcement(
             .init(list: linked.list(for: peer), publicAddresses: addresses, seenAddress: connection.sourceAddress))
     }

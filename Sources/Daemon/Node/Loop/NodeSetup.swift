@@ -24,7 +24,6 @@ struct NodeSetup: Sendable {
     var settingsCommands: SettingsCommandService
     var hooks: HookRunner
     var mdns: MDNSService
-    var internet: InternetServices
     var drain: DrainSwitch
     var site: ServedSite
     var activator: ReleaseActivator
@@ -32,7 +31,6 @@ struct NodeSetup: Sendable {
     var apps: AppHealthMonitor
     var programs: ProgramDeployer
     var tunnels: TunnelService
-    var dns: DNSService
     var maintenance: MaintenanceService
     var jobs: Jobs
     var shutdown: Shutdown

@@ -48,11 +48,9 @@ enum StatusBuilder {
         report.services = SharingReporting.services(snapshot, node)
         report.sharing = SharingReporting.status(snapshot, node, names)
         report.mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.status) }
-        report.forwarding = snapshot.internet.forwarding?.status
         report.tunnels = TunnelStatusBuilder.status(snapshot, of: node)
         report.pairing = node.pairing.map { PairingReport($0, at: now) }
         report.cluster.keys = KeyReporting.report(node, file: snapshot.configuredKeys)
-        report.dns = DNSReporting.report(configuration, node)
         let homes = HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).homes
         report.homes = homes.isEmpty ? nil : homes
         for job in snapshot.jobs { job.addStatus(snapshot.view, at: now, to: &report) }

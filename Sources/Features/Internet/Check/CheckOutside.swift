@@ -1,6 +1,18 @@
 internal import ControlAPI
+internal import Dashboard
 internal import Settings
 internal import Wire
+
+/// Finds out whether visitors from the Internet reach a site.
+struct CheckOutside: ControlOperation {
+    typealias Output = OutsideFacts
+    static let signature = Signature.flat("check_outside", output: ["outside"])
+
+    /// The site's name; nil for the first in the settings.
+    var site: HostName?
+
+    var permissions: [Permission] { [.group] }
+}
 
 /// Whether visitors from the Internet reach the site.
 enum InternetRoutes {

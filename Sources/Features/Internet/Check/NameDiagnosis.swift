@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import Homes
 internal import Settings
 internal import Wire

@@ -1,6 +1,5 @@
 internal import ControlAPI
 internal import FeatureKit
-internal import HomeLink
 internal import Homes
 internal import LinuxPlatform
 internal import Membership
@@ -11,8 +10,8 @@ internal import Wire
 
 /// Gathers the facts for one `bramble check --outside`.
 struct OutsideFactFinder: Sendable {
-    private let snapshot: DaemonState.Snapshot
-    private let links: HomeLinks
+    private let context: any FeatureContext
+    private let view: NodeView
     private let monitor: PublicAddressMonitor
     private let name: HostName?
 
@@ -20,10 +19,11 @@ struct OutsideFactFinder: Sendable {
     private static let maxForeignAddresses = 8
 
     /// Without a `name`, it takes the first public one in the settings.
-    init(name: HostName?, daemonState: DaemonState, monitor: PublicAddressMonitor) {
-        (snapshot, links, self.monitor) = (daemonState.snapshot, daemonState.homeLinks, monitor)
-        let configuration = snapshot.configuration
-        let ownName = DNSInputs(configuration, homes: links.homes).ownName.flatMap { HostName($0) }
+    init(name: HostName?, monitor: PublicAddressMonitor, _ context: any FeatureContext) {
+        (self.context, view, self.monitor) = (context, context.node.view, monitor)
+        let configuration = view.configuration
+        let home = context.homes.linked?.own.name ?? HomeEditor.defaultName
+        let ownName = configuration.dns.homeNames[home].flatMap { HostName($0) }
         // Wildcards aren't host names.
         let names =
             (configuration.dns.names + configuration.https.names).compactMap { HostName($0) }
@@ -32,7 +32,7 @@ struct OutsideFactFinder: Sendable {
         self.name = name ?? publicName ?? ownName
     }
 
-    private var configuration: Configuration { snapshot.configuration }
+    private var configuration: Configuration { view.configuration }
     private var verifiedHTTPS: WebScheme { .verifiedHTTPS(trustRootsFile: OutsideHTTPClient.customTrustRoots) }
 
     func gather() async -> OutsideFacts {
@@ -73,26 +73,27 @@ struct OutsideFactFinder: Sendable {
     }
 
     private func localFacts() async -> OutsideFacts {
-        let floating = (snapshot.node?.floatingAddresses ?? []).map(\.address.ip).filter { !$0.isLinkLocal }
+        let floating = (view.node?.floatingAddresses ?? []).map(\.address.ip).filter { !$0.isLinkLocal }
         let listening = configuration.http.addresses.map {
             $0 == .v4(0) ? .v4(0x7F00_0001) : $0 == .v6(0, 0) ? .v6(0, 1) : $0
         }
         let ip = floating.first(where: \.isIPv4) ?? floating.first ?? listening.first ?? .v4(0x7F00_0001)
         var facts = OutsideFacts(
-            name: name?.description, localHTTP: await probe(SocketAddress(ip: ip, port: snapshot.httpPort), .http))
+            name: name?.description,
+            localHTTP: await probe(SocketAddress(ip: ip, port: context.service.httpPort), .http))
         let https = configuration.https
         if https.isEnabled {
             facts.localHTTPS = await probe(
                 SocketAddress(ip: ip, port: https.port), name == nil ? .https : verifiedHTTPS)
             facts.expectsHTTPS =
-                !https.names.isEmpty || snapshot.ownCertificates != nil || https.redirectsHTTP || https.usesHSTS
+                !https.names.isEmpty || context.certificates.usesOwnCertificate || https.redirectsHTTP || https.usesHSTS
         }
         facts.hasTunnel = !configuration.tunnels.isEmpty
         facts.forwardsPorts = configuration.internet.forwardsPorts
-        facts.forwardingProblems = snapshot.internet.forwarding?.problems ?? []
+        facts.forwardingProblems = monitor.forwarding?.problems ?? []
         facts.isFixed = configuration.internet.fixedAddresses.contains(where: \.isIPv4)
-        facts.awaitsFirstCopy = links.awaitsFirstCopy.value
-        facts.otherHomes = links.homes?.others.map(\.name) ?? []
+        facts.awaitsFirstCopy = context.homes.awaitsFirstCopy.value
+        facts.otherHomes = context.homes.linked?.others.map(\.name) ?? []
         return facts
     }
 
@@ -107,9 +108,9 @@ struct OutsideFactFinder: Sendable {
 
     private func probe(_ address: SocketAddress, _ scheme: WebScheme) async -> OutsideFacts.Probe {
         let outcome = await VisitorProbe(address: address, host: name, scheme: scheme).run()
-        let homes = links.homes
+        let homes = context.homes.linked
         let result = ProbeResult(outcome) { answer in
-            snapshot.node?.members.contains { $0.info.name == answer.node } == true
+            view.node?.members.contains { $0.info.name == answer.node } == true
                 && (answer.home == nil || answer.home == homes?.own.name)
         }
         var probe = OutsideFacts.Probe("\(address.ip)", port: address.port, result)
@@ -130,7 +131,7 @@ struct OutsideFactFinder: Sendable {
 
     private func askOtherHomes(_ request: ProbeRequest) async -> [OutsideFacts.Probe] {
         guard !request.addresses.isEmpty else { return [] }
-        let answers = await (links.homes?.others ?? []).concurrentMap { home -> [OutsideFacts.Probe] in
+        let answers = await (context.homes.linked?.others ?? []).concurrentMap { home -> [OutsideFacts.Probe] in
             zip(request.targets, await ask(home.id, request)).map {
                 OutsideFacts.Probe("\($0.ip)", port: $0.port, $1, prober: home.name)
             }
@@ -145,7 +146,7 @@ struct OutsideFactFinder: Sendable {
         for delay in [Duration.zero, .seconds(1)] {
             guard await sleepUnlessCancelled(delay) else { break }
             do {
-                let answer = request.results(in: try await links.request(.probe, request.encoded, to: home))
+                let answer = request.results(in: try await context.links.request(.probe, request.encoded, to: home))
                 // A retry that exceeds the rate limit has no results.
                 if answer.contains(where: { $0 != .notProbed }) { results = answer }
                 if !results.contains(.otherCluster) { break }

@@ -1,10 +1,12 @@
+internal import ControlAPI
 internal import Homes
+internal import OperatorTools
 internal import Settings
 
 /// The conclusions of `bramble check --outside`, in the order in which a visitor's request meets each part.
-public struct OutsideReport: Hashable, Sendable, Codable {
+struct OutsideReport: Hashable, Sendable, Codable {
     /// The overall result.
-    public enum Verdict: String, Sendable, Codable, CaseIterable {
+    enum Verdict: String, Sendable, Codable, CaseIterable {
         /// A request to the public address or the name has arrived, and nothing is broken.
         case reachable
         /// Something keeps visitors out of this home.
@@ -19,22 +21,22 @@ public struct OutsideReport: Hashable, Sendable, Codable {
     }
 
     /// The name that was checked; nil if only addresses were.
-    public let name: String?
+    let name: String?
     /// The home's public IPv4 address, if it is known.
-    public let ipv4: String?
+    let ipv4: String?
     /// The home's public IPv6 address, if it has one.
-    public let ipv6: String?
+    let ipv6: String?
     /// Whether visitors get the site from another home, so that the verdict says whether this one could take over.
-    public let isStandby: Bool
+    let isStandby: Bool
     /// The result of each step.
-    public let findings: [Finding]
+    let findings: [Finding]
     /// The overall result.
-    public let verdict: Verdict
+    let verdict: Verdict
     /// The overall result, as a clause.
-    public let summary: String
+    let summary: String
 
     /// Draws the conclusions from the daemon's facts.
-    public init(_ facts: OutsideFacts) {
+    init(_ facts: OutsideFacts) {
         (name, ipv4, ipv6) = (facts.name, facts.ipv4, facts.ipv6)
         let names = NameDiagnosis(facts)
         let ports = PortDiagnosis(facts, route: names.route)
@@ -54,7 +56,7 @@ public struct OutsideReport: Hashable, Sendable, Codable {
     }
 
     /// The command's exit status.
-    public var exitStatus: Int32 {
+    var exitStatus: Int32 {
         switch verdict {
         case .reachable: 0
         case .unreachable: 1
@@ -120,6 +122,13 @@ public struct OutsideReport: Hashable, Sendable, Codable {
                 : facts.expectsHTTPS
                     ? "`bramble certificate` shows its names, when it expires, and the last error."
                     : "Get one from Let's Encrypt with `bramble config set https.names \(name)`.")
+    }
+}
+
+extension OutsideReport {
+    /// Renders the findings and the verdict.
+    func text(terminal: TerminalInfo) -> String {
+        CheckReport(findings: findings).text(terminal: terminal, summary: TerminalText.escape(summary))
     }
 }
 

@@ -1,23 +1,20 @@
-public import Homes
+internal import FeatureKit
 internal import LinuxPlatform
+internal import Outside
 internal import Synchronization
-public import Wire
+internal import Wire
 
 /// Asks the sources of the public IPv4 address over the network.
-public final class AddressLookup: Sendable {
-    private let trustRootsFile: String?
+final class AddressLookup: Sendable {
     /// The router, for as long as it answers.
     private let router = Mutex<(any Router)?>(nil)
     /// The address that each linked home sees, the latest last.
-    private let seenByHomes = Mutex<[(home: HomeID, address: IPAddress)]>([])
+    private let seenByHomes = Mutex<[(home: UInt64, address: IPAddress)]>([])
 
     private static let timeout = Duration.seconds(4)
 
-    /// Creates a lookup. `trustRootsFile` has the root certificates for echo servers; nil for the system's.
-    public init(trustRootsFile: String? = nil) { self.trustRootsFile = trustRootsFile }
-
     /// Records the address that a linked home sees; nil when the link is down. All homes together are one source.
-    public func record(seenAddress: IPAddress?, by home: HomeID) {
+    func record(seenAddress: IPAddress?, by home: UInt64) {
         seenByHomes.withLock { seen in
             seen.removeAll { $0.home == home }
             if let address = seenAddress?.unmapped, address.isIPv4, address.isPublic { seen.append((home, address)) }
@@ -25,7 +22,7 @@ public final class AddressLookup: Sendable {
     }
 
     /// Asks one source; nil if it doesn't answer.
-    public func ask(_ source: AddressSource) async -> AddressObservation? {
+    func ask(_ source: AddressSource) async -> AddressObservation? {
         switch source {
         case .stun(let host, let port):
             guard let server = await Self.resolve(host),
@@ -51,7 +48,7 @@ public final class AddressLookup: Sendable {
         guard let server = await Self.resolve(origin.host) else { return nil }
         let request = DirectHTTPRequest(
             address: SocketAddress(ip: server, port: origin.port), host: HostName(origin.host),
-            scheme: origin.isSecure ? .verifiedHTTPS(trustRootsFile: trustRootsFile) : .http,
+            scheme: origin.isSecure ? .verifiedHTTPS(trustRootsFile: OutsideHTTPClient.customTrustRoots) : .http,
             path: origin.path.isEmpty ? "/" : origin.path, timeout: Self.timeout, maxResponseSize: 256)
         guard let response = try? await request.send().get(), response.status == 200,
             let address = IPAddress(response.text.filter { !$0.isWhitespace })

@@ -1,21 +1,18 @@
-public import Wire
+internal import Wire
 
 /// The addresses at which visitors from the Internet reach a home.
-public struct PublicAddresses: Hashable, Sendable {
+struct PublicAddresses: Hashable, Sendable {
     /// The IPv4 address; nil if it isn't known.
-    public var ipv4: IPAddress?
+    var ipv4: IPAddress?
     /// The IPv6 address; nil if the home has none.
-    public var ipv6: IPAddress?
-
-    /// Creates a pair of addresses.
-    public init(ipv4: IPAddress? = nil, ipv6: IPAddress? = nil) { (self.ipv4, self.ipv6) = (ipv4, ipv6) }
+    var ipv6: IPAddress?
 
     /// The known addresses, IPv4 first.
-    public var all: [IPAddress] { [ipv4, ipv6].compactMap { $0 } }
+    var all: [IPAddress] { [ipv4, ipv6].compactMap { $0 } }
 }
 
 /// Something that knows the home's public IPv4 address.
-public enum AddressSource: Hashable, Sendable, CustomStringConvertible {
+enum AddressSource: Hashable, Sendable, CustomStringConvertible {
     /// A STUN server.
     case stun(host: String, port: UInt16)
     /// A web server that responds with the client's address.
@@ -28,7 +25,7 @@ public enum AddressSource: Hashable, Sendable, CustomStringConvertible {
     case linkedHome
 
     /// The source's name in messages.
-    public var description: String {
+    var description: String {
         switch self {
         case .stun(let host, _): host
         case .echo(let origin): origin.host
@@ -42,23 +39,23 @@ public enum AddressSource: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// The answer of one source.
-public struct AddressObservation: Hashable, Sendable {
+struct AddressObservation: Hashable, Sendable {
     /// Who answered.
-    public var source: AddressSource
+    var source: AddressSource
     /// The server's own address. Two names of one server count as one source.
-    public var server: IPAddress?
+    var server: IPAddress?
     /// The address in the answer, which may be private; nil if the router says that it has none.
-    public var address: IPAddress?
+    var address: IPAddress?
 
     /// Creates an observation.
-    public init(_ source: AddressSource, server: IPAddress? = nil, address: IPAddress?) {
+    init(_ source: AddressSource, server: IPAddress? = nil, address: IPAddress?) {
         (self.source, self.server, self.address) = (source, server, address)
     }
 }
 
 extension [AddressObservation] {
     /// The public IPv4 address that at least two independent sources report, and more than any other; nil if none.
-    public var agreedAddress: IPAddress? {
+    var agreedAddress: IPAddress? {
         var voters: [IPAddress: Set<String>] = [:]
         for vote in self {
             guard let address = vote.address, address.isIPv4, address.isPublic else { continue }

@@ -1,11 +1,11 @@
-public import LinuxPlatform
-public import Wire
+internal import LinuxPlatform
+internal import Wire
 
 /// Chooses the IPv6 address at which visitors reach the home. IPv6 has no NAT, so nobody has to be asked.
-public enum IPv6Selection {
+enum IPv6Selection {
     /// Returns a public floating address of the network's prefix, or else a stable address of this node.
     /// - Parameter listening: The addresses that the web server listens on; empty for all.
-    public static func address(floating: [IPAddress], interfaces: [Interface], listening: [IPAddress]) -> IPAddress? {
+    static func address(floating: [IPAddress], interfaces: [Interface], listening: [IPAddress]) -> IPAddress? {
         func isUsable(_ ip: IPAddress) -> Bool {
             !ip.isIPv4 && ip.isPublic && (listening.isEmpty || listening.contains(ip) || listening.contains(.v6(0, 0)))
         }

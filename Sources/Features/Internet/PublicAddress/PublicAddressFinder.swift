@@ -1,37 +1,37 @@
-public import Wire
+internal import Wire
 
 /// Follows the home's public IPv4 address with as few requests as possible.
 ///
 /// Each check asks one of the sources that agreed on the address, in turn. Only if that one doesn't confirm it are all
 /// asked, and the address changes only if two agree. So no single source can change it or hide a change.
-public struct PublicAddressFinder: Sendable {
+struct PublicAddressFinder: Sendable {
     /// Asks one source; nil if it doesn't answer.
-    public typealias Lookup = @Sendable (AddressSource) async -> AddressObservation?
+    typealias Lookup = @Sendable (AddressSource) async -> AddressObservation?
 
     /// The sources to ask. After a change, the next check asks all of them.
-    public var sources: [AddressSource] { didSet { if sources != oldValue { rotation = [] } } }
+    var sources: [AddressSource] { didSet { if sources != oldValue { rotation = [] } } }
     /// The last address on which the sources agreed. It stays while they don't answer or disagree.
-    public private(set) var address: IPAddress?
+    private(set) var address: IPAddress?
     /// The answers from the last time that all sources were asked.
-    public private(set) var observations: [AddressObservation] = []
+    private(set) var observations: [AddressObservation] = []
     /// The sources that agreed on `address`, the next one to ask first; empty while there is no agreement.
     private var rotation: [AddressSource] = []
     /// The number of checks in a row in which servers answered, but didn't agree.
     private var inconclusiveChecks = 0
 
     /// Creates a finder that knows no address yet.
-    public init(sources: [AddressSource]) { self.sources = sources }
+    init(sources: [AddressSource]) { self.sources = sources }
 
     /// Whether the last check has confirmed `address`.
-    public var isConfirmed: Bool { !rotation.isEmpty }
+    var isConfirmed: Bool { !rotation.isEmpty }
 
     /// How many check intervals to wait until the next check: more before a web server is asked, and as a backoff.
-    public var intervalsUntilNextCheck: Int {
+    var intervalsUntilNextCheck: Int {
         rotation.first?.isEcho == true ? 2 : 1 << min(max(inconclusiveChecks - 1, 0), 3)
     }
 
     /// Checks the address once.
-    public mutating func check(using lookup: @escaping Lookup) async {
+    mutating func check(using lookup: @escaping Lookup) async {
         if let next = rotation.first, await lookup(next)?.address == address {
             rotation = rotation.dropFirst() + [next]
             return

@@ -1,14 +1,13 @@
+internal import Alerting
 internal import FeatureKit
-internal import Homes
 internal import LinuxPlatform
 internal import Logging
-internal import Outside
 internal import Settings
 internal import Synchronization
 internal import Wire
 
 /// Keeps the home's public addresses current while some task watches them. Otherwise it sends nothing.
-final class PublicAddressMonitor: PublicAddressAccess {
+final class PublicAddressMonitor: Job, PublicAddressAccess {
     private struct State {
         var watcherCount = 0
         var finder = PublicAddressFinder(sources: [])
@@ -16,27 +15,33 @@ final class PublicAddressMonitor: PublicAddressAccess {
         /// Whether one of the watchers is checking. The others use its result.
         var isChecking = false
         var addresses = PublicAddresses()
+        /// Why the IPv4 address is unknown or unconfirmed.
+        var warning: String?
     }
 
+    let watched = LatestValue([IPAddress]())
     private let state = Mutex(State())
-    private let lookup = AddressLookup(trustRootsFile: OutsideHTTPClient.customTrustRoots)
-    private let daemonState: DaemonState
+    private let lookup = AddressLookup()
+    private let forwarder: PortForwarder
+    private let node: any NodeAccess
     private let logger: Logger
 
     /// How often a watcher reads the settings and the interfaces, and sees whether a check is due.
     private static let pollInterval = Duration.seconds(1)
 
-    init(daemonState: DaemonState, logger: Logger) { (self.daemonState, self.logger) = (daemonState, logger) }
-
-    var watched: LatestValue<[IPAddress]> { daemonState.homeLinks.publicAddresses }
-
-    var forwarding: (ports: [UInt16], problems: [String])? {
-        daemonState.snapshot.internet.forwarding.map { ($0.ports, $0.problems) }
+    init(forwarder: PortForwarder, node: any NodeAccess, logger: Logger) {
+        (self.forwarder, self.node, self.logger) = (forwarder, node, logger)
     }
+
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        state.withLock { $0.warning }.map { [Condition(.publicAddress, message: $0)] } ?? []
+    }
+
+    var forwarding: (ports: [UInt16], problems: [String])? { forwarder.status.value.map { ($0.ports, $0.problems) } }
 
     func forwardsPorts(in configuration: Configuration) -> Bool { configuration.internet.forwardsPorts }
 
-    func record(seenAddress: IPAddress?, byHome id: UInt64) { lookup.record(seenAddress: seenAddress, by: HomeID(id)) }
+    func record(seenAddress: IPAddress?, byHome id: UInt64) { lookup.record(seenAddress: seenAddress, by: id) }
 
     func lookUp() async -> [IPAddress] { await askAllSources().addresses.all }
 
@@ -55,14 +60,13 @@ final class PublicAddressMonitor: PublicAddressAccess {
             state.watcherCount -= 1
             guard state.watcherCount == 0 else { return }
             state = State()
-            daemonState.homeLinks.publicAddresses.publish([])
-            daemonState.update { $0.internet.addressWarning = nil }
+            watched.publish([])
         }
     }
 
     /// Asks all sources now, for a command. The router is asked even if the address is fixed.
     func askAllSources() async -> (addresses: PublicAddresses, observations: [AddressObservation]) {
-        let configuration = daemonState.snapshot.configuration
+        let configuration = node.view.configuration
         let sources = Self.sources(configuration.internet)
         var finder = PublicAddressFinder(sources: sources.isEmpty ? [.router, .interface] : sources)
         await finder.check { [lookup] in await lookup.ask($0) }
@@ -70,7 +74,7 @@ final class PublicAddressMonitor: PublicAddressAccess {
     }
 
     private func refresh() async {
-        let configuration = daemonState.snapshot.configuration
+        let configuration = node.view.configuration
         let sources = configuration.dns.records == .ipv6 ? [] : Self.sources(configuration.internet)
         let now = MonotonicClock.now()
         let due = state.withLock { state -> PublicAddressFinder? in
@@ -95,7 +99,7 @@ final class PublicAddressMonitor: PublicAddressAccess {
             defer { state.addresses = addresses }
             return state.addresses
         }
-        daemonState.homeLinks.publicAddresses.publish(addresses.all)
+        watched.publish(addresses.all)
         for address in addresses.all where !old.all.contains(address) {
             logger.notice("this home's public address is \(address)")
         }
@@ -107,11 +111,11 @@ final class PublicAddressMonitor: PublicAddressAccess {
             let state = finder.address.map { "can't be confirmed, so \($0) stays in use" } ?? "isn't known"
             warning = "This home's public IPv4 address \(state). `bramble check --outside` says more."
         }
-        daemonState.update { $0.internet.addressWarning = warning }
+        state.withLock { [warning] in $0.warning = warning }
     }
 
     /// The sources of the IPv4 address; empty if it is fixed.
-    private static func sources(_ settings: Configuration.Internet) -> [AddressSource] {
+    private static func sources(_ settings: InternetSettings) -> [AddressSource] {
         guard !settings.fixedAddresses.contains(where: \.isIPv4) else { return [] }
         let stun = settings.stunServers.map { AddressSource.stun(host: $0.host, port: $0.port) }
         return stun + [.router, .interface, .linkedHome] + settings.echoServers.map(AddressSource.echo)

@@ -1,9 +1,10 @@
-public import Wire
+internal import Outside
+internal import Wire
 
 /// A STUN Binding transaction (RFC 8489), which tells a client its address as the server sees it.
-public struct STUNBinding: Hashable, Sendable {
+struct STUNBinding: Hashable, Sendable {
     /// The port of a server for which none is given.
-    public static let defaultPort: UInt16 = 3478
+    static let defaultPort: UInt16 = 3478
 
     private static let magicCookie: UInt32 = 0x2112_A442
     private static let requestType: UInt16 = 0x0001
@@ -14,7 +15,7 @@ public struct STUNBinding: Hashable, Sendable {
     private let identifier: [UInt8]
 
     /// Creates a transaction with this 96-bit ID. It must be random, so that nobody off the path can answer.
-    public init(id: (UInt64, UInt32) = (.random(in: 0...UInt64.max), .random(in: 0...UInt32.max))) {
+    init(id: (UInt64, UInt32) = (.random(in: 0...UInt64.max), .random(in: 0...UInt32.max))) {
         var writer = ByteWriter()
         writer.writeInteger(Self.magicCookie)
         writer.writeInteger(id.0)
@@ -23,7 +24,7 @@ public struct STUNBinding: Hashable, Sendable {
     }
 
     /// The request, which has no attributes.
-    public var request: [UInt8] {
+    var request: [UInt8] {
         var writer = ByteWriter()
         writer.writeInteger(Self.requestType)
         writer.writeInteger(UInt16(0))
@@ -32,7 +33,7 @@ public struct STUNBinding: Hashable, Sendable {
     }
 
     /// Reads XOR-MAPPED-ADDRESS from the success response to this transaction.
-    public func mappedAddress(in response: [UInt8]) throws(DecodeError) -> IPAddress {
+    func mappedAddress(in response: [UInt8]) throws(DecodeError) -> IPAddress {
         var reader = ByteReader(response)
         let (type, length) = (try reader.readInteger(UInt16.self), try reader.readInteger(UInt16.self))
         let echoed = try reader.readBytes(identifier.count)
@@ -59,7 +60,7 @@ public struct STUNBinding: Hashable, Sendable {
     }
 
     /// Asks an IPv4 server for this host's address; nil if it doesn't answer within two seconds.
-    public func send(to server: SocketAddress) async -> IPAddress? {
+    func send(to server: SocketAddress) async -> IPAddress? {
         await DatagramExchange(
             request: request, server: server, retransmissionInterval: .milliseconds(700), timeout: .seconds(2)
         ).run { try? mappedAddress(in: $0) }

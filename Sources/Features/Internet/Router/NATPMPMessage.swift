@@ -1,12 +1,12 @@
-public import Wire
+internal import Wire
 
 /// The requests and responses of NAT-PMP (RFC 6886).
-public enum NATPMPMessage {
+enum NATPMPMessage {
     /// The gateway's UDP port.
     static let port: UInt16 = 5351
 
     /// A decoded response.
-    public enum Response: Hashable, Sendable {
+    enum Response: Hashable, Sendable {
         /// The gateway's external address.
         case address(IPAddress)
         /// A TCP mapping, whose external port may differ from the requested one.
@@ -15,7 +15,7 @@ public enum NATPMPMessage {
         case failure(code: UInt16)
 
         /// Decodes a response to an address request or a TCP mapping request.
-        public init(_ bytes: [UInt8]) throws(DecodeError) {
+        init(_ bytes: [UInt8]) throws(DecodeError) {
             var reader = ByteReader(bytes)
             let (version, opcode) = (try reader.readInteger(UInt8.self), try reader.readInteger(UInt8.self))
             let result = try reader.readInteger(UInt16.self)

@@ -1,3 +1,4 @@
+internal import Outside
 internal import Wire
 
 /// A router that speaks NAT-PMP. It keeps the mappings of each client apart by itself.

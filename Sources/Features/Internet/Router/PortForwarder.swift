@@ -1,9 +1,7 @@
-internal import ControlAPI
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
-internal import Outside
 internal import Settings
 internal import VRRP
 internal import Wire
@@ -26,7 +24,9 @@ actor PortForwarder {
         var mappings: [PortMapping] = []
     }
 
-    private let daemonState: DaemonState
+    /// The router's mappings; nil unless this node maintains them.
+    nonisolated let status = LatestValue<PortForwardingState?>(nil)
+    private let node: any NodeAccess
     private let logger: Logger
     private var session: Session?
     /// The task that maintains the mappings; nil while forwarding is off. `stop` ends it.
@@ -47,7 +47,7 @@ actor PortForwarder {
     /// How long a change of the settings waits for the router to remove the old mappings.
     private static let removalTimeout = Duration.seconds(2)
 
-    init(daemonState: DaemonState, logger: Logger) { (self.daemonState, self.logger) = (daemonState, logger) }
+    init(node: any NodeAccess, logger: Logger) { (self.node, self.logger) = (node, logger) }
 
     /// Starts, changes or ends the forwarding. Call it while the node still holds the old floating address, because
     /// the router only lets that one remove its mappings.
@@ -79,7 +79,7 @@ actor PortForwarder {
         await running?.value
     }
 
-    private var owner: String { daemonState.snapshot.node?.keyFingerprint ?? "" }
+    private var owner: String { node.view.node?.keyFingerprint ?? "" }
 
     private func removeObsoleteMappings() async {
         guard let old = session else { return }
@@ -102,7 +102,7 @@ actor PortForwarder {
 
     /// The IPv4 floating addresses, in the order of the settings.
     private var candidates: [IPAddress] {
-        let leased = settings.usesDHCP ? daemonState.snapshot.leasedAddress : nil
+        let leased = settings.usesDHCP ? node.view.node?.leasedAddress : nil
         return (settings.floatingAddresses + [leased].compactMap { $0 }).filter(\.isIPv4)
     }
 
@@ -119,7 +119,7 @@ actor PortForwarder {
     }
 
     private func holds(_ address: IPAddress) -> Bool {
-        daemonState.snapshot.node?.floatingAddresses.contains { $0.address.ip == address && $0.state == .active }
+        node.view.node?.floatingAddresses.contains { $0.address.ip == address && $0.state == .active }
             == true
     }
 
@@ -185,9 +185,9 @@ actor PortForwarder {
     }
 
     private func publish(_ state: PortForwardingState?) {
-        let old = daemonState.snapshot.internet.forwarding
+        let old = status.value
         guard state != old else { return }
-        daemonState.update { $0.internet.forwarding = state }
+        status.publish(state)
         guard let state else { return }
         for problem in state.problems where old?.problems.contains(problem) != true { logger.warning("\(problem)") }
         if let status = state.status, status != old?.status { logger.notice("the router \(status.text)") }

@@ -1,17 +1,4 @@
-internal import Alerting
-internal import ControlAPI
-internal import Outside
 internal import Wire
-
-/// What status shows about the public address and the router.
-struct InternetState: Hashable, Sendable {
-    /// Why the public address, which a setting needs, is unknown or unconfirmed.
-    var addressWarning: String?
-    /// The router's mappings; nil unless this node maintains them.
-    var forwarding: PortForwardingState?
-
-    var conditions: [Condition] { addressWarning.map { [Condition(.publicAddress, message: $0)] } ?? [] }
-}
 
 /// The result of the last refresh of the router's mappings.
 struct PortForwardingState: Hashable, Sendable {

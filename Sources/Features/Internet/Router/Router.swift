@@ -1,20 +1,15 @@
-public import Wire
+internal import Wire
 
 /// A TCP port of the router that is forwarded to a port of the client.
-public struct PortMapping: Hashable, Sendable {
+struct PortMapping: Hashable, Sendable {
     /// The port at the router's public address.
-    public var externalPort: UInt16
+    var externalPort: UInt16
     /// The port at the client's address.
-    public var internalPort: UInt16
-
-    /// Creates a mapping.
-    public init(externalPort: UInt16, internalPort: UInt16) {
-        (self.externalPort, self.internalPort) = (externalPort, internalPort)
-    }
+    var internalPort: UInt16
 }
 
 /// Why a request to the router failed.
-public enum RouterError: Error, Hashable, Sendable {
+enum RouterError: Error, Hashable, Sendable {
     /// The router doesn't answer, or its answer is invalid.
     case noAnswer
     /// The port is forwarded by a rule that isn't ours; to this address, if the router tells.
@@ -28,7 +23,7 @@ public enum RouterError: Error, Hashable, Sendable {
 }
 
 /// The router of the local network, spoken to by UPnP or NAT-PMP.
-public protocol Router: Sendable {
+protocol Router: Sendable {
     /// The protocol's name, such as `UPnP`.
     var protocolName: String { get }
 
@@ -46,13 +41,13 @@ public protocol Router: Sendable {
 }
 
 /// Finds out which protocol the gateway speaks.
-public enum RouterDiscovery {
+enum RouterDiscovery {
     /// How often to check the mappings. A router that restarts forgets them.
-    public static let refreshInterval = Duration.seconds(30)
+    static let refreshInterval = Duration.seconds(30)
 
     /// Returns the gateway's client; nil if it speaks neither protocol. UPnP wins, because it can list mappings.
     /// - Parameter client: The local address that requests come from, and that mappings lead to; nil to only read.
-    public static func router(at gateway: IPAddress, client: IPAddress?) async -> (any Router)? {
+    static func router(at gateway: IPAddress, client: IPAddress?) async -> (any Router)? {
         let natpmp = NATPMPRouter(server: SocketAddress(ip: gateway, port: NATPMPMessage.port), client: client)
         async let speaksNATPMP = natpmp.isAnswering()
         let ssdp = SocketAddress(ip: gateway, port: SSDP.group.port)

@@ -1,16 +1,16 @@
-public import Wire
+internal import Wire
 
 /// An HTTP URL on the gateway. Routers can't make a node send requests to any other host.
-public struct GatewayURL: Hashable, Sendable {
+struct GatewayURL: Hashable, Sendable {
     /// The gateway's address, and the port.
-    public let address: SocketAddress
+    let address: SocketAddress
     /// The path and query, in visible ASCII.
-    public let path: String
+    let path: String
 
     private static let maxLength = 512
 
     /// Parses an absolute URL; nil unless its scheme is `http` and its host is `gateway`.
-    public init?(_ text: some StringProtocol, gateway: IPAddress) {
+    init?(_ text: some StringProtocol, gateway: IPAddress) {
         guard text.prefix(7).lowercased() == "http://", text.utf8.count <= Self.maxLength,
             text.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
         else { return nil }
@@ -30,7 +30,7 @@ public struct GatewayURL: Hashable, Sendable {
 }
 
 /// The discovery protocol of UPnP (UPnP Device Architecture 1.1, §1.3).
-public enum SSDP {
+enum SSDP {
     /// The multicast group, 239.255.255.250.
     static let group = SocketAddress(ip: .v4(0xEFFF_FFFA), port: 1900)
 
@@ -47,7 +47,7 @@ public enum SSDP {
         """.utf8)
 
     /// The URL of the device description in a search response; nil if it is invalid or not on `gateway`.
-    public static func location(in response: [UInt8], gateway: IPAddress) -> GatewayURL? {
+    static func location(in response: [UInt8], gateway: IPAddress) -> GatewayURL? {
         let lines = response.split { $0 == 10 || $0 == 13 }.map { String(decoding: $0, as: UTF8.self) }
         guard let status = lines.first?.split(separator: " "), status.count >= 2, status[0].hasPrefix("HTTP/1."),
             status[1] == "200", let line = lines.first(where: { $0.prefix(9).lowercased() == "location:" })

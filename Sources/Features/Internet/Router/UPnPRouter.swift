@@ -1,3 +1,4 @@
+internal import Outside
 internal import Wire
 
 /// A router that is a UPnP Internet Gateway Device.

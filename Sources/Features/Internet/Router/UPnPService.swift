@@ -1,11 +1,12 @@
+internal import Outside
 internal import Wire
 
 /// A WAN connection service of an Internet Gateway Device, version 1 or 2, and its SOAP messages.
-public struct UPnPService: Hashable, Sendable {
+struct UPnPService: Hashable, Sendable {
     /// The service type, which is the namespace of its actions.
-    public let type: String
+    let type: String
     /// Where its actions are posted.
-    public let controlURL: GatewayURL
+    let controlURL: GatewayURL
 
     /// The max size of a device description or a SOAP response, in bytes.
     static let maxDocumentSize = 128 << 10
@@ -16,7 +17,7 @@ public struct UPnPService: Hashable, Sendable {
     }
 
     /// The first four usable services in the device description from `location`.
-    public static func all(in description: [UInt8], from location: GatewayURL) -> [UPnPService] {
+    static func all(in description: [UInt8], from location: GatewayURL) -> [UPnPService] {
         guard let root = XMLReader.parse(description) else { return [] }
         let base = root["URLBase"].flatMap { GatewayURL(token($0), gateway: location.address.ip) } ?? location
         let services = root.descendants(named: "service").compactMap { service -> UPnPService? in
@@ -42,7 +43,7 @@ public struct UPnPService: Hashable, Sendable {
     }
 
     /// The output arguments in the SOAP response to `action`. A fault is thrown as `RouterError.failed`.
-    public static func results(of action: String, in response: [UInt8]) throws(RouterError) -> [String: String] {
+    static func results(of action: String, in response: [UInt8]) throws(RouterError) -> [String: String] {
         guard let body = XMLReader.parse(response)?["Body"] else { throw .noAnswer }
         if let code = body.descendants(named: "errorCode").first.flatMap({ Int(token($0)) }) {
             throw .failed(code: code)

@@ -3,17 +3,17 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
-internal import Wire
+package import Wire
 
 /// One HTTP request over a new connection to a given address, whatever DNS says about the host name.
-struct DirectHTTPRequest: Sendable {
+package struct DirectHTTPRequest: Sendable {
     /// The address to connect to.
     var address: Wire.SocketAddress
     /// The name for `Host` and SNI; nil to use the address.
     var host: HostName?
-    var scheme = WebScheme.http
+    var scheme: WebScheme
     var path: String
-    var headers: [(String, String)] = []
+    var headers: [(String, String)]
     /// The body of a POST; nil for a GET.
     var body: String?
     /// The local address to connect from; nil for any.
@@ -23,8 +23,17 @@ struct DirectHTTPRequest: Sendable {
     /// The max size of the response body, in bytes; nil to leave the body unread.
     var maxResponseSize: Int?
 
+    package init(
+        address: Wire.SocketAddress, host: HostName? = nil, scheme: WebScheme = .http, path: String,
+        headers: [(String, String)] = [], body: String? = nil, source: IPAddress? = nil, timeout: Duration,
+        maxResponseSize: Int? = nil
+    ) {
+        (self.address, self.host, self.scheme, self.path, self.headers) = (address, host, scheme, path, headers)
+        (self.body, self.source, self.timeout, self.maxResponseSize) = (body, source, timeout, maxResponseSize)
+    }
+
     /// Sends the request. Follows no redirect.
-    func send() async -> Result<OutsideHTTPResponse, any Error> {
+    package func send() async -> Result<OutsideHTTPResponse, any Error> {
         var configuration = HTTPClient.Configuration()
         configuration.redirectConfiguration = .disallow
         configuration.timeout = .init(connect: TimeAmount(timeout))

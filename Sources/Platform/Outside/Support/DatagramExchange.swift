@@ -1,9 +1,9 @@
 internal import NIOCore
 internal import NIOPosix
-internal import Wire
+package import Wire
 
 /// Sends a request over UDP and IPv4 until a server answers it.
-struct DatagramExchange: Sendable {
+package struct DatagramExchange: Sendable {
     /// The request.
     var request: [UInt8]
     /// The server. Datagrams from other hosts are ignored.
@@ -15,8 +15,16 @@ struct DatagramExchange: Sendable {
     var retransmissionInterval: Duration
     var timeout: Duration
 
+    package init(
+        request: [UInt8], server: Wire.SocketAddress, group: Wire.SocketAddress? = nil, source: IPAddress? = nil,
+        retransmissionInterval: Duration, timeout: Duration
+    ) {
+        (self.request, self.server, self.group, self.source) = (request, server, group, source)
+        (self.retransmissionInterval, self.timeout) = (retransmissionInterval, timeout)
+    }
+
     /// Returns the first value that `parse` makes of a datagram; nil if there is none in time, or the socket fails.
-    func run<Value: Sendable>(_ parse: @escaping @Sendable ([UInt8]) -> Value?) async -> Value? {
+    package func run<Value: Sendable>(_ parse: @escaping @Sendable ([UInt8]) -> Value?) async -> Value? {
         try? await Timeout.run(timeout) { try await exchange(on: OutsideThread.eventLoops, parse) }.get()
     }
 

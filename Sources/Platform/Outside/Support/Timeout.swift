@@ -1,10 +1,10 @@
 /// Limits the time of an operation that responds to cancellation.
-enum Timeout {
+package enum Timeout {
     /// The time ran out.
     struct Expired: Error {}
 
     /// The result of `operation`, or `Expired` if it was cancelled after `limit`.
-    static func run<Value: Sendable>(
+    package static func run<Value: Sendable>(
         _ limit: Duration, _ operation: @escaping @Sendable () async throws -> Value
     ) async -> Result<Value, any Error> {
         await withThrowingTaskGroup(of: Value.self) { group in

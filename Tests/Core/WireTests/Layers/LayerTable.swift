@@ -37,6 +37,8 @@ struct Layer: Sendable {
         .feature("SystemUpdates", folder: "Updates", others: ["FoundationEssentials"]),
         .feature("Alerts", others: ["FoundationEssentials"]),
         .feature("Mirrors"),
+        .feature("DNS"),
+        .feature("Internet"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
         Layer(

@@ -56,7 +56,6 @@ enum OperationFixture {
             daemonState: state, mailbox: mailbox, settings: settings, releaseManager: releases, publisher: publisher,
             backups: BackupCreator(store: store, apps: apps, daemonState: state) { _ in }, site: site,
             siteMonitor: .init(PrivatePages(), site: site, store: store, daemonState: state, logger: logger),
-            publicAddress: PublicAddressMonitor(daemonState: state, logger: logger), files: files,
-            fileWriter: fileWriter, logger: logger)
+            files: files, fileWriter: fileWriter, logger: logger)
     }
 }
