@@ -168,7 +168,7 @@ let layers: [Target] = [
     .target(name: "HTTPCore", dependencies: ["Wire", nioCore], path: "Sources/Web/HTTPCore", swiftSettings: standard),
     .target(
         name: "Certificates", dependencies: ["ClusterState", "Wire", crypto, x509],
-        path: "Sources/Features/Certificates/Issuing", swiftSettings: small),
+        path: "Sources/Platform/Certificates", swiftSettings: small),
     .target(
         name: "Exchange",
         dependencies: ["Publishing", "Releases", "Wire", nioCore, nioPosix, nioSSL, nioTLS, crypto, logging],
