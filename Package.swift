@@ -55,6 +55,7 @@ func feature(
 let features: [Target] = [
     feature("Telemetry", dependencies: ["Balancing", "VRRP"]),
     feature("Internet", dependencies: ["Homes", "VRRP"]),
+    feature("SiteCertificates", folder: "Certificates", dependencies: ["Certificates", "Homes", x509]),
     feature("DNS", dependencies: ["Homes"]),
     feature("Alerts", dependencies: ["Homes"]),
     feature(
@@ -97,7 +98,7 @@ let layers: [Target] = [
         name: "FeatureKit",
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
-            "Outside", "WebServer", "Exchange", "Membership", "Publishing", "Homes", "DHCP",
+            "Outside", "WebServer", "Certificates", "Exchange", "Membership", "Publishing", "Homes", "DHCP",
             "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(
@@ -167,7 +168,7 @@ let layers: [Target] = [
         swiftSettings: standard),
     .target(name: "HTTPCore", dependencies: ["Wire", nioCore], path: "Sources/Web/HTTPCore", swiftSettings: standard),
     .target(
-        name: "Certificates", dependencies: ["ClusterState", "Wire", crypto, x509],
+        name: "Certificates", dependencies: ["Wire", crypto, x509],
         path: "Sources/Platform/Certificates", swiftSettings: small),
     .target(
         name: "Exchange",
@@ -352,9 +353,12 @@ let tests: [Target] = [
         name: "MembershipTests", dependencies: ["Membership", "Wire"], path: "Tests/Core/MembershipTests",
         swiftSettings: standard),
     .testTarget(
-        name: "CertificatesTests", dependencies: ["Certificates", "ClusterState", "Wire", crypto, x509],
-        path: "Tests/Features/CertificatesTests",
-        swiftSettings: standard),
+        name: "CertificatesTests", dependencies: ["Certificates", "Wire", x509],
+        path: "Tests/Platform/CertificatesTests", swiftSettings: standard),
+    .testTarget(
+        name: "SiteCertificatesTests",
+        dependencies: ["SiteCertificates", "Homes", "Outside", "ClusterState", "Wire", crypto, x509],
+        path: "Tests/Features/SiteCertificatesTests", swiftSettings: standard),
     .testTarget(
         name: "SiteRulesTests", dependencies: ["SiteRules"], path: "Tests/Core/SiteRulesTests", swiftSettings: standard),
     .testTarget(
@@ -399,7 +403,8 @@ let tests: [Target] = [
     .testTarget(
         name: "OperatorToolsTests",
         dependencies: [
-            "CTestStartup", "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings", "Certificates",
+            "CTestStartup", "TestSupport", "bramble", "OperatorTools", "ControlAPI", "Settings", "SiteCertificates",
+            "Certificates",
             "Exchange",
             "LinuxPlatform",
             "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Homes", "Alerting", "Wire",
@@ -412,7 +417,8 @@ let tests: [Target] = [
             "Settings",
             "WebServer",
             "HTTPCore",
-            "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState", "Alerting", "Wire",
+            "SiteCertificates", "Certificates", "LinuxPlatform", "NodeCore", "Membership", "DHCP", "ClusterState",
+            "Alerting", "Wire",
             logging,
             "Outside", lifecycle,
         ], path: "Tests/Daemon/BrambleDaemonTests",
@@ -459,7 +465,7 @@ let simulator: [Target] = [
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "CTestStartup", "Alerts", "DeploySources", "Mirrors", "SystemUpdates",
-    "Telemetry", "Backups", "Deploying", "Updates", "Cards", "Internet",
+    "Telemetry", "Backups", "Deploying", "Updates", "Cards", "Internet", "SiteCertificates",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",

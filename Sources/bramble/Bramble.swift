@@ -38,7 +38,6 @@ struct Bramble: AsyncParsableCommand {
         Sites.self,
         App.self,
         Tunnel.self,
-        Certificate.self,
         Token.self,
         Password.self,
         SSHKey.self,

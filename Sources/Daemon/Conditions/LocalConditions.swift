@@ -89,7 +89,6 @@ struct LocalConditions {
         let ports = [snapshot.httpListener == .closed ? nil : snapshot.httpProblem, snapshot.httpsProblem]
         let skipped = snapshot.site.flatMap { SkippedFilesStatus($0.skippedFiles).warning }
         let others: [Condition?] = [
-            snapshot.certificateProblem.map(certificate),
             snapshot.accessLogProblem.map { Condition(.accessLog, message: $0) },
             skipped.map { Condition(.filesSkipped, message: $0) },
             snapshot.siteWarning.map { node.condition(.siteFolder, $0).withoutWarning },
@@ -101,13 +100,6 @@ struct LocalConditions {
         return own(.webPort, ports.compactMap { $0 }) + others.compactMap { $0 } + content
             + snapshot.siteSettingsWarnings.map { Condition(.settingUnused, "site", message: $0) }
             + snapshot.closedReleases.map { $0.condition(at: node) }
-    }
-
-    /// Without any certificate, HTTPS is down, and the visitor checks skip it.
-    private func certificate(_ problem: String) -> Condition {
-        let condition = Condition(.certificate, message: problem)
-        guard snapshot.ownCertificates != nil, snapshot.certificate == nil else { return condition }
-        return condition.with(\.severity, .outage).with(\.delayFactor, 1)
     }
 
     private func own(_ code: Condition.Code, _ messages: [String]) -> [Condition] {

@@ -15,7 +15,7 @@ struct NodeCommands {
     let now = MonotonicClock.now()
 
     /// The operations that run on the node thread.
-    static let routes: [OperationRoute] = nodes + keys + releases + credentials + certificates
+    static let routes: [OperationRoute] = nodes + keys + releases + credentials
 
     private static let nodes: [OperationRoute] = [
         // `ControlSocketHandler` builds the report on its own thread.
@@ -79,18 +79,6 @@ struct NodeCommands {
         },
     ]
 
-    private static let certificates: [OperationRoute] = [
-        .onNodeThread(GetCertificate.self) { node, _ in node.makeCertificateHandler().statusReply },
-        .onNodeThread(RenewCertificate.self) { node, _ in
-            let handler = node.makeCertificateHandler()
-            if let rejection = handler.renewalRejectionReason { return .failure(rejection) }
-            if let spec = handler.desiredCertificate {
-                node.driver.perform(node.driver.node.updateRecords(at: node.now) { $0.requestRenewal(for: spec) })
-            }
-            return node.makeCertificateHandler().statusReply
-        },
-    ]
-
     private var drains: DrainCommands {
         .init(driver: driver, jobs: daemonState.snapshot.jobs, preempts: driver.configuration.floating.preempt)
     }
@@ -106,12 +94,6 @@ struct NodeCommands {
         var reply = ControlReply.failure("this node is stopping; ask another one")
         driver.perform(driver.node.updateRecords(at: now) { reply = command(&$0) })
         return reply
-    }
-
-    /// Publishes the node's state first, so that the handler sees the latest records.
-    private func makeCertificateHandler() -> CertificateCommandHandler {
-        driver.publishState(at: now)
-        return CertificateCommandHandler(daemonState.snapshot)
     }
 }
 

@@ -17,12 +17,12 @@ struct DashboardService: Service {
     private let daemonState: DaemonState
 
     init(
-        certificates: CertificateManager, releases: DashboardReleases, backups: DashboardBackups,
+        releases: DashboardReleases, backups: DashboardBackups,
         access: AccessService, daemonState: DaemonState, logger: Logger
     ) {
         server = DashboardServer(
             addresses: daemonState.snapshot.configuration.http.addresses, usesReservedPorts: Systemd.hasDescriptorStore,
-            certificates: certificates.certificates, logger: logger
+            certificates: daemonState.certificateStore, logger: logger
         ) { daemonState.snapshot.trustedClients.mayOpenDashboard($0) }
         listeners = DashboardListeners(server, daemonState: daemonState, logger: logger)
         var backend = Self.makeBackend(daemonState, authenticator: access.authenticator)
@@ -31,7 +31,6 @@ struct DashboardService: Service {
         backend.backups = backups
         backend.restores = DashboardRestores(daemonState: daemonState)
         backend.connectors = CloudflaredInstaller(daemonState: daemonState)
-        backend.caCertificate = { certificates.caCertificate }
         backend.probeURL = { DrillVisitor.browserURL(daemonState.snapshot) }
         self.backend = backend
         self.access = access

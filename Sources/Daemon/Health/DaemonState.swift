@@ -31,6 +31,8 @@ final class DaemonState: Sendable {
     let homeLinks = HomeLinks()
     /// Executes control requests for code in the daemon.
     let control = InProcessControl()
+    /// The certificates of the web server and the dashboard. The `CertificateProvider` among the jobs installs them.
+    let certificateStore = ServerCertificateStore()
     /// The connection to other nodes. Services use it through `nodeRPC`.
     let exchange = ExchangeReference()
     /// Where services add events.
@@ -69,16 +71,10 @@ final class DaemonState: Sendable {
         @Boxed var dashboard = DashboardPorts()
         /// Why the access log can't be written.
         var accessLogProblem: String?
-        /// Why the configured certificate can't be used.
-        var certificateProblem: String?
-        /// Warnings about the certificates of the other homes.
-        var homeCertificateWarnings: [String] = []
         /// The owner's certificates that this node serves; nil if it uses the cluster's CA and ACME.
         @Boxed var ownCertificates: OwnCertificates?
         /// Warnings about the files that travel with the settings.
         var sharedFileWarnings: [String] = []
-        /// This node's certificate, loaded from files or issued by the cluster's own CA.
-        @Boxed var certificate: CertificateReport?
         /// Warnings about settings that match no page of a site.
         var siteSettingsWarnings: [String] = []
         /// The live releases with pages that nobody can open.

@@ -13,13 +13,14 @@ struct NodeService: ServiceAccess {
     let mailbox: Mailbox
 
     var httpPort: UInt16 { daemonState.snapshot.httpPort }
-    var hasCertificate: Bool { daemonState.snapshot.certificate != nil }
+    var certificateStore: ServerCertificateStore { daemonState.certificateStore }
+    var ownCertificates: OwnCertificates? { daemonState.snapshot.ownCertificates }
     var arrivals: PublicArrivals { daemonState.arrivals }
     var interfaceAddresses: [IPAddress] { daemonState.snapshot.interfaceAddresses }
 
     var servesHTTPS: Bool {
         let snapshot = daemonState.snapshot
-        return snapshot.configuration.https.isEnabled && snapshot.certificate != nil && snapshot.httpsProblem == nil
+        return snapshot.configuration.https.isEnabled && daemonState.hasCertificate && snapshot.httpsProblem == nil
     }
 
     var hasOpenRequests: Bool {

@@ -117,15 +117,14 @@ struct Bootstrap {
             for job in daemonState.snapshot.jobs { if let decision = job.decide(request) { return decision } }
             return refuse(request)
         }
-        let certificates = CertificateManager(
-            configuration, site: site, daemonState: daemonState, mailbox: mailbox, logger: logger)
         let sharedFiles = SharedFiles(
-            configuration, store: settings.store, files: files, certificates: certificates, daemonState: daemonState,
-            logger: logger)
+            configuration, store: settings.store, files: files, daemonState: daemonState, logger: logger)
         await sharedFiles.apply(configuration, store: settings.store)
         endpoints.homeName = { daemonState.homeLinks.homes?.own.name }
-        endpoints.caCertificate = { certificates.caCertificate }
-        endpoints.acmeKeyAuthorization = { certificates.keyAuthorization(forToken: $0, host: $1) }
+        endpoints.caCertificate = { daemonState.snapshot.certificateProvider?.caCertificate }
+        endpoints.acmeKeyAuthorization = {
+            daemonState.snapshot.certificateProvider?.keyAuthorization(forToken: $0, host: $1)
+        }
         let privatePages = PrivatePages()
         for subscription in site.subscriptions + privatePages.subscriptions { await subscription.apply(configuration) }
         let siteSettingsMonitor = SiteSettingsMonitor(
@@ -143,14 +142,14 @@ struct Bootstrap {
         let drain = DrainSwitch()
         let shutdown = Shutdown(daemonState: daemonState)
         let web = WebService(
-            configuration, certificates: certificates.certificates, accessLog: accessLog, site: site,
+            configuration, certificates: daemonState.certificateStore, accessLog: accessLog, site: site,
             endpoints: endpoints,
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
         let dashboardReleases = DashboardReleases(
             uploads: uploads, comparisons: folderPublisher.comparisons, daemonState: daemonState, logger: logger)
         let dashboard = DashboardService(
-            certificates: certificates, releases: dashboardReleases,
+            releases: dashboardReleases,
             backups: DashboardBackups(creator: backups, events: daemonState.events),
             access: AccessService(files: files, daemonState: daemonState, mailbox: mailbox, logger: logger),
             daemonState: daemonState, logger: logger)
@@ -169,7 +168,7 @@ struct Bootstrap {
                 dashboard,
                 privatePages, daemonState, threshold, mailbox, mdns, site, apps, programs, services,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
-                certificates, accessLog, web, tunnels, jobSettings,
+                sharedFiles, accessLog, web, tunnels, jobSettings,
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
@@ -179,6 +178,7 @@ struct Bootstrap {
                 publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
                 files: files, fileWriter: fileWriter, logger: logger))
         jobSettings.set(jobs)
+        await sharedFiles.installCertificates()
         daemonState.recovery?.report(startup.repair)
         let fileWatcher = SharedFilesService(sharedFiles: sharedFiles, settings: settingsService)
         let reload = ReloadService(
@@ -226,7 +226,6 @@ struct Bootstrap {
             .named(KeptAliveService(apps)),
             .named(KeptAliveService(programs)),
             .named(KeptAliveService(services)),
-            .named(certificates),
             .named(KeptAliveService(homeBackups)),
             .named(folderPublisher),
             .named(publishServer),

@@ -1,5 +1,6 @@
 internal import Certificates
 internal import ClusterState
+internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings

@@ -5,7 +5,7 @@ internal import NodeCore
 internal import Settings
 
 extension DaemonState: CertificateAccess {
-    var hasCertificate: Bool { snapshot.certificate != nil }
+    var hasCertificate: Bool { snapshot.certificateProvider?.hasCertificate == true }
     var usesOwnCertificate: Bool { snapshot.ownCertificates != nil }
     var hasOwnCertificate: Bool { snapshot.ownCertificates?.primary != nil }
     var certifiedNames: [String] { snapshot.certifiedNames }
@@ -17,4 +17,9 @@ extension DaemonState.Snapshot {
         let names = configuration.https.names
         return names.isEmpty ? [] : node?.records.issuance.issued?.names.filter(names.contains) ?? []
     }
+}
+
+extension DaemonState.Snapshot {
+    /// The job that installs the certificates; nil until the jobs exist.
+    var certificateProvider: (any CertificateProvider)? { jobs.first((any CertificateProvider).self) }
 }

@@ -30,7 +30,6 @@ actor SharedFiles {
 
     private let sshKeyPath: String?
     private let files: NodeFiles
-    private let certificates: CertificateManager
     private let daemonState: DaemonState
     private let logger: Logger
     /// Each element asks for a new look at the files.
@@ -38,15 +37,14 @@ actor SharedFiles {
 
     init(
         _ configuration: Configuration, store: SettingsStore, sshKeyPath: String? = SSHKeyInput.cardPath,
-        files: NodeFiles, certificates: CertificateManager, daemonState: DaemonState, logger: Logger
+        files: NodeFiles, daemonState: DaemonState, logger: Logger
     ) {
         let (certificate, ssh) = (CertificateInput(configuration.https), sshKeyPath.map { SSHKeyInput(path: $0) })
         let saved = files.loadFileBaseline().flatMap { try? JSONCoding.decode(Baseline.self, from: $0.utf8) }
         baseline = saved ?? Self.firstBaseline(certificate, ssh, store)
         (certificateInput, sshInput, self.store) = (certificate, ssh, store)
         clusterCertificate = OwnCertificate(value: store.values[.certificate])
-        (self.sshKeyPath, self.files, self.certificates) = (sshKeyPath, files, certificates)
-        (self.daemonState, self.logger) = (daemonState, logger)
+        (self.sshKeyPath, self.files, self.daemonState, self.logger) = (sshKeyPath, files, daemonState, logger)
     }
 
     /// The values that a node without stored settings offers. They only fill in what the cluster has never set.
@@ -127,7 +125,7 @@ actor SharedFiles {
         guard selection != previous.ownCertificates || warnings != previous.sharedFileWarnings else { return }
         for warning in warnings where !previous.sharedFileWarnings.contains(warning) { logger.warning("\(warning)") }
         daemonState.update { ($0.ownCertificates, $0.sharedFileWarnings) = (selection, warnings) }
-        await certificates.updateSource()
+        await installCertificates()
     }
 
     /// On a card, writes the keys that sshd accepts. Returns why that failed.
@@ -145,5 +143,17 @@ actor SharedFiles {
             return "The SSH keys on this node's card are out of date, so a removed key may "
                 + "\(isInForce ? "work again after a restart" : "still work"): \(error)"
         }
+    }
+}
+
+extension SharedFiles: SettingsSubscriber {
+    /// The names of the CA's certificates come from several sections.
+    nonisolated var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.self) { _ in await self.installCertificates() }]
+    }
+
+    /// Gives the web server the certificates that it should have now.
+    nonisolated func installCertificates() async {
+        await daemonState.snapshot.certificateProvider?.installCertificates()
     }
 }

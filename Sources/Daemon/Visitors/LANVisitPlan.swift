@@ -112,7 +112,9 @@ struct LANVisitPlan {
 
     private var pages: [Page] {
         // A certificate or a port that is missing here has its own condition.
-        let hasHTTPS = configuration.https.isEnabled && snapshot.certificate != nil && snapshot.httpsProblem == nil
+        let hasHTTPS =
+            configuration.https.isEnabled && snapshot.certificateProvider?.hasCertificate == true
+            && snapshot.httpsProblem == nil
         func page(_ host: HostName?, isSecure: Bool) -> Page {
             if configuration.pathsWithoutFiles(on: host).appPaths.contains("/") {
                 return (.server, host, "/.bramble/health", isSecure)

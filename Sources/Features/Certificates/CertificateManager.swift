@@ -1,13 +1,12 @@
+internal import Alerting
 internal import Certificates
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Publishing
-internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
 internal import WebServer
@@ -17,24 +16,23 @@ internal import Wire
 /// names, through ACME.
 ///
 /// When the source changes, the old certificates stay in use until the new source has one, so no handshake fails.
-actor CertificateManager: Service {
-    private var source: CertificateSource
-    private var https: Configuration.HTTPS
-    private let nodeName: String
-    /// The first label of the cluster's mDNS name; nil if it has none.
-    private var mdnsLabel: String?
-    private let site: ServedSite
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
+actor CertificateManager: Job, CertificateProvider {
+    /// What the web server has.
+    struct Installed: Sendable {
+        /// The default certificate: the owner's, or one from the cluster's CA.
+        var report: CertificateReport?
+        /// Why the configured certificate can't be used.
+        var problem: String?
+        /// The certificate of the cluster's CA, if that is in use.
+        var caCertificate: [UInt8]?
+    }
+
+    private let context: any FeatureContext
     private let logger: Logger
-    private let writer: RecordWriter
-    private let homeMonitor: HomeCertificateMonitor
     /// The certificate store that the web server consults for TLS handshakes.
-    nonisolated let certificates = ServerCertificateStore()
-    /// The storage of `caCertificate`.
-    private let activeCACertificate = Mutex<[UInt8]?>(nil)
-    /// Each element restarts the task that watches the source.
-    private let sourceChanges = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    private let certificates: ServerCertificateStore
+    private let sources = LatestValue(CertificateSource.off)
+    private let state = Mutex(Installed())
 
     /// The owner's certificates that are in use.
     private var installedOwn: (primary: OwnCertificate?, named: OwnCertificate?)
@@ -53,77 +51,64 @@ actor CertificateManager: Service {
     /// The validity of those certificates. Phones accept at most 825 days.
     private static let validitySeconds: Int64 = 800 * 86400
 
-    init(_ configuration: Configuration, site: ServedSite, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        (https, source) = (configuration.https, CertificateSource(configuration.https, own: nil))
-        (nodeName, self.site) = (configuration.node.name, site)
-        mdnsLabel = configuration.floating.publishedName
-        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
-        let writer = RecordWriter(daemonState: daemonState, mailbox: mailbox)
-        (self.writer, homeMonitor) = (writer, HomeCertificateMonitor(writer: writer))
+    init(_ context: any FeatureContext) {
+        (self.context, logger, certificates) = (context, context.logger, context.service.certificateStore)
     }
 
-    /// The DER certificate of the cluster's CA, for installing in browsers; nil if this node does not use that CA.
-    nonisolated var caCertificate: [UInt8]? { activeCACertificate.withLock { $0 } }
+    nonisolated var stopStage: StopStage { .afterNode }
+    nonisolated var installed: Installed { state.withLock { $0 } }
+    nonisolated var hasCertificate: Bool { installed.report != nil }
+    nonisolated var caCertificate: [UInt8]? { installed.caCertificate }
+    private var source: CertificateSource { sources.value }
 
-    /// The response to an ACME HTTP-01 challenge, whichever node or home placed the order; nil for an unknown token.
     nonisolated func keyAuthorization(forToken token: String, host: String) -> String? {
-        writer.records.issuance.order?.keyAuthorization(forToken: token)
-            ?? ChallengeRelay(writer: writer).keyAuthorization(forToken: token, host: host)
+        context.node.records.issuance.order?.keyAuthorization(forToken: token)
+            ?? ChallengeRelay(context: context).keyAuthorization(forToken: token, host: host)
+    }
+
+    nonisolated func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        let installed = installed
+        guard let problem = installed.problem else { return [] }
+        let condition = Condition(.certificate, message: problem)
+        guard context.certificates.usesOwnCertificate, installed.report == nil else { return [condition] }
+        // Without any certificate, HTTPS is down, and the visitor checks skip it.
+        return [condition.with(\.severity, .outage).with(\.delayFactor, 1)]
     }
 
     /// The `.local` names of the cluster and of this node, plus `localhost`.
     private var defaultNames: [String] {
-        let labels = [mdnsLabel, nodeName].compactMap { $0?.lowercased() }
+        let configuration = context.node.view.configuration
+        let labels = [configuration.floating.publishedName, configuration.node.name].compactMap { $0?.lowercased() }
         let valid = labels.filter { $0.utf8.allSatisfy { $0 < 0x80 && $0 > 0x20 } && !$0.contains(".") }
         return valid.map { $0 + ".local" } + ["localhost"]
     }
 
-    func run() async throws {
-        await cancelWhenGracefulShutdown {
-            await withDiscardingTaskGroup { group in
-                // Runs even if HTTPS is off here: other nodes may use HTTPS, and one node creates the CA for all.
-                group.addTask { while await sleepUnlessCancelled(self.checkClusterCA()) {} }
-                group.addTask { await ChallengeRecordCleaner(writer: self.writer, logger: self.logger).run() }
-                group.addTask { await self.homeMonitor.run() }
-                var watcher = Task { await self.watchSource() }
-                for await _ in self.sourceChanges.stream {
-                    watcher.cancel()
-                    await watcher.value
-                    watcher = Task { await self.watchSource() }
-                }
-                watcher.cancel()
-                await watcher.value
-            }
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            // Runs even if HTTPS is off here: other nodes may use HTTPS, and one node creates the CA for all.
+            group.addTask { while await sleepUnlessCancelled(self.checkClusterCA()) {} }
+            await sources.run(forEach: { $0 }) { await self.watch($0) }
         }
     }
 
     /// Keeps the certificate from ACME current, until the task is cancelled.
-    private func watchSource() async {
+    private func watch(_ source: CertificateSource) async {
         guard case .acme(let desired, let options) = source else { return }
-        await ACMEWorker(desired, accountOptions: options, daemonState: daemonState, mailbox: mailbox, logger: logger)
-            .run { checkACME() }
+        await ACMEWorker(desiredCertificate: desired, accountOptions: options, context: context).run { checkACME() }
     }
 
-    private func apply(_ configuration: Configuration) {
-        (https, mdnsLabel) = (configuration.https, configuration.floating.publishedName)
-        updateSource()
-    }
-
-    /// Installs the certificates that the settings and `DaemonState.Snapshot.ownCertificates` ask for, as far as they are
-    /// available now.
-    func updateSource() {
-        let newSource = CertificateSource(https, own: daemonState.snapshot.ownCertificates)
+    func installCertificates() {
+        let newSource = CertificateSource(context.node.view.configuration.https, own: context.service.ownCertificates)
         if newSource != source {
             if case .acme(let before, _) = source, case .acme(before, _) = newSource { endBackoff(for: before) }
-            source = newSource
+            sources.publish(newSource)
             if source.usesClusterCA || source == .off { removeOwnCertificates() }
             if !source.usesClusterCA { installedFromCA = nil }
             if source == .clusterCA { removeACMECertificates() }
-            daemonState.update {
-                $0.certificateProblem = nil
-                if newSource == .off { $0.certificate = nil }
+            state.withLock {
+                $0.problem = nil
+                if newSource == .off { $0.report = nil }
             }
-            sourceChanges.continuation.yield()
         }
         checkOwnCertificates()
         // Public names get their certificate before the CA's replaces the owner's.
@@ -133,15 +118,15 @@ actor CertificateManager: Service {
 
     /// Retries a failed order at once. New credentials may be the remedy for the failure.
     private func endBackoff(for spec: CertificateSpec) {
-        guard daemonState.snapshot.node?.records.issuance.history(for: spec).failure != nil else { return }
-        mailbox.post(.updateRecords { $0.requestRenewal(for: spec) })
+        guard context.node.view.node?.records.issuance.history(for: spec).failure != nil else { return }
+        context.changes.post { $0.requestRenewal(for: spec) }
     }
 
     /// Publishes the source's problem. Returns whether it has changed.
     @discardableResult
     private func setProblem(_ problem: String?) -> Bool {
-        guard daemonState.snapshot.certificateProblem != problem else { return false }
-        daemonState.update { $0.certificateProblem = problem }
+        guard installed.problem != problem else { return false }
+        state.withLock { $0.problem = problem }
         return true
     }
 
@@ -160,8 +145,8 @@ actor CertificateManager: Service {
             }
             installedOwn = (primary, own.named)
             let report = CertificateReport(
-                .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.notAfter)
-            daemonState.update { $0.certificate = report }
+                source: .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.notAfter)
+            state.withLock { $0.report = report }
         }
         let consequence =
             certificates.hasSource ? " The old one is used until then." : " Until then, there is no HTTPS."
@@ -180,7 +165,7 @@ actor CertificateManager: Service {
     /// Installs the cluster's ACME certificate for its names, and the previous one for the names that it lacks. All
     /// other names keep using the cluster's CA.
     private func checkACME() {
-        guard case .acme(let desired, _) = source, let issuance = daemonState.snapshot.node?.records.issuance else {
+        guard case .acme(let desired, _) = source, let issuance = context.node.view.node?.records.issuance else {
             return
         }
         setProblem(issuance.warning(for: desired, at: ACMEWorker.unixTime)?.text)
@@ -209,7 +194,7 @@ actor CertificateManager: Service {
     /// by the current CA. Returns the delay until the next check.
     @discardableResult
     private func checkClusterCA() -> Duration {
-        let (node, now, isClockSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
+        let (node, now, isClockSet) = (context.node.view.node, MonotonicClock.now(), WallClock.isSynchronized)
         let secret = node?.records.authority
         let authority = secret.flatMap { CertificateAuthority(secret: $0) }
         if source.usesClusterCA, let current = authority ?? candidateCA {
@@ -220,16 +205,16 @@ actor CertificateManager: Service {
                     && now < $0.issuedAt.advanced(by: Self.reissueInterval)
             }
             if isCurrent != true {
-                installCertificates(from: current, for: names, isClockSet)
+                installIssuer(from: current, for: names, isClockSet)
                 installedFromCA = (current.secret, names, isClockSet, now)
             }
         }
         let caCertificate = source.usesClusterCA ? authority?.certificateDER : nil
-        activeCACertificate.withLock { $0 = caCertificate }
+        state.withLock { $0.caCertificate = caCertificate }
         switch node.flatMap({ caSchedule.advance($0, at: now) }) {
         case .create:
-            if let candidateCA { mailbox.post(.updateRecords { $0.createAuthority(candidateCA.secret) }) }
-        case .recordAge(let age): mailbox.post(.updateRecords { $0.advanceAuthorityAge(limit: age) })
+            if let candidateCA { context.changes.post { $0.createAuthority(candidateCA.secret) } }
+        case .recordAge(let age): context.changes.post { $0.advanceAuthorityAge(limit: age) }
         case nil: break
         }
         return secret == nil ? Self.pollInterval.withoutCA : Self.pollInterval.normal
@@ -237,19 +222,19 @@ actor CertificateManager: Service {
 
     /// The `.local` names and aliases of these sites. The cluster's CA cannot sign other domains.
     private func localNames(of sites: [HostName]) -> [String] {
-        (sites + site.aliases(of: sites)).map(\.description).filter { $0.hasSuffix(".local") }
+        (sites + context.sites.served.aliases(of: sites)).map(\.description).filter { $0.hasSuffix(".local") }
     }
 
     /// Installs a callback that issues a certificate when a client first connects to one of this node's addresses.
-    private func installCertificates(from authority: CertificateAuthority, for names: [String], _ isClockSet: Bool) {
+    private func installIssuer(from authority: CertificateAuthority, for names: [String], _ isClockSet: Bool) {
         let logger = logger
         // Backdate by a day for clients with slow clocks. A node whose clock is not set uses the widest possible
         // validity.
         let start =
             isClockSet ? max(WallClock.earliestValidDate, Int64(time(nil)) - 86400) : WallClock.earliestValidDate
         let end = isClockSet ? start + Self.validitySeconds : .max
-        let report = CertificateReport(.cluster, names: names, issuer: nil, expires: isClockSet ? end : nil)
-        daemonState.update { $0.certificate = report }
+        let report = CertificateReport(source: .cluster, names: names, expires: isClockSet ? end : nil)
+        state.withLock { $0.report = report }
         certificates.setSource { address in
             do throws(CertificateAuthority.Failure) {
                 let issued = try authority.issue(for: names, [address].compactMap { $0 }, during: start..<end)
@@ -259,13 +244,6 @@ actor CertificateManager: Service {
                 return nil
             }
         }
-    }
-}
-
-extension CertificateManager: SettingsSubscriber {
-    nonisolated var subscriptions: [SettingsSubscription] {
-        // The names of the CA's certificates come from several sections.
-        [SettingsSubscription(to: \.self) { await self.apply($0) }]
     }
 }
 

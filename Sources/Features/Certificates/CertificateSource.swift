@@ -1,5 +1,5 @@
-internal import Certificates
 internal import ClusterState
+internal import FeatureKit
 internal import Settings
 
 /// Where the web server's certificates come from.
@@ -27,6 +27,9 @@ enum CertificateSource: Equatable {
             self = .acme(CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names), options)
         }
     }
+
+    /// The certificate to order through ACME; nil if ACME is not used.
+    var desiredCertificate: CertificateSpec? { if case .acme(let spec, _) = self { spec } else { nil } }
 
     /// Whether the default certificate is issued by the cluster's CA.
     var usesClusterCA: Bool {

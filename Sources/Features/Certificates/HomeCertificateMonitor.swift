@@ -1,13 +1,15 @@
+internal import Alerting
 internal import ClusterState
-internal import ControlAPI
 internal import FeatureKit
 internal import Homes
 internal import NodeCore
 internal import Settings
+internal import Wire
 
 /// Tells the other homes about this home's certificate, answers their requests, and warns about theirs.
-struct HomeCertificateMonitor: Sendable {
-    private let writer: RecordWriter
+struct HomeCertificateMonitor: Job {
+    private let context: any FeatureContext
+    private let manager: CertificateManager
 
     private static let pollInterval = Duration.seconds(1)
     /// The delay before a report is sent again to a home that didn't take it.
@@ -16,46 +18,33 @@ struct HomeCertificateMonitor: Sendable {
     private static let backoffAfterLinking: Int64 = 900
 
     /// Creates the monitor, and registers its handlers.
-    init(writer: RecordWriter) {
-        self.writer = writer
-        writer.daemonState.homeLinks.onRequest(.certificate) { [self] in await respond(to: $1, from: $0) }
-        writer.daemonState.homeLinks.onSession { [self] home, _ in
+    init(_ context: any FeatureContext, manager: CertificateManager) {
+        (self.context, self.manager) = (context, manager)
+        context.links.onRequest(.certificate) { [self] in await respond(to: $1, from: $0) }
+        context.links.whileLinked { [self] home in
             shortenBackoff()
             await sendReports(to: home)
         }
     }
 
-    /// Keeps the warnings current until the task is cancelled. It has no timer while there is no other home.
-    func run() async {
-        await writer.daemonState.homeLinks.stored.run(forEach: { $0.linked?.others.isEmpty == false ? true : nil }) {
-            _ in
-            repeat { publish(warnings) } while await sleepUnlessCancelled(Self.pollInterval)
-            publish([])
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
+        guard let homes = context.homes.linked, !homes.own.isRemoved, !homes.others.isEmpty, let node = view.node else {
+            return []
         }
-    }
-
-    private var warnings: [String] {
-        let (own, records, time) = (ownReport, writer.records, ACMEWorker.unixTime)
-        return (writer.daemonState.homeLinks.homes?.others ?? []).compactMap {
-            records[HomeCertificate.key(for: $0.id)]?.warning(about: $0.name, own: own, at: time)
-        }
-    }
-
-    private func publish(_ warnings: [String]) {
-        guard writer.daemonState.snapshot.homeCertificateWarnings != warnings else { return }
-        writer.daemonState.update { $0.homeCertificateWarnings = warnings }
+        let (own, time) = (ownReport, ACMEWorker.unixTime)
+        return homes.others
+            .compactMap { node.records[HomeCertificate.key(for: $0.id)]?.warning(about: $0.name, own: own, at: time) }
+            .map { Condition(.homeCertificate, message: $0) }
     }
 
     private var ownReport: HomeCertificate {
-        let snapshot = writer.daemonState.snapshot
-        guard let report = GetCertificate.output(of: CertificateCommandHandler(snapshot).statusReply),
-            report.source != .cluster
-        else {
+        let status = CertificateStatus(context, manager.installed)
+        guard let report = try? status.report(context.node.records), report.source != .cluster else {
             return HomeCertificate(isConfigured: false)
         }
         return HomeCertificate(
             isConfigured: true, isOrdering: report.isRenewing && report.lastError == nil, expires: report.expires,
-            problem: snapshot.certificateProblem ?? "")
+            problem: status.installed.problem ?? "")
     }
 
     /// Sends the report at first and after each change, until the link ends.
@@ -65,7 +54,7 @@ struct HomeCertificateMonitor: Sendable {
             let report = ownReport
             guard report != sent else { continue }
             let request = CertificateRequest.report(report).encoded
-            if (try? await writer.daemonState.homeLinks.request(.certificate, request, to: home.id)) != nil {
+            if (try? await context.links.request(.certificate, request, to: home.id)) != nil {
                 sent = report
             } else {
                 _ = await sleepUnlessCancelled(Self.retryDelay)
@@ -76,10 +65,10 @@ struct HomeCertificateMonitor: Sendable {
     private func respond(to body: [UInt8], from home: Home) async -> [UInt8] {
         switch try? CertificateRequest(decoding: body) {
         case .report(let report):
-            writer.mailbox.post(.updateRecords { $0.write(report, to: HomeCertificate.key(for: home.id)) })
+            context.changes.post { $0.write(report, to: HomeCertificate.key(for: home.id)) }
             return CertificateRequest.response([])
         case .relay(let challenges, let origin, let forwardTo):
-            let relay = ChallengeRelay(writer: writer)
+            let relay = ChallengeRelay(context: context)
             return CertificateRequest.response(
                 await relay.accept(challenges, of: origin, from: home, forwardTo: forwardTo))
         case nil: return CertificateRequest.response([])
@@ -88,11 +77,10 @@ struct HomeCertificateMonitor: Sendable {
 
     /// Brings the next attempt forward if the last one may have failed for lack of a link.
     private func shortenBackoff() {
-        guard let history = writer.records.issuance.history, let failure = history.failure,
+        guard let history = context.node.records.issuance.history, let failure = history.failure,
             [.validationFailed, .homeUnreachable].contains(failure.reason)
         else { return }
         let retryAt = min(failure.retryAt, failure.time + Self.backoffAfterLinking)
-        writer.mailbox.post(
-            .updateRecords { $0.updateIssuanceHistory(for: history.spec) { $0.failure?.retryAt = retryAt } })
+        context.changes.post { $0.updateIssuanceHistory(for: history.spec) { $0.failure?.retryAt = retryAt } }
     }
 }

@@ -5,6 +5,7 @@ internal import DeploySources
 internal import FeatureKit
 internal import Internet
 internal import Mirrors
+internal import SiteCertificates
 internal import SystemUpdates
 internal import Telemetry
 
@@ -13,6 +14,7 @@ package func registerFeatures() {
     Features.register([
         TelemetryFeature.self,
         InternetFeature.self,
+        CertificatesFeature.self,
         DNSFeature.self,
         AlertsFeature.self,
         UpdatesFeature.self,

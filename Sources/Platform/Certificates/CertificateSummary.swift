@@ -1,6 +1,6 @@
 internal import FoundationEssentials
 internal import SwiftASN1
-internal import X509
+package import X509
 
 /// The fields of a certificate that status reports show.
 public struct CertificateSummary: Hashable, Sendable {
@@ -16,9 +16,20 @@ public struct CertificateSummary: Hashable, Sendable {
     /// Parses a DER certificate; nil if it is invalid.
     public init?(der: [UInt8]) {
         guard let certificate = try? Certificate(derEncoded: der) else { return nil }
-        names = ((try? ACMECertificateCodec.dnsNames(of: certificate)) ?? []).sorted()
+        names = ((try? certificate.dnsNames()) ?? []).sorted()
         let all = try? certificate.extensions.subjectAlternativeNames
         alternativeNames = Set(all?.map { "\($0)".lowercased() } ?? [])
         (issuer, notAfter) = ("\(certificate.issuer)", Int64(certificate.notValidAfter.timeIntervalSince1970))
+    }
+}
+
+extension Certificate {
+    /// The certificate's DNS subject alternative names, in lower case.
+    package func dnsNames() throws -> Set<String> {
+        let names: [String?] =
+            try extensions.subjectAlternativeNames?.map { name in
+                if case .dnsName(let text) = name { text.lowercased() } else { nil }
+            } ?? []
+        return Set(names.compactMap { $0 })
     }
 }

@@ -6,7 +6,7 @@ import SwiftASN1
 import Testing
 import X509
 
-@testable import Certificates
+@testable import SiteCertificates
 
 @Suite("A visit to an issuer")
 struct ACMEClientTests {

@@ -2,7 +2,7 @@ import ClusterState
 import Synchronization
 import Testing
 
-@testable import Certificates
+@testable import SiteCertificates
 
 /// Answers one name at a time by DNS-01, and keeps what it was offered.
 private final class OneAtATime: ACMEChallengeSolver {

@@ -3,6 +3,8 @@ import Homes
 import Testing
 import Wire
 
+@testable import SiteCertificates
+
 @Suite("Certificates in linked homes")
 struct HomeCertificateTests {
     private static let spec = CertificateSpec(directoryURL: "https://ca/dir", names: ["a.org"])

@@ -1,10 +1,9 @@
-import Certificates
 import ClusterState
 import Outside
 import Synchronization
 import Testing
 
-@testable import BrambleDaemon
+@testable import SiteCertificates
 
 /// The zone a.org at a provider.
 private final class Zone: ChallengeZone {

@@ -1,7 +1,7 @@
 import ClusterState
 import Synchronization
 
-@testable import Certificates
+@testable import SiteCertificates
 
 /// Answers as an ACME server does, one after the other for each address; the last one again and again.
 final class Script: Sendable {

@@ -3,6 +3,8 @@ import HomeLink
 import Homes
 import Wire
 
+@testable import SiteCertificates
+
 extension FuzzTarget {
     /// A request about certificates from another home.
     static let certificateRequest = FuzzTarget("certificate-request", maxLength: 2048) {

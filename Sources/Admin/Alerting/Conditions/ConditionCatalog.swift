@@ -89,9 +89,6 @@ extension Condition.Code {
     )
     package static let accessLog = Self(
         "access_log", .risk, .settings, "The access log can't be written", traits: .local)
-    package static let certificate = Self(
-        "certificate", .risk, .certificates, "The certificate needs attention", delay: 10, traits: .local,
-        causes: [.offline], recovery: "The certificate is fine again")
     package static let visitFailed = Self(
         "visit_failed", .outage, .sites, "Visitors don't get %", fix: .logs, traits: .local,
         causes: [.isolated, .noNodeServes, .addressDown, .addressConflict, .webPort])
@@ -153,9 +150,6 @@ extension Condition.Code {
         ], ownCauses: [.dnsName, .visitFailed])
     package static let homeSync = Self(
         "home_sync", .risk, .homes, "The homes don't have the same sites", traits: .confidential, causes: [.offline])
-    package static let homeCertificate = Self(
-        "home_certificate", .risk, .certificates, "Check another home's certificate", delay: 10,
-        causes: [.offline, .homeGone])
 
     // MARK: - Work that one node does for all
 
@@ -233,10 +227,10 @@ extension Condition.Code {
         .interfaceDown, .duplicateCard, .oldVersion, .keyProblem, .systemNotice, .nodeFault, .hookFailed, .noLease,
         .addressConflict, .macConflict, .addressUnusable, .addressDown, .appDown, .appDegraded, .appRejected,
         .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped, .webPort,
-        .accessLog, .certificate, .visitFailed, .appVisitFailed, .settingsFile, .editRefused, .settingsRemoved,
+        .accessLog, .visitFailed, .appVisitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
         .tunnelDown, .tunnelDegraded, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline, .publicDown,
-        .homeSync, .homeCertificate, .backup, .backupKey, .appStateLost, .restoreFailed,
+        .homeSync, .backup, .backupKey, .appStateLost, .restoreFailed,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
         .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStopped, .appStateUnsaved,
         .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused, .releaseConflict,

@@ -26,8 +26,6 @@ public struct Backend: Sendable {
     public var passwords: PasswordService?
     /// Downloads the programs of tunnels.
     public var connectors: (any ConnectorInstaller)?
-    /// Returns the certificate of the cluster's authority; nil if it has none.
-    public var caCertificate: @Sendable () -> [UInt8]? = { nil }
     /// Returns the one URL of the site that pages may request, for a drill.
     public var probeURL: @Sendable () -> String? = { nil }
     /// The events of `GET /api/stream`.

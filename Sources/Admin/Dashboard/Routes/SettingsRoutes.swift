@@ -1,4 +1,4 @@
-internal import ControlAPI
+package import ControlAPI
 
 /// The cluster's settings, their history, and the cards' SSH keys.
 enum SettingsRoutes {
@@ -103,7 +103,7 @@ enum SettingsRoutes {
 extension Call {
     /// Sends a request about the settings, and returns what it has changed.
     @discardableResult
-    func change(_ request: SettingsRequest) async throws(APIError) -> SettingsChangeReport {
+    package func change(_ request: SettingsRequest) async throws(APIError) -> SettingsChangeReport {
         try await send(request, for: \.change)
     }
 }

@@ -1,11 +1,14 @@
+package import WebServer
 package import Wire
 
 /// How this node serves visitors, and the switches that take it out of service for a while. No call blocks.
 package protocol ServiceAccess: Sendable {
     /// The port on which the web server listens for HTTP, or else the configured one.
     var httpPort: UInt16 { get }
-    /// Whether the web server has a certificate.
-    var hasCertificate: Bool { get }
+    /// Where the web server and the dashboard look up their certificates.
+    var certificateStore: ServerCertificateStore { get }
+    /// The owner's certificates that this node serves; nil if it uses the cluster's CA and ACME.
+    var ownCertificates: OwnCertificates? { get }
     /// Whether HTTPS is enabled, has a certificate, and is on the configured port.
     var servesHTTPS: Bool { get }
     /// When visitors from the Internet last arrived.

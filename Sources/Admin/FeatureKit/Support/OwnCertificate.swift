@@ -1,55 +1,59 @@
-internal import Certificates
+package import Certificates
 internal import ClusterState
 internal import Settings
-internal import WebServer
+package import WebServer
 
 /// A certificate of the owner with its matching key, from this node's files or from the cluster.
-struct OwnCertificate: Equatable, Sendable {
+package struct OwnCertificate: Equatable, Sendable {
     /// The chain and the key. Secret.
-    let pem: String
-    let summary: CertificateSummary?
+    package let pem: String
+    package let summary: CertificateSummary?
 
     /// Why a pair can't be used, as the end of a sentence.
-    struct Problem: Error { let reason: String }
+    package struct Problem: Error { package let reason: String }
 
     /// Checks a pair, and keeps nothing of its files but the chain and the key.
-    init(_ pair: ServerCertificate) throws(Problem) {
+    package init(_ pair: ServerCertificate) throws(Problem) {
         if case .unusable(let reason) = pair.warning(at: nil) { throw Problem(reason: reason) }
         guard let pem = pair.pem else { throw Problem(reason: "they can't be read") }
         (self.pem, summary) = (pem, pair.leaf.flatMap(CertificateSummary.init))
     }
 
     /// Parses the cluster's value; nil if it is missing or unusable.
-    init?(value: String?) {
+    package init?(value: String?) {
         guard let pem = SharedFile.text(of: value) else { return nil }
         try? self.init(ServerCertificate(pem: pem))
     }
 
-    var pair: ServerCertificate { ServerCertificate(pem: pem) }
+    package var pair: ServerCertificate { ServerCertificate(pem: pem) }
     /// The cluster's value for it; nil if it is too large.
-    var value: String? { SharedFile.value(of: pem) }
-    var digest: String { SharedFile.digest(of: Array(pem.utf8)) }
+    package var value: String? { SharedFile.value(of: pem) }
+    package var digest: String { SharedFile.digest(of: Array(pem.utf8)) }
 
     /// Whether it has expired at `now`, in Unix seconds; false if the clock isn't set.
-    func isExpired(at now: Int64?) -> Bool {
+    package func isExpired(at now: Int64?) -> Bool {
         guard let now, let summary else { return false }
         return summary.notAfter <= now
     }
 
     /// Whether it is valid for all names and addresses of `other`.
-    func covers(_ other: OwnCertificate) -> Bool {
+    package func covers(_ other: OwnCertificate) -> Bool {
         (summary?.alternativeNames ?? []).isSuperset(of: other.summary?.alternativeNames ?? [])
     }
 }
 
 /// The owner's certificates that a node serves.
-struct OwnCertificates: Equatable, Sendable {
+package struct OwnCertificates: Equatable, Sendable {
     /// The default certificate; nil if the settings name files, but there is no usable certificate.
-    var primary: OwnCertificate?
+    package var primary: OwnCertificate?
     /// A certificate that overrides the default for its own names.
-    var named: OwnCertificate?
+    package var named: OwnCertificate?
     /// Why this node's files can't be used.
-    var fileProblem: String?
+    package var fileProblem: String?
     /// A warning that a certificate expires, or is this node's alone.
-    var warning: String?
+    package var warning: String?
+
+    package init(primary: OwnCertificate?, named: OwnCertificate? = nil, fileProblem: String? = nil) {
+        (self.primary, self.named, self.fileProblem) = (primary, named, fileProblem)
+    }
 }

@@ -58,7 +58,7 @@ struct SupportFileBuilder: Sendable {
     /// The reports that one node makes for the whole cluster.
     private func clusterFiles() async -> [File] {
         let own: [(name: String, request: any ControlOperation)] = [
-            ("settings-history.json", SettingsRequest.history), ("certificate.json", GetCertificate()),
+            ("settings-history.json", SettingsRequest.history)
         ]
         let requests = Self.order.sorted(own + Features.all.flatMap { $0.supportReports }) { $0.name }
         return await NodeRPC.map(requests) {

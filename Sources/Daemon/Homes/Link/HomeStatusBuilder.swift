@@ -64,7 +64,7 @@ struct HomeStatusBuilder {
                 Condition(.homeSync, message: $0).with(\.severity, problems.isAdvice ? .advice : .risk)
             }
         }
-        return found + snapshot.homeCertificateWarnings.map { Condition(.homeCertificate, message: $0) }
+        return found
     }
 
     private func addressProblem(of home: Home) -> String? {

@@ -1,3 +1,4 @@
+internal import Certificates
 internal import ClusterState
 internal import Crypto
 internal import FoundationEssentials
@@ -30,7 +31,7 @@ enum ACMECertificateCodec {
             let chain = try documents.prefix(maxChainLength).map { try Certificate(pemDocument: $0) }
             let key = try P256.Signing.PrivateKey(rawRepresentation: order.key)
             if let leaf = chain.first, leaf.publicKey == .init(key.publicKey), leaf.notValidBefore < leaf.notValidAfter,
-                Set(Issuance.Order.identifiers(for: order.names)).isSubset(of: try dnsNames(of: leaf))
+                Set(Issuance.Order.identifiers(for: order.names)).isSubset(of: try leaf.dnsNames())
             {
                 let pems = try chain.map { try $0.serializeAsPEM().pemString }
                 let (start, end) = (leaf.notValidBefore, leaf.notValidAfter)
@@ -42,14 +43,5 @@ enum ACMECertificateCodec {
             throw ACMEError(.other, "the certificate can't be read: \(error)", invalidatesOrder: true)
         }
         throw ACMEError(.other, "the issuer has sent a certificate that wasn't ordered", invalidatesOrder: true)
-    }
-
-    /// The certificate's DNS subject alternative names, in lower case.
-    static func dnsNames(of certificate: Certificate) throws -> Set<String> {
-        let names: [String?] =
-            try certificate.extensions.subjectAlternativeNames?.map { name in
-                if case .dnsName(let text) = name { text.lowercased() } else { nil }
-            } ?? []
-        return Set(names.compactMap { $0 })
     }
 }

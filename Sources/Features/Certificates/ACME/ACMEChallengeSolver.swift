@@ -1,16 +1,16 @@
 internal import Crypto
 
 /// A name that the ACME server has yet to validate, with the challenges that it offers for it.
-public struct PendingAuthorization: Hashable, Sendable {
+struct PendingAuthorization: Hashable, Sendable {
     /// The ordered name. A wildcard starts with `*.`.
-    public let name: String
+    let name: String
     /// The token of the HTTP-01 challenge; nil if the server offers none.
-    public let httpToken: String?
+    let httpToken: String?
     /// The TXT value that answers the DNS-01 challenge; nil if the server offers none.
-    public let txtValue: String?
+    let txtValue: String?
 
     /// Creates an authorization.
-    public init(name: String, httpToken: String?, txtValue: String?) {
+    init(name: String, httpToken: String?, txtValue: String?) {
         (self.name, self.httpToken, self.txtValue) = (name, httpToken, txtValue)
     }
 
@@ -23,13 +23,13 @@ public struct PendingAuthorization: Hashable, Sendable {
     }
 
     /// The name of the TXT record for the DNS-01 challenge of `name` (RFC 8555 §8.4).
-    public static func txtName(for name: String) -> String {
+    static func txtName(for name: String) -> String {
         "_acme-challenge." + (name.hasPrefix("*.") ? String(name.dropFirst(2)) : name)
     }
 }
 
 /// How the ACME server validates a name.
-public enum ChallengeType: String, Sendable {
+enum ChallengeType: String, Sendable {
     /// It fetches a page from port 80.
     case http01 = "http-01"
     /// It looks up a TXT record.
@@ -37,7 +37,7 @@ public enum ChallengeType: String, Sendable {
 }
 
 /// Puts the responses to challenges in place before the ACME server is asked to check them.
-public protocol ACMEChallengeSolver: Sendable {
+protocol ACMEChallengeSolver: Sendable {
     /// Returns the challenge to answer now for each of `unanswered`. One that is left out is offered again at the next
     /// poll of the order.
     /// - Parameter validating: The authorizations that the server is checking. Their responses must stay in place.
@@ -47,12 +47,9 @@ public protocol ACMEChallengeSolver: Sendable {
 }
 
 /// Picks HTTP-01 for every name. The caller already serves the order's tokens.
-public struct HTTPChallengeSolver: ACMEChallengeSolver {
-    /// Creates the solver.
-    public init() {}
-
+struct HTTPChallengeSolver: ACMEChallengeSolver {
     /// Returns HTTP-01 for all of `unanswered`.
-    public func prepare(
+    func prepare(
         _ unanswered: [PendingAuthorization], validating: [PendingAuthorization]
     ) -> [PendingAuthorization: ChallengeType] {
         Dictionary(unanswered.map { ($0, .http01) }) { first, _ in first }

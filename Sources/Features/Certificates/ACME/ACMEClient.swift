@@ -1,16 +1,16 @@
-public import ClusterState
+internal import ClusterState
 internal import Crypto
 internal import FoundationEssentials
 internal import SwiftASN1
 internal import X509
 
 /// An ACME client (RFC 8555) that obtains certificates for public names with HTTP-01 or DNS-01 challenges.
-public struct ACMEClient: Sendable {
+struct ACMEClient: Sendable {
     /// Suspends the task for a duration.
-    public typealias SleepFunction = @Sendable (Duration) async -> Void
+    typealias SleepFunction = @Sendable (Duration) async -> Void
 
     /// The account, including its URL once it is registered.
-    public private(set) var account: Issuance.Account
+    private(set) var account: Issuance.Account
     private var session: ACMESession
     private let accountOptions: ACMEAccountOptions
     private let sleep: SleepFunction
@@ -25,15 +25,15 @@ public struct ACMEClient: Sendable {
     private static let maxTokenLength = 200
 
     /// Generates a P-256 private key, in its raw representation.
-    public static func generateKey() -> [UInt8] { Array(P256.Signing.PrivateKey().rawRepresentation) }
+    static func generateKey() -> [UInt8] { Array(P256.Signing.PrivateKey().rawRepresentation) }
 
     /// Converts a raw private key to PEM; nil if the key is invalid.
-    public static func pem(ofKey key: [UInt8]) -> [UInt8]? {
+    static func pem(ofKey key: [UInt8]) -> [UInt8]? {
         (try? P256.Signing.PrivateKey(rawRepresentation: key)).map { Array($0.pemRepresentation.utf8) }
     }
 
     /// Creates a client, and fetches the directory of the account's ACME server.
-    public init(
+    init(
         _ account: Issuance.Account, accountOptions: ACMEAccountOptions = ACMEAccountOptions(),
         solver: any ACMEChallengeSolver = HTTPChallengeSolver(), transport send: @escaping ACMETransport,
         sleep: @escaping SleepFunction = { try? await Task.sleep(for: $0) }
@@ -45,7 +45,7 @@ public struct ACMEClient: Sendable {
 
     /// Registers the account (`newAccount`). For a key that is already registered, the server returns the existing
     /// account.
-    public mutating func registerAccount() async throws(ACMEError) {
+    mutating func registerAccount() async throws(ACMEError) {
         let url = session.directory.newAccount
         var request = ACMEMessage.NewAccount(contact: accountOptions.email.map { ["mailto:" + $0] })
         do {
@@ -66,7 +66,7 @@ public struct ACMEClient: Sendable {
     /// must be served before `completeOrder` is called.
     /// - Parameter previous: The certificate that the order replaces. Let's Encrypt exempts such orders from its rate
     ///   limits.
-    public mutating func createOrder(
+    mutating func createOrder(
         _ spec: CertificateSpec, names: [String]? = nil, replacing previous: Issuance.IssuedCertificate? = nil
     ) async throws(ACMEError) -> Issuance.Order {
         let names = names ?? spec.names
@@ -128,7 +128,7 @@ public struct ACMEClient: Sendable {
 
     /// Responds to the challenges, finalizes the order and downloads the certificate. Resumes from any order status,
     /// even if another node created the order.
-    public mutating func completeOrder(_ order: Issuance.Order) async throws(ACMEError) -> Issuance.IssuedCertificate {
+    mutating func completeOrder(_ order: Issuance.Order) async throws(ACMEError) -> Issuance.IssuedCertificate {
         var waitedSeconds: Int64 = 0
         while true {
             let (resource, retryAfter) = try await postAsGet(ACMEMessage.Order.self, at: order.url)

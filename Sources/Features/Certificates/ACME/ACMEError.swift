@@ -1,32 +1,32 @@
-public import ClusterState
+internal import ClusterState
 internal import FoundationEssentials
 
 /// A failed ACME operation.
-public struct ACMEError: Error, Sendable {
+struct ACMEError: Error, Sendable {
     /// The category of the failure, which determines the advice to the user.
-    public var reason: IssuanceFailure
+    var reason: IssuanceFailure
     /// The message from the server or the system, sanitized for display.
-    public var detail: String
+    var detail: String
     /// The server's `Retry-After` value in seconds, if it sent one.
-    public var retryAfter: Int64?
+    var retryAfter: Int64?
     /// Whether the order can no longer succeed.
-    public var invalidatesOrder = false
+    var invalidatesOrder = false
     /// The names that caused the failure. An order without them may succeed.
-    public var failedNames: [FailedName] = []
+    var failedNames: [FailedName] = []
     /// Whether the server has deactivated the account, so that a new one is needed.
-    public var isAccountDeactivated = false
+    var isAccountDeactivated = false
     /// The problem document from the server.
     private var problem: ACMEMessage.Problem?
     /// The last component of the problem's type URN, such as `badNonce`.
     var problemType = ""
 
     /// Creates an error. `detail` may be untrusted text.
-    public init(_ reason: IssuanceFailure, _ detail: String = "", invalidatesOrder: Bool = false) {
+    init(_ reason: IssuanceFailure, _ detail: String = "", invalidatesOrder: Bool = false) {
         (self.reason, self.detail, self.invalidatesOrder) = (reason, Self.sanitize(detail), invalidatesOrder)
     }
 
     /// Creates the error for names that can't be validated. An order without them may succeed.
-    public init(failedNames: [FailedName]) {
+    init(failedNames: [FailedName]) {
         self.init(failedNames.first?.reason ?? .other, failedNames.first?.detail ?? "", invalidatesOrder: true)
         self.failedNames = failedNames.map { FailedName($0.name, $0.reason, detail: Self.sanitize($0.detail)) }
     }

@@ -1,4 +1,3 @@
-internal import Certificates
 internal import ClusterState
 internal import Glibc
 internal import Outside

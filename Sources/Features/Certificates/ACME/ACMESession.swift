@@ -2,28 +2,28 @@ internal import FoundationEssentials
 internal import ClusterState
 
 /// An HTTP request to an ACME server.
-public struct ACMERequest: Hashable, Sendable {
+struct ACMERequest: Hashable, Sendable {
     /// The request URL.
-    public var url: String
+    var url: String
     /// The JWS to POST; nil for a GET request.
-    public var body: [UInt8]?
+    var body: [UInt8]?
 }
 
 /// An HTTP response from an ACME server.
-public struct ACMEResponse: Hashable, Sendable {
+struct ACMEResponse: Hashable, Sendable {
     /// The HTTP status code.
-    public var status: Int
+    var status: Int
     /// The `Replay-Nonce` header, for use in the next request.
-    public var nonce: String?
+    var nonce: String?
     /// The `Location` header: the URL of the created resource.
-    public var location: String?
+    var location: String?
     /// The `Retry-After` header, in seconds.
-    public var retryAfter: Int64?
+    var retryAfter: Int64?
     /// The response body.
-    public var body: [UInt8]
+    var body: [UInt8]
 
     /// Creates a response.
-    public init(
+    init(
         status: Int, nonce: String? = nil, location: String? = nil, retryAfter: Int64? = nil, body: [UInt8] = []
     ) {
         (self.status, self.nonce, self.location) = (status, nonce, location)
@@ -31,7 +31,7 @@ public struct ACMEResponse: Hashable, Sendable {
     }
 
     /// Creates a response from header fields with lower-case names. `now` is the Unix time.
-    public init(status: Int, headers: [String: String], body: [UInt8], now: Int64) {
+    init(status: Int, headers: [String: String], body: [UInt8], now: Int64) {
         self.init(
             status: status, nonce: headers["replay-nonce"], location: headers["location"],
             retryAfter: headers["retry-after"].flatMap { RetryAfter.seconds($0, now: now) }, body: body)
@@ -39,7 +39,7 @@ public struct ACMEResponse: Hashable, Sendable {
 }
 
 /// Sends a request to an ACME server and returns the response.
-public typealias ACMETransport = @Sendable (ACMERequest) async throws(ACMEError) -> ACMEResponse
+typealias ACMETransport = @Sendable (ACMERequest) async throws(ACMEError) -> ACMEResponse
 
 /// Sends signed requests to one ACME server, and manages the nonces and retries.
 struct ACMESession: Sendable {

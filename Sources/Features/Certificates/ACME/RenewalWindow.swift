@@ -1,18 +1,18 @@
-public import ClusterState
+internal import ClusterState
 internal import FoundationEssentials
 internal import SwiftASN1
 internal import X509
 
 /// The period in which the CA suggests renewing a certificate (ARI, RFC 9773). For a revoked certificate, it is in the
 /// past.
-public struct RenewalWindow: Hashable, Sendable {
+struct RenewalWindow: Hashable, Sendable {
     /// The window in Unix seconds; nil if the server does not support ARI.
-    public var period: Range<Int64>?
+    var period: Range<Int64>?
     /// The number of seconds until the window should be fetched again, if the server specifies one.
-    public var retryAfter: Int64?
+    var retryAfter: Int64?
 
     /// Fetches the renewal window of a certificate. No account is needed.
-    public init(of issued: Issuance.IssuedCertificate, transport send: ACMETransport) async throws(ACMEError) {
+    init(of issued: Issuance.IssuedCertificate, transport send: ACMETransport) async throws(ACMEError) {
         let directory = try await ACMESession.fetchDirectory(at: issued.spec.directoryURL, send)
         guard let base = directory.renewalInfo, let identifier = Self.certificateID(of: issued) else { return }
         let url = base + (base.hasSuffix("/") ? "" : "/") + identifier

@@ -1,10 +1,13 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ClusterState
+internal import ControlAPI
+internal import Glibc
+internal import LinuxPlatform
+internal import OperatorTools
+internal import Settings
+internal import WebServer
 
-struct Certificate: ParsableCommand {
+struct CertificateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "certificate",
         abstract: "Show the certificate for HTTPS, renew it now, or set your own.",
@@ -18,7 +21,7 @@ struct Certificate: ParsableCommand {
         subcommands: [Show.self, Renew.self, SetFiles.self], defaultSubcommand: Show.self)
 
     static func print(_ report: CertificateReport, json: Bool) throws {
-        json ? Output.writeLine(try JSONCoding.string(report)) : Output.write(CertificateRenderer(report).text)
+        json ? Output.writeLine(try JSONCoding.string(report)) : Output.write(CertificateRenderer(report: report).text)
     }
 
     struct Show: ParsableCommand {
@@ -31,7 +34,7 @@ struct Certificate: ParsableCommand {
 
         @OptionGroup var options: DaemonOptions
 
-        func run() throws { try Certificate.print(options.send(GetCertificate()), json: json) }
+        func run() throws { try CertificateCommand.print(options.send(GetCertificate()), json: json) }
     }
 
     struct SetFiles: ParsableCommand {
@@ -55,11 +58,28 @@ struct Certificate: ParsableCommand {
 
         func run() throws {
             let pem: String
-            do throws(FileEditError) { pem = try SharedFileInput.certificate(chainFile: fullchain, keyFile: key) } catch
-            {
-                throw Output.report(error)
-            }
+            do throws(FileEditError) { pem = try readFiles() } catch { throw Output.report(error) }
             try options.change(.setCertificate(pem: pem))
+        }
+
+        /// Returns the chain and the key as PEM, without anything else that the files contain. Each may have 1 MiB.
+        private func readFiles() throws(FileEditError) -> String {
+            let pair: ServerCertificate
+            do throws(SystemError) {
+                pair = ServerCertificate(
+                    chain: try WholeFile.read(fullchain, limit: 1 << 20), key: try WholeFile.read(key, limit: 1 << 20))
+            } catch {
+                throw FileEditError("\(error). Nothing was changed.")
+            }
+            if case .unusable(let reason) = pair.warning(at: nil) {
+                throw FileEditError("\(fullchain) and \(key) can't be used: \(reason). Nothing was changed.")
+            }
+            guard let pem = pair.pem, SharedFile.value(of: pem) != nil else {
+                throw FileEditError(
+                    "the chain and the key have more than \(SettingKey.maxValueSize >> 10) KB. Nothing was changed. Remove "
+                        + "the certificates that the chain doesn't need.")
+            }
+            return pem
         }
     }
 
@@ -99,13 +119,15 @@ struct Certificate: ParsableCommand {
         func run() throws {
             var report = try options.send(RenewCertificate())
             if !json { Output.writeMessage("The nodes are asking for a new certificate.") }
-            if noWait { return json ? try Certificate.print(report, json: true) : () }
+            if noWait { return json ? try CertificateCommand.print(report, json: true) : () }
             let deadline = ContinuousClock.now + .seconds(timeout)
             while report.isRenewing, ContinuousClock.now < deadline {
                 usleep(500_000)
                 report = try options.send(GetCertificate())
             }
-            guard report.isRenewing || report.lastError != nil else { return try Certificate.print(report, json: json) }
+            guard report.isRenewing || report.lastError != nil else {
+                return try CertificateCommand.print(report, json: json)
+            }
             let failure =
                 report.isRenewing
                 ? "not done after \(timeout) s. The nodes carry on; `bramble certificate` shows the result."
@@ -113,7 +135,7 @@ struct Certificate: ParsableCommand {
             if json {
                 try Output.writeJSON(report, failure: failure)
             } else {
-                try Certificate.print(report, json: false)
+                try CertificateCommand.print(report, json: false)
             }
             Output.writeDiagnostic("bramble: \(failure)")
             throw ExitCode(report.isRenewing ? 3 : 1)

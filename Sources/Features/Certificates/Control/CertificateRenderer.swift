@@ -1,15 +1,12 @@
-public import ControlAPI
+internal import ControlAPI
 internal import Settings
 
 /// Renders a certificate report for `bramble certificate`.
-public struct CertificateRenderer {
-    private let report: CertificateReport
-
-    /// Creates a renderer for `report`.
-    public init(_ report: CertificateReport) { self.report = report }
+struct CertificateRenderer {
+    let report: CertificateReport
 
     /// The rendered output. Every line ends with a newline.
-    public var text: String {
+    var text: String {
         let defaultIssuer = report.source == .cluster ? "this cluster's own authority" : "unknown"
         let names = report.names + (report.source == .cluster ? ["the nodes' addresses"] : [])
         let noNamesText = report.expires == nil ? "none: there is no certificate yet" : "no host names"

@@ -1,9 +1,7 @@
-internal import ClusterState
-
 /// The certificate that clients get, as `bramble certificate --json` prints it. Times are Unix time in seconds.
-public struct CertificateReport: Codable, Hashable, Sendable {
+struct CertificateReport: Codable, Hashable, Sendable {
     /// Where a certificate comes from.
-    public enum Source: String, CaseIterable, Codable, Sendable {
+    enum Source: String, CaseIterable, Codable, Sendable {
         /// The cluster's own CA.
         case cluster
         /// The owner's files, on this node or sent by another.
@@ -13,32 +11,29 @@ public struct CertificateReport: Codable, Hashable, Sendable {
     }
 
     /// A configured name for which issuance failed.
-    public struct FailedName: Codable, Hashable, Sendable {
+    struct FailedName: Codable, Hashable, Sendable {
         /// The host name.
-        public var name: String
+        var name: String
         /// The ACME server's error message.
-        public var error: String
-
-        /// Creates an entry for a name and its error.
-        public init(name: String, error: String) { (self.name, self.error) = (name, error) }
+        var error: String
     }
 
     /// The certificate's source.
-    public var source: Source
+    var source: Source
     /// The names that the certificate is valid for; empty while there is no certificate.
-    public var names: [String]
+    var names: [String]
     /// The ACME directory URL, or the issuer of a certificate from files.
-    public var issuer: String?
+    var issuer: String?
     /// The expiry time.
-    public var expires: Int64?
+    var expires: Int64?
     /// The time of the next ACME attempt; nil during an attempt, or if this node's clock isn't set.
-    public var nextAttempt: Int64?
+    var nextAttempt: Int64?
     /// Whether an ACME attempt is in progress.
-    public var isRenewing = false
+    var isRenewing = false
     /// The error of the last attempt; nil if it didn't fail.
-    public var lastError: String?
+    var lastError: String?
     /// The names that failed in the last attempt.
-    public var failedNames: [FailedName] = []
+    var failedNames: [FailedName] = []
 
     enum CodingKeys: String, CodingKey {
         case source, names, issuer, expires
@@ -46,10 +41,5 @@ public struct CertificateReport: Codable, Hashable, Sendable {
         case isRenewing = "renewing"
         case lastError = "last_error"
         case failedNames = "failed_names"
-    }
-
-    /// Creates a report without ACME attempt details.
-    public init(_ source: Source, names: [String], issuer: String?, expires: Int64?) {
-        (self.source, self.names, self.issuer, self.expires) = (source, names, issuer, expires)
     }
 }

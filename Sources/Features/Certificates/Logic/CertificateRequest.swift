@@ -1,7 +1,8 @@
-public import Wire
+internal import Homes
+internal import Wire
 
 /// A request about certificates to another home. The response lists the homes that have done what it asks.
-public enum CertificateRequest: Hashable, Sendable {
+enum CertificateRequest: Hashable, Sendable {
     /// Keep this report about the sender's certificate.
     case report(HomeCertificate)
     /// Answer the challenges of the home `origin`, and pass them on to homes that it has no link to. Without tokens, it
@@ -11,7 +12,7 @@ public enum CertificateRequest: Hashable, Sendable {
     private static let maxHomeCount = 8
 
     /// Decodes a request. Trailing bytes come from a newer version and are ignored.
-    public init(decoding bytes: [UInt8]) throws(DecodeError) {
+    init(decoding bytes: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(bytes)
         switch try reader.readInteger(UInt8.self) {
         case 1: self = .report(try HomeCertificate(from: &reader))
@@ -24,7 +25,7 @@ public enum CertificateRequest: Hashable, Sendable {
     }
 
     /// The request's bytes.
-    public var encoded: [UInt8] {
+    var encoded: [UInt8] {
         var writer = ByteWriter()
         switch self {
         case .report(let certificate):
@@ -40,7 +41,7 @@ public enum CertificateRequest: Hashable, Sendable {
     }
 
     /// Encodes a response.
-    public static func response(_ homes: [HomeID]) -> [UInt8] {
+    static func response(_ homes: [HomeID]) -> [UInt8] {
         var writer = ByteWriter()
         writer.writeInteger(UInt8(min(homes.count, maxHomeCount)))
         for home in homes.prefix(maxHomeCount) { writer.writeInteger(home.value) }
@@ -48,7 +49,7 @@ public enum CertificateRequest: Hashable, Sendable {
     }
 
     /// Decodes a response; empty if it is malformed.
-    public static func homes(inResponse bytes: [UInt8]) -> [HomeID] {
+    static func homes(inResponse bytes: [UInt8]) -> [HomeID] {
         var reader = ByteReader(bytes)
         return (try? readHomes(&reader)) ?? []
     }

@@ -1,36 +1,37 @@
-public import ClusterState
-public import Wire
+internal import ClusterState
+internal import Homes
+internal import Wire
 
 /// What a home tells the others about its certificate. They keep it in a shared record, for `status` on every node.
-public struct HomeCertificate: RecordValue {
+struct HomeCertificate: RecordValue {
     /// The first word of the records' names.
-    public static let kind = "acme"
+    static let kind = "acme"
     /// The value fits into one record.
-    public static let isMultipart = false
+    static let isMultipart = false
     private static let maxProblemLength = 700
 
     /// Whether the home's settings ask for a certificate that browsers trust.
-    public let isConfigured: Bool
+    let isConfigured: Bool
     /// Whether the home is about to order a certificate, and its last attempt hasn't failed.
-    public let isOrdering: Bool
+    let isOrdering: Bool
     /// When the certificate expires, in seconds since 1970; nil if there is none.
-    public let expires: Int64?
+    let expires: Int64?
     /// The home's own warning, as printable ASCII; empty if all is well.
-    public let problem: String
+    let problem: String
 
     /// Creates a report.
-    public init(isConfigured: Bool, isOrdering: Bool = false, expires: Int64? = nil, problem: String = "") {
+    init(isConfigured: Bool, isOrdering: Bool = false, expires: Int64? = nil, problem: String = "") {
         (self.isConfigured, self.isOrdering, self.expires) = (isConfigured, isOrdering, expires)
         let printable = problem.utf8.prefix(Self.maxProblemLength).map { (0x20..<0x7F).contains($0) ? $0 : 0x3F }
         self.problem = String(decoding: printable, as: UTF8.self)
     }
 
     /// The key for the last report of a home.
-    public static func key(for home: HomeID) -> RecordKey<Self> { RecordKey("home-\(home)") }
+    static func key(for home: HomeID) -> RecordKey<Self> { RecordKey("home-\(home)") }
 
     /// The warning about the home `name`; nil if its visitors get as good a certificate as those of this home.
     /// - Parameter time: Seconds since 1970; nil if the clock isn't set.
-    public func warning(about name: String, own: HomeCertificate, at time: Int64?) -> String? {
+    func warning(about name: String, own: HomeCertificate, at time: Int64?) -> String? {
         guard isConfigured else {
             guard own.isConfigured else { return nil }
             return "\"\(name)\" has no certificate that browsers trust, because its settings ask for none. "
@@ -44,7 +45,7 @@ public struct HomeCertificate: RecordValue {
     }
 
     /// Decodes a report.
-    public init(from reader: inout ByteReader) throws(DecodeError) {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         let flags = try reader.readInteger(UInt8.self)
         let expires = Int64(bitPattern: try reader.readInteger())
         let length = try reader.readInteger(UInt16.self)
@@ -54,7 +55,7 @@ public struct HomeCertificate: RecordValue {
     }
 
     /// Encodes the report.
-    public func write(to writer: inout ByteWriter) {
+    func write(to writer: inout ByteWriter) {
         var flags: UInt8 = isConfigured ? 1 : 0
         if isOrdering { flags |= 2 }
         if expires != nil { flags |= 4 }

@@ -1,34 +1,35 @@
-public import ClusterState
-public import Wire
+internal import ClusterState
+internal import Homes
+internal import Wire
 
 /// The HTTP-01 challenges of another home's order, which all nodes of this home answer.
-public struct RelayedChallenges: RecordValue {
+struct RelayedChallenges: RecordValue {
     /// The first word of the records' names.
-    public static let kind = "acme"
+    static let kind = "acme"
     /// The max number of tokens, which is that of names in a certificate.
-    public static let maxTokenCount = 100
+    static let maxTokenCount = 100
     private static let maxTokenLength = 200
 
     /// The thumbprint of the other home's account key.
-    public let thumbprint: String
+    let thumbprint: String
     /// The tokens.
-    public let tokens: [String]
+    let tokens: [String]
 
     /// Creates the challenges of an order, or none.
-    public init(_ order: Issuance.Order?) {
+    init(_ order: Issuance.Order?) {
         (thumbprint, tokens) = (order?.thumbprint ?? "", Array((order?.tokens ?? []).prefix(Self.maxTokenCount)))
     }
 
     /// The key for the challenges of a home. Each order replaces those of the one before.
-    public static func key(for home: HomeID) -> RecordKey<Self> { RecordKey("relayed-\(home)") }
+    static func key(for home: HomeID) -> RecordKey<Self> { RecordKey("relayed-\(home)") }
 
     /// Returns the response to a challenge; nil for an unknown token.
-    public func keyAuthorization(forToken token: String) -> String? {
+    func keyAuthorization(forToken token: String) -> String? {
         tokens.contains(token) ? "\(token).\(thumbprint)" : nil
     }
 
     /// Decodes the challenges. Only Base64url is accepted, because the text is served to anyone who asks.
-    public init(from reader: inout ByteReader) throws(DecodeError) {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         let thumbprint = try reader.readString()
         var tokens: [String] = []
         for _ in 0..<(try reader.readInteger(UInt8.self)) { tokens.append(try reader.readString()) }
@@ -39,7 +40,7 @@ public struct RelayedChallenges: RecordValue {
     }
 
     /// Encodes the challenges.
-    public func write(to writer: inout ByteWriter) {
+    func write(to writer: inout ByteWriter) {
         writer.writeString(thumbprint)
         writer.writeInteger(UInt8(tokens.count))
         for token in tokens { writer.writeString(token) }

@@ -1,7 +1,7 @@
-public import ClusterState
+internal import ClusterState
 
 /// Predicts whether HTTP-01 can succeed for a name while some homes don't have the challenges.
-public struct ValidationForecast: Sendable {
+struct ValidationForecast: Sendable {
     /// How long a name that no home answers for isn't tried after it has failed. That allows four failures a day.
     static let retrySeconds: Int64 = 6 * 3600
 
@@ -10,7 +10,7 @@ public struct ValidationForecast: Sendable {
     private let time: Int64
 
     /// Creates a forecast. `unreachedHomes` are the names of the homes that don't have the challenges.
-    public init(unreachedHomes: [String], history: IssuanceHistory, at time: Int64) {
+    init(unreachedHomes: [String], history: IssuanceHistory, at time: Int64) {
         (self.unreachedHomes, self.history, self.time) = (unreachedHomes, history, time)
     }
 
@@ -19,7 +19,7 @@ public struct ValidationForecast: Sendable {
     /// If no home answers, the name may still lead to this one: many routers don't forward requests from their own
     /// network. So it is tried, but rarely.
     /// - Parameter answeringHomes: The homes that answered a request for the name.
-    public func obstacle(for name: String, answeringHomes: [String]) -> FailedName? {
+    func obstacle(for name: String, answeringHomes: [String]) -> FailedName? {
         if let home = answeringHomes.first(where: unreachedHomes.contains) {
             return FailedName(name, .homeUnreachable, detail: "\(name) leads to \"\(home)\"")
         }

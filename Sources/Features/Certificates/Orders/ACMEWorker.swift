@@ -1,4 +1,3 @@
-internal import Certificates
 internal import ClusterState
 internal import ControlAPI
 internal import FeatureKit
@@ -12,11 +11,9 @@ internal import Wire
 
 /// Obtains and renews the ACME certificate for the public names when `RenewalSchedule` selects this node.
 struct ACMEWorker: Sendable {
-    private let desiredCertificate: CertificateSpec
-    private let accountOptions: ACMEAccountOptions
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
-    private let logger: Logger
+    let desiredCertificate: CertificateSpec
+    let accountOptions: ACMEAccountOptions
+    let context: any FeatureContext
 
     /// The polling interval while an order or renewal is due.
     private static let pollInterval = Duration.milliseconds(500)
@@ -27,26 +24,18 @@ struct ACMEWorker: Sendable {
     /// The delay before a failed renewal information (ARI) request is retried.
     private static let renewalInfoRetrySeconds: Int64 = 3600
 
-    init(
-        _ desiredCertificate: CertificateSpec, accountOptions: ACMEAccountOptions, daemonState: DaemonState,
-        mailbox: Mailbox, logger: Logger
-    ) {
-        (self.desiredCertificate, self.accountOptions) = (desiredCertificate, accountOptions)
-        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
-    }
-
     /// Works until the task is cancelled. `onPoll` runs before each look at the shared records.
     func run(onPoll: () -> Void) async {
         var schedule = RenewalSchedule()
-        var preparer = OrderPreparer(writer: writer, logger: logger)
-        var dns = daemonState.snapshot.configuration.dns
+        var preparer = OrderPreparer(context)
+        var dns = context.node.view.configuration.dns
         var delay = Self.pollInterval
         repeat {
             onPoll()
-            guard let node = daemonState.snapshot.node else { continue }
+            guard let node = context.node.view.node else { continue }
             endBackoff(ifChanged: &dns)
             let (time, issuance) = (Self.unixTime, node.records.issuance)
-            if issuance.hasOrphanedParts { mailbox.post(.updateRecords { $0.removeOrphanedIssuanceParts() }) }
+            if issuance.hasOrphanedParts { context.changes.post { $0.removeOrphanedIssuanceParts() } }
             let secondsLeft = time.map { issuance.nextAttempt(for: desiredCertificate, at: $0) - $0 } ?? 0
             delay = secondsLeft > 0 ? .seconds(min(secondsLeft, Self.idlePollSeconds)) : Self.pollInterval
             if secondsLeft > 0 { preparer.reset() }
@@ -61,19 +50,16 @@ struct ACMEWorker: Sendable {
     /// Nil while the wall clock is not set.
     static var unixTime: Int64? { WallClock.isSynchronized ? Int64(Glibc.time(nil)) : nil }
 
-    private var writer: RecordWriter { RecordWriter(daemonState: daemonState, mailbox: mailbox) }
-
     /// Tries again at once after a failed validation if there is another provider now, or other credentials.
     private func endBackoff(ifChanged previous: inout Configuration.DNS) {
-        let dns = daemonState.snapshot.configuration.dns
+        let dns = context.node.view.configuration.dns
         defer { previous = dns }
         guard dns != previous, dns.credentials != previous.credentials, dns.hasProvider,
             let reason = history.failure?.reason, [.validationFailed, .dnsFailed, .homeUnreachable].contains(reason)
         else { return }
-        mailbox.post(
-            .updateRecords { [desiredCertificate] in
-                $0.updateIssuanceHistory(for: desiredCertificate) { $0.failure?.retryAt = 0 }
-            })
+        context.changes.post { [desiredCertificate] in
+            $0.updateIssuanceHistory(for: desiredCertificate) { $0.failure?.retryAt = 0 }
+        }
     }
 
     /// Fetches and replicates the renewal window (ARI). If the request fails, the previous window stays in force.
@@ -140,7 +126,7 @@ struct ACMEWorker: Sendable {
             if error.isAccountDeactivated {
                 let newAccount = Issuance.Account(
                     directoryURL: desiredCertificate.directoryURL, key: ACMEClient.generateKey(), url: "")
-                mailbox.post(.updateRecords { $0.write(newAccount, to: .acmeAccount) })
+                context.changes.post { $0.write(newAccount, to: .acmeAccount) }
             }
             return await recordFailure(solver?.explain(error) ?? error, during: step, issuance.order)
         }
@@ -150,9 +136,7 @@ struct ACMEWorker: Sendable {
     private func withTransport<Result: Sendable>(
         _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result
     ) async throws(ACMEError) -> Result {
-        let http = OutsideHTTPClient(
-            userAgent: "bramble/\(Version.current)", trustRootsFile: OutsideHTTPClient.customTrustRoots)
-        return try await body(ACMEHTTPTransport.make(over: http))
+        try await body(ACMEHTTPTransport.make(over: OutsideHTTPClient.forDaemon()))
     }
 
     /// Sends the ACME requests of one step: register the account, create the order or finalize it.
@@ -180,20 +164,21 @@ struct ACMEWorker: Sendable {
         case .registered(let account):
             return await replicate({ $0.write(account, to: .acmeAccount) }, until: { $0.account == account })
         case .ordered(let order, let account):
-            if account != previousAccount { mailbox.post(.updateRecords { $0.write(account, to: .acmeAccount) }) }
+            if account != previousAccount { context.changes.post { $0.write(account, to: .acmeAccount) } }
             return await replicate({ $0.write(order, to: .acmeOrder) }, until: { $0.order == order })
         case .issued(let issued):
             let previous = history
             let history = previous.recordingSuccess(at: Int64(Glibc.time(nil)), names: issued.names)
             logNewFailure(history, after: previous)
-            daemonState.events.record(.certificate, "There is a new certificate for \(HumanFormat.list(issued.names)).")
+            context.events.record(
+                .certificate, "There is a new certificate for \(HumanFormat.list(issued.names)).", level: .info)
             return await replicate(
                 { $0.recordAttempt(history, issued: issued, endsOrder: true) },
                 until: { $0.issued == issued && $0.order == nil })
         }
     }
 
-    private var issuance: Issuance { daemonState.snapshot.node?.records.issuance ?? Issuance(SharedRecords()) }
+    private var issuance: Issuance { context.node.records.issuance }
     private var history: IssuanceHistory { issuance.history(for: desiredCertificate) }
 
     /// Replicates a failure, so that all nodes back off, and logs it if its reason is new. Returns false if replication
@@ -202,7 +187,7 @@ struct ACMEWorker: Sendable {
         _ failure: ACMEError, during step: RenewalSchedule.Step, _ order: Issuance.Order?
     ) async -> Bool {
         // The daemon is stopping, or another node has completed the same order.
-        guard !Task.isCancelled, step != .finalize || daemonState.snapshot.node?.records.issuance.order == order else {
+        guard !Task.isCancelled, step != .finalize || issuance.order == order else {
             return true
         }
         let (previous, time) = (history, Int64(Glibc.time(nil)))
@@ -219,8 +204,8 @@ struct ACMEWorker: Sendable {
 
     private func logNewFailure(_ next: IssuanceHistory, after previous: IssuanceHistory) {
         guard let failure = next.failure, previous.failure?.reason != failure.reason else { return }
-        logger.warning("\(CertificateWarning(failure, desiredCertificate, failed: next.failedNames).text)")
-        daemonState.events.record(.certificate, "The order of a certificate has failed.", level: .warning)
+        context.logger.warning("\(CertificateWarning(failure, desiredCertificate, failed: next.failedNames).text)")
+        context.events.record(.certificate, "The order of a certificate has failed.", level: .warning)
     }
 
     /// Applies a change to the replicated state, and waits up to ten seconds until it is visible locally, because the
@@ -229,8 +214,8 @@ struct ACMEWorker: Sendable {
         _ change: @escaping @Sendable (inout RecordReplica) -> Void,
         until isApplied: (Issuance) -> Bool
     ) async -> Bool {
-        if await writer.update(change, until: { isApplied($0.issuance) }) || Task.isCancelled { return true }
-        logger.warning(
+        if await context.node.update(change, until: { isApplied($0.issuance) }) || Task.isCancelled { return true }
+        context.logger.warning(
             "the nodes can't share the state of the certificate order. This node tries again in ten minutes"
         )
         return false

@@ -7,9 +7,9 @@ internal import Outside
 internal import Settings
 
 /// Removes the TXT values of DNS-01 challenges when their order has ended, whichever node added them.
-struct ChallengeRecordCleaner: Sendable {
-    let writer: RecordWriter
-    let logger: Logger
+struct ChallengeRecordCleaner: Job {
+    let context: any FeatureContext
+    var stopStage: StopStage { .afterNode }
 
     private static let pollInterval = Duration.seconds(1)
     private static let maxBackoff = Duration.seconds(3600)
@@ -19,7 +19,7 @@ struct ChallengeRecordCleaner: Sendable {
         let hasEntries = LatestValue(false)
         await withDiscardingTaskGroup { group in
             group.addTask {
-                await writer.daemonState.recordFeed.observe { hasEntries.publish($0[ChallengeRecords.key] != nil) }
+                await context.changes.observeRecords { hasEntries.publish($0[ChallengeRecords.key] != nil) }
             }
             await hasEntries.run(forEach: { $0 ? true : nil }) { _ in
                 var delay = Self.pollInterval
@@ -32,14 +32,15 @@ struct ChallengeRecordCleaner: Sendable {
 
     /// Returns false if a removal has to be retried.
     private func removeUnused() async -> Bool {
-        let snapshot = writer.daemonState.snapshot
-        guard let node = snapshot.node, node.workRank(among: \.canBeWorker) == 0 else { return true }
+        let view = context.node.view
+        guard let node = view.node, node.workRank(among: \.canBeWorker) == 0 else { return true }
         // An order for other names is never completed.
-        let desired = CertificateCommandHandler(snapshot).desiredCertificate
+        let desired = CertificateSource(view.configuration.https, own: context.service.ownCertificates)
+            .desiredCertificate
         let order = node.records.issuance.order.flatMap { $0.spec == desired ? $0 : nil }
         let unused = node.records[ChallengeRecords.key]?.unused(by: order) ?? []
         guard !unused.isEmpty else { return true }
-        let provider = snapshot.configuration.dns.makeTXTProvider()
+        let provider = view.configuration.dns.makeTXTProvider()
         var isComplete = true
         for (name, entries) in Dictionary(grouping: unused, by: \.name) {
             do throws(DNSProviderError) {
@@ -51,10 +52,10 @@ struct ChallengeRecordCleaner: Sendable {
                     isComplete = false
                     continue
                 }
-                logger.warning(
+                context.logger.warning(
                     "a TXT value at \(name) may be left over: \(error). It does no harm, and you can delete it")
             }
-            await writer.update {
+            await context.node.update {
                 $0.updateChallengeRecords { $0.remove(entries) }
             } until: {
                 $0[ChallengeRecords.key]?.entries.contains(where: entries.contains) != true

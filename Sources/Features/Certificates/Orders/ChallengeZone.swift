@@ -1,4 +1,3 @@
-internal import Certificates
 internal import FeatureKit
 internal import Outside
 internal import Settings

@@ -43,10 +43,10 @@ struct OrderGate: Sendable {
     /// With more homes than identical certificates, the last ones wait for the limit, not the ones that have visitors.
     /// With a single TXT value, the homes would overwrite each other's.
     mutating func isQueued(sharesTXTValue: Bool) -> Bool {
-        let (daemonState, records) = (relay.writer.daemonState, relay.writer.records)
-        guard let homes = daemonState.homeLinks.homes, sharesTXTValue || homes.others.count >= Self.duplicateLimit
+        let (context, records) = (relay.context, relay.context.node.records)
+        guard let homes = context.homes.linked, sharesTXTValue || homes.others.count >= Self.duplicateLimit
         else { return false }
-        let preferred = daemonState.snapshot.configuration.dns.homes
+        let preferred = context.node.view.configuration.dns.homes
         func rank(_ home: Home) -> (Int, UInt32, HomeID) {
             (preferred.firstIndex(of: home.name) ?? .max, home.position, home.id)
         }

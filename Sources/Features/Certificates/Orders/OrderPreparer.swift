@@ -1,5 +1,5 @@
-internal import Certificates
 internal import ClusterState
+internal import FeatureKit
 internal import Homes
 internal import Logging
 internal import Outside
@@ -20,8 +20,7 @@ struct OrderPreparer: Sendable {
         case fail([FailedName])
     }
 
-    private let writer: RecordWriter
-    private let logger: Logger
+    private let context: any FeatureContext
     private var gate: OrderGate
     private var backoff = Self.minBackoff
     /// When to look again after a delay.
@@ -30,8 +29,8 @@ struct OrderPreparer: Sendable {
     private static let minBackoff = Duration.seconds(3)
     private static let maxBackoff = Duration.seconds(60)
 
-    init(writer: RecordWriter, logger: Logger) {
-        (self.writer, self.logger, gate) = (writer, logger, OrderGate(relay: ChallengeRelay(writer: writer)))
+    init(_ context: any FeatureContext) {
+        (self.context, gate) = (context, OrderGate(relay: ChallengeRelay(context: context)))
     }
 
     /// Forgets all waits, because nothing is due.
@@ -43,8 +42,8 @@ struct OrderPreparer: Sendable {
     /// Prepares a new order, or the validation of `order`.
     mutating func prepare(_ order: Issuance.Order?, history: IssuanceHistory, at time: Int64) async -> Result {
         if let nextCheck, nextCheck > .now, history.nextOrder == .whenDue { return .wait }
-        let isShared = writer.daemonState.homeLinks.homes?.others.isEmpty == false
-        let zone = writer.daemonState.snapshot.configuration.dns.makeTXTProvider().map {
+        let isShared = context.homes.linked?.others.isEmpty == false
+        let zone = context.node.view.configuration.dns.makeTXTProvider().map {
             ProviderChallengeZone(provider: $0, isShared: isShared)
         }
         if order == nil, gate.isQueued(sharesTXTValue: zone?.hasSingleValue == true) { return .wait }
@@ -71,20 +70,20 @@ struct OrderPreparer: Sendable {
     private func makeSolver(
         for order: Issuance.Order, _ plan: ChallengePlan, _ zone: ProviderChallengeZone?
     ) -> OrderSolver {
-        OrderSolver(plan, zone: zone) { [writer] values in
+        OrderSolver(plan, zone: zone) { [context] values in
             let entries = values.flatMap { name, values in
                 values.map { ChallengeRecords.Entry(name: name, value: $0, for: order) }
             }
-            let isListed = await writer.update {
+            let isListed = await context.node.update {
                 $0.updateChallengeRecords { $0.add(entries) }
             } until: {
                 entries.allSatisfy(($0[ChallengeRecords.key]?.entries ?? []).contains)
             }
-            await writer.waitForPeers()
+            await context.node.waitForPeers()
             return isListed
-        } willFallBack: { [writer, logger] reason in
-            logger.warning("the issuer can't check the names by DNS, so it tries port 80: \(reason)")
-            _ = await ChallengeRelay(writer: writer).send(RelayedChallenges(order))
+        } willFallBack: { [context] reason in
+            context.logger.warning("the issuer can't check the names by DNS, so it tries port 80: \(reason)")
+            _ = await ChallengeRelay(context: context).send(RelayedChallenges(order))
         }
     }
 }

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ControlAPI
 @testable import OperatorTools
+@testable import SiteCertificates
 @testable import TestSupport
 
 @Suite("With --json, a failed command adds ok and error to its result", .enabled(if: Command.isBuilt))
@@ -59,7 +60,7 @@ struct JSONFailureTests {
         return (result.status, result.fields)
     }
 
-    private let certificate = CertificateReport(.acme, names: ["example.org"], issuer: nil, expires: 1)
+    private let certificate = CertificateReport(source: .acme, names: ["example.org"], expires: 1)
 
     @Test("a key change that can't be saved says so", arguments: ["rotate", "drop"])
     func keyNotSaved(command: String) async throws {

@@ -22,7 +22,7 @@ struct Layer: Sendable {
 
     /// The logic of features whose other parts are still in the daemon and in `Admin`.
     static let unmovedFeatures: Set<String> = [
-        "Backups", "Certificates", "Deploying", "HomeLink", "Homes", "Updates",
+        "Backups", "Deploying", "HomeLink", "Homes", "Updates",
     ]
 
     static let table = [
@@ -38,6 +38,7 @@ struct Layer: Sendable {
         .feature("Alerts", others: ["FoundationEssentials"]),
         .feature("Mirrors"),
         .feature("DNS"),
+        .feature("SiteCertificates", folder: "Certificates", others: ["FoundationEssentials", "SwiftASN1", "X509"]),
         .feature("Internet"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
@@ -91,7 +92,7 @@ struct Layer: Sendable {
             name: "HTTPCore", folder: "Web/HTTPCore", butNot: ["Exchange", "LinuxPlatform", "Releases"],
             others: ["Glibc", "NIOCore"]),
         Layer(
-            name: "Certificates", folder: "Features/Certificates/Issuing",
+            name: "Certificates", folder: "Platform/Certificates",
             butNot: [
                 "LinuxPlatform", "Exchange", "NodeCore", "Publishing", "Membership", "VRRP", "DHCP", "Archives",
                 "Releases",

@@ -192,9 +192,8 @@ struct ConditionCollectorTests {
         let other = try second.admit(identities[2].publicKey, addresses: [], with: secret)
         first.merge(other, from: HomeID(publicKey: identities[1].publicKey))
         var snapshot = snapshot()
-        snapshot.homeCertificateWarnings = ["No."]
         snapshot.node?.records = records(SyncProblems(["No."]), SyncProblems.key)
         let found = HomeStatusBuilder(first.stored, snapshot, at: now).conditions.filter { !$0.isExpected }
-        #expect(found.map(\.code) == [.homeDuplicate, .homeSync, .homeCertificate])
+        #expect(found.map(\.code) == [.homeDuplicate, .homeSync])
     }
 }

@@ -25,7 +25,7 @@ enum OperationFixture {
         return try withExtendedLifetime(folder) { Jobs(try makeContext(in: folder.path)).all.flatMap(\.routes) }
     }
 
-    private static func makeContext(in path: String) throws -> JobContext {
+    static func makeContext(in path: String) throws -> JobContext {
         let file = Configuration.parse("[node]\ndata = \"\(path)\"\n", file: path + "/bramble.toml", hostName: "pi")
         let startup = try #require(StartupSettings(file))
         let configuration = startup.resolved.configuration
@@ -42,7 +42,6 @@ enum OperationFixture {
             daemonState: state, logger: logger)
         let sharedFiles = SharedFiles(
             configuration, store: startup.store, sshKeyPath: nil, files: files,
-            certificates: .init(configuration, site: site, daemonState: state, mailbox: mailbox, logger: logger),
             daemonState: state, logger: logger)
         let fileWriter = try NodeFileWriter(files, logger: logger)
         let settings = SettingsService(

@@ -12,6 +12,7 @@ import Wire
 @testable import BrambleDaemon
 @testable import NodeCore
 @testable import Settings
+@testable import SiteCertificates
 @testable import TestSupport
 @testable import WebServer
 
@@ -173,19 +174,19 @@ struct LiveWebSettingsTests {
     @Test("the old certificate stays until the new source has one")
     func certificates() async throws {
         let folder = try TemporaryFolder()
-        let manager = CertificateManager(
-            changed { $0.https.isEnabled = false }, site: ServedSite(), daemonState: daemonState,
-            mailbox: try Mailbox(), logger: logger)
-        await apply(initial, to: manager)
-        #expect(daemonState.snapshot.certificate?.source == .cluster)
+        let context = try OperationFixture.makeContext(in: folder.path)
+        let (daemonState, manager) = (context.daemonState, CertificateManager(DaemonInterfaces(parts: context)))
+        daemonState.update { ($0.configuration, $0.jobs) = (initial, [manager]) }
+        await manager.installCertificates()
+        #expect(manager.installed.report?.source == .cluster)
 
         let own = changed { ($0.https.certificateFile, $0.https.keyFile) = (folder.file("chain"), folder.file("key")) }
         let files = SharedFiles(
             initial, store: SettingsStore(), sshKeyPath: nil, files: NodeFiles(directory: folder.path),
-            certificates: manager, daemonState: daemonState, logger: logger)
+            daemonState: daemonState, logger: logger)
         await files.apply(own, store: SettingsStore())
-        #expect(daemonState.snapshot.certificateProblem?.hasSuffix("The old one is used until then.") == true)
-        #expect(manager.certificates.sslContext(for: Self.loopback) != nil)
+        #expect(manager.installed.problem?.hasSuffix("The old one is used until then.") == true)
+        #expect(daemonState.certificateStore.sslContext(for: Self.loopback) != nil)
 
         let issued = try CertificateAuthority(from: 1_700_000_000).issue(
             for: ["own.local"], [], during: 1_700_000_000..<Int64.max)
@@ -200,11 +201,11 @@ struct LiveWebSettingsTests {
                 }
             }
         }
-        #expect(daemonState.snapshot.certificate?.names == ["own.local"])
-        #expect(daemonState.snapshot.certificateProblem == nil && daemonState.snapshot.sharedFileWarnings.count == 1)
+        #expect(manager.installed.report?.names == ["own.local"])
+        #expect(manager.installed.problem == nil && daemonState.snapshot.sharedFileWarnings.count == 1)
 
         await files.apply(initial, store: SettingsStore())
-        #expect(daemonState.snapshot.certificate?.source == .cluster)
+        #expect(manager.installed.report?.source == .cluster)
         withExtendedLifetime(folder) {}
     }
 }

@@ -1,5 +1,6 @@
 import Certificates
 import ControlAPI
+import FeatureKit
 import LinuxPlatform
 import Testing
 import WebServer
