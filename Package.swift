@@ -54,6 +54,7 @@ func feature(
 
 let features: [Target] = [
     feature("Telemetry", dependencies: ["Balancing", "VRRP"]),
+    feature("Apps", dependencies: ["Backups", "Homes", "ReverseProxy", "Balancing"]),
     feature("Internet", dependencies: ["Homes", "VRRP"]),
     feature("SiteCertificates", folder: "Certificates", dependencies: ["Certificates", "Homes", x509]),
     feature("DNS", dependencies: ["Homes"]),
@@ -99,6 +100,7 @@ let layers: [Target] = [
         dependencies: [
             "OperatorTools", "Dashboard", "ControlAPI", "Settings", "Alerting", "Registry", "JobCoordination",
             "Outside", "WebServer", "Certificates", "Exchange", "Membership", "Publishing", "Homes", "DHCP",
+            "ReverseProxy", "Balancing",
             "LinuxPlatform", "NodeCore", "Releases", "SiteRules", "ClusterState", "Wire", arguments, logging,
         ], path: "Sources/Admin/FeatureKit", swiftSettings: small),
     .target(
@@ -272,6 +274,10 @@ let tests: [Target] = [
         name: "DNSTests", dependencies: ["DNS", "CTestStartup", "OperatorTools", "ControlAPI"],
         path: "Tests/Features/DNSTests", swiftSettings: standard),
     .testTarget(
+        name: "AppsTests",
+        dependencies: ["Apps", "CTestStartup", "FeatureKit", "Settings", "Releases", "Balancing", "Wire"],
+        path: "Tests/Features/AppsTests", swiftSettings: standard),
+    .testTarget(
         name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
         path: "Tests/Features/MirrorsTests", swiftSettings: standard),
     .testTarget(
@@ -316,7 +322,7 @@ let tests: [Target] = [
         exclude: ["Fixtures"], swiftSettings: standard),
     .testTarget(
         name: "AlertingTests",
-        dependencies: ["CTestStartup", "DeploySources", "Alerting", "Membership", "ClusterState", "Wire"],
+        dependencies: ["Apps", "CTestStartup", "DeploySources", "Alerting", "Membership", "ClusterState", "Wire"],
         path: "Tests/Admin/AlertingTests", swiftSettings: standard
     ),
     .testTarget(
@@ -396,7 +402,8 @@ let tests: [Target] = [
     .testTarget(
         name: "DashboardTests",
         dependencies: [
-            "TestSupport", "Dashboard", "ControlAPI", "Settings", "HTTPCore", "ClusterState", "Wire", logging, nioCore,
+            "Apps", "TestSupport", "Dashboard", "ControlAPI", "Settings", "HTTPCore", "ClusterState", "Wire", logging,
+            nioCore,
             "Releases",
         ], path: "Tests/Admin/DashboardTests",
         swiftSettings: standard),
@@ -413,7 +420,7 @@ let tests: [Target] = [
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
-            "Alerts", "CTestStartup", "TestSupport", "bramble", "BrambleDaemon", "OperatorTools", "ControlAPI",
+            "Alerts", "Apps", "CTestStartup", "TestSupport", "bramble", "BrambleDaemon", "OperatorTools", "ControlAPI",
             "Settings",
             "WebServer",
             "HTTPCore",

@@ -4,6 +4,7 @@ package import ControlAPI
 package import OperatorTools
 internal import Registry
 package import Settings
+package import Wire
 
 /// An optional part of Bramble, in one folder of `Sources/Features`. It is added by one line in `FeatureList`.
 ///
@@ -36,6 +37,8 @@ package protocol Feature: Sendable {
     static func outsideServers(in configuration: Configuration) -> [String]
     /// Checks this machine against its settings, for `bramble check`.
     static func findings(in configuration: Configuration) -> [Finding]
+    /// Checks the servers that should run on this machine. These follow the `findings` of all features.
+    static func serverFindings(in configuration: Configuration, leasedAddress: IPAddress?) -> [Finding]
 }
 
 extension Feature {
@@ -51,6 +54,7 @@ extension Feature {
     package static func statusRow(of report: StatusReport) -> (label: String, text: String)? { nil }
     package static func outsideServers(in configuration: Configuration) -> [String] { [] }
     package static func findings(in configuration: Configuration) -> [Finding] { [] }
+    package static func serverFindings(in configuration: Configuration, leasedAddress: IPAddress?) -> [Finding] { [] }
 }
 
 /// The features of this program.

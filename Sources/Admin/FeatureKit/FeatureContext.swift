@@ -18,6 +18,7 @@ package protocol FeatureContext: Sendable {
     var peers: any PeerAccess { get }
     var service: any ServiceAccess { get }
     var data: any DataFolder { get }
+    var apps: any AppHosting { get }
     var appState: any AppStateAccess { get }
     var logger: Logger { get }
     /// The jobs that exist so far. During `Feature.makeJobs`, these include the jobs of the feature's dependencies.

@@ -26,7 +26,7 @@ struct AppStateCollector: Sendable {
 
     /// The name of the service in `PeerStreams`.
     static let service = "app-state"
-    /// How long a node may be silent: while it measures its folders, and while it waits for an `AppPause` and copies.
+    /// How long a node may be silent: while it measures its folders, and while it waits for a pause and copies.
     private static let timeout = (survey: Duration.seconds(120), read: Duration.seconds(600))
     /// Enough for a release that fails and is rolled back, with the default start timeout.
     private static let lockTimeout = Duration.seconds(180)
@@ -35,7 +35,7 @@ struct AppStateCollector: Sendable {
     private static let maxProblemLength = 300
 
     let daemonState: DaemonState
-    let monitor: AppHealthMonitor
+    let monitor: AppRouting
     let recorder: CardStateRecorder
     var helper = StorageHelper()
 
@@ -128,7 +128,7 @@ struct AppStateCollector: Sendable {
                     return Trailer(sizes: sizes, used: Set(folders.keys), folders: folders)
                 }
                 guard try helper.appsWithState().contains(app),
-                    let pause = await AppPause(app, monitor: monitor, lockTimeout: Self.lockTimeout)
+                    let pause = await monitor.pause(app, lockTimeout: Self.lockTimeout)
                 else {
                     return try await copy(try helper.readState(of: app), to: sink)
                 }
@@ -146,7 +146,7 @@ struct AppStateCollector: Sendable {
     private struct SinkError: Error { let cause: any Error }
 
     /// Copies the folder of a frozen app. The pause ends when the helper has thawed the app, or at its limit.
-    private func copy(_ app: String, during pause: AppPause, to sink: PeerStreams.Sink) async throws -> Trailer {
+    private func copy(_ app: String, during pause: any PausedApp, to sink: PeerStreams.Sink) async throws -> Trailer {
         let stream: StorageStream
         do { stream = try helper.readFrozenState(of: app, limit: pause.limit) } catch {
             pause.end()

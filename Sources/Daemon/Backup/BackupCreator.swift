@@ -29,7 +29,7 @@ final class BackupCreator: Sendable {
 
     /// `onCorruption` gets an object that doesn't match its hash, to have it repaired.
     init(
-        store: ObjectStore, apps: AppHealthMonitor, daemonState: DaemonState,
+        store: ObjectStore, apps: AppRouting, daemonState: DaemonState,
         onCorruption: @escaping @Sendable (ObjectID) -> Void
     ) {
         (self.store, self.daemonState, self.onCorruption) = (store, daemonState, onCorruption)

@@ -34,7 +34,6 @@ struct ConditionCollector {
         all += ReleaseConditions(snapshot: snapshot, node: node).all
         all += ConflictConditions(node: node).all
         all += snapshot.settingsWarnings.conditions(node)
-        all += (AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? []).flatMap { AppConditions(app: $0).all }
         all += SharingReporting.conditions(snapshot, node)
         all += (TunnelStatusBuilder.status(snapshot, of: node) ?? []).flatMap(TunnelStatusBuilder.conditions)
         all += HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).conditions

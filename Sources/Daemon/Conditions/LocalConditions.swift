@@ -57,8 +57,7 @@ struct LocalConditions {
         found += own(.hookFailed, HookStatus.warnings(snapshot.hooks, snapshot.configuration.hooks)).map {
             $0.with(\.severity, isRecent ? .risk : .advice)
         }
-        let stopped = snapshot.apps.stoppedApps.map { "The app \($0) no longer answers there." }
-        return found + own(.appStopped, stopped).map(\.withoutWarning)
+        return found
     }
 
     private var storage: [Condition] {

@@ -33,8 +33,6 @@ struct NodeCommands {
         .onNodeThread(ForgetNode.self) {
             try ForgetCommand(driver: $0.driver, jobs: $0.daemonState.snapshot.jobs).forget($1.node, at: $0.now)
         },
-        .onNodeThread(DrainApp.self) { try $0.apps.setDraining(true, app: $1.app, on: $1.node, at: $0.now) },
-        .onNodeThread(ResumeApp.self) { try $0.apps.setDraining(false, app: $1.app, on: $1.node, at: $0.now) },
     ]
 
     private static let keys: [OperationRoute] = [
@@ -82,7 +80,6 @@ struct NodeCommands {
     private var drains: DrainCommands {
         .init(driver: driver, jobs: daemonState.snapshot.jobs, preempts: driver.configuration.floating.preempt)
     }
-    private var apps: AppCommands { .init(driver: driver, daemonState: daemonState) }
     private var releases: ReleaseCommands { .init(driver: driver) }
 
     private var identify: IdentifyCommands {

@@ -108,8 +108,6 @@ final class DaemonState: Sendable {
         var readResponseCounts: (@Sendable () -> ResponseCounts?)?
         /// The jobs, which add their parts to the status, the metrics and the alerts.
         var jobs: [any Job] = []
-        /// The state of the apps.
-        @Boxed var apps = AppsSnapshot()
         /// The state of the tunnels' connectors.
         @Boxed var connectors = ConnectorsSnapshot()
         /// Since when each condition holds.

@@ -12,7 +12,6 @@ internal import Synchronization
 /// stream to its web server.
 final class HomeBackups: Service {
     private let apps: AppRegistry
-    private let daemonState: DaemonState
     private let links: HomeLinks
     /// The streams of each link that is up.
     private let multiplexers = Mutex<[HomeID: StreamMultiplexer]>([:])
@@ -20,7 +19,7 @@ final class HomeBackups: Service {
 
     /// Connects the proxy, the exchange and the links. `serve` passes a connected socket to the web server.
     init(apps: AppRegistry, exchange: Exchange, daemonState: DaemonState, serve: @escaping @Sendable (Int32) -> Bool) {
-        (self.apps, self.daemonState, links) = (apps, daemonState, daemonState.homeLinks)
+        (self.apps, links) = (apps, daemonState.homeLinks)
         StreamGateway.install(in: exchange) { [weak self] name in
             guard let self, let home = links.homes?.other(named: name) else { return nil }
             return multiplexers.withLock { $0[home.id] }
@@ -33,15 +32,11 @@ final class HomeBackups: Service {
         }
     }
 
-    /// Tells the proxy and the status the names of the homes whenever they change.
+    /// Tells the proxy this home's name whenever it changes.
     func run() async {
         await cancelWhenGracefulShutdown { [self] in
             for await stored in links.stored.values() {
                 apps.setHomeName(stored.linked?.own.name)
-                daemonState.update {
-                    $0.apps.homes = stored.linked?.others ?? []
-                    $0.apps.isFollowing = stored.linked?.isFollowing == true
-                }
             }
         }
     }

@@ -22,9 +22,12 @@ struct DaemonInterfaces: FeatureContext {
     var events: any EventSink { parts.daemonState.events }
     var telemetry: any TelemetryAccess { parts }
     var peers: any PeerAccess { parts.daemonState.nodeRPC }
-    var service: any ServiceAccess { NodeService(daemonState: parts.daemonState, mailbox: parts.mailbox) }
+    var service: any ServiceAccess {
+        NodeService(daemonState: parts.daemonState, mailbox: parts.mailbox, apps: parts.apps)
+    }
     var data: any DataFolder { parts }
-    var appState: any AppStateAccess { parts.backups.states.monitor }
+    var apps: any AppHosting { parts.apps }
+    var appState: any AppStateAccess { parts.apps }
     var logger: Logger { parts.logger }
     var jobs: [any Job] { parts.daemonState.snapshot.jobs }
 }

@@ -20,6 +20,7 @@ struct JobContext: Sendable {
     let backups: BackupCreator
     let site: ServedSite
     let siteMonitor: SiteSettingsMonitor
+    let apps: AppRouting
     let files: NodeFiles
     let fileWriter: NodeFileWriter
     let logger: Logger

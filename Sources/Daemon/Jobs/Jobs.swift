@@ -14,7 +14,6 @@ final class Jobs: SettingsSubscriber {
         [
             BackupJob(context),
             CardStateJob(context),
-            StateDeletionJob(context),
             RestoreJob(context),
             RecoveryJob(context),
             NightlyJob(context),

@@ -11,6 +11,7 @@ internal import Wire
 struct NodeService: ServiceAccess {
     let daemonState: DaemonState
     let mailbox: Mailbox
+    let apps: AppRouting
 
     var httpPort: UInt16 { daemonState.snapshot.httpPort }
     var certificateStore: ServerCertificateStore { daemonState.certificateStore }
@@ -32,13 +33,12 @@ struct NodeService: ServiceAccess {
 
     func unavailableApps(at now: Instant) -> [String] {
         let snapshot = daemonState.snapshot
-        let apps = snapshot.node.flatMap { AppStatusBuilder.status(snapshot.apps, of: $0, at: now) } ?? []
-        return apps.flatMap { AppConditions(app: $0).all }.filter { [.appDown, .appMissing].contains($0.code) }.map(
-            \.subject)
+        let conditions = snapshot.appSupervisor?.conditions(snapshot.view, at: now) ?? []
+        return conditions.filter { [.appDown, .appMissing].contains($0.code) }.map(\.subject)
     }
 
     func appHealth(on node: NodeID) -> [String: Bool] {
-        let entries = daemonState.snapshot.apps.statuses.map { app in
+        let entries = apps.registry.statuses.map { app in
             (app.route.name, app.upstreams.contains { $0.state.node == node && $0.state.problem == nil })
         }
         return Dictionary(entries) { first, _ in first }

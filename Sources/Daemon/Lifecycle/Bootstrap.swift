@@ -51,7 +51,7 @@ struct Bootstrap {
         let folderPublisher: FolderPublisher
         let activator: ReleaseActivator
         let scrubber: StoreScrubber
-        let apps: AppHealthMonitor
+        let apps: AppRouting
         let backups: BackupCreator
         let publishServer: PublishSocketServer
         let mdns: MDNSService
@@ -77,10 +77,9 @@ struct Bootstrap {
                 previouslyListed: SiteReplication.listedReleases(in: savedSiteState),
                 releaseManager: releaseManager,
                 clusterPublisher: clusterPublisher, daemonState: daemonState, logger: logger)
-            apps = AppHealthMonitor(
-                configuration, node: session.node, drained: files.drainedApps,
-                daemonState: daemonState,
-                mailbox: mailbox, logger: logger)
+            apps = AppRouting(
+                node: session.node, drainedApps: files.drainedApps, daemonState: daemonState, mailbox: mailbox,
+                logger: logger)
             backups = BackupCreator(store: store, apps: apps, daemonState: daemonState) { [scrubber] in
                 scrubber.scheduleVerification($0, isBroken: true)
             }
@@ -129,16 +128,6 @@ struct Bootstrap {
         for subscription in site.subscriptions + privatePages.subscriptions { await subscription.apply(configuration) }
         let siteSettingsMonitor = SiteSettingsMonitor(
             privatePages, site: site, store: store, daemonState: daemonState, logger: logger)
-        let services = ServiceHealthMonitor(configuration, daemonState: daemonState, mailbox: mailbox, logger: logger)
-        let programs: ProgramDeployer
-        do throws(SystemError) {
-            programs = try ProgramDeployer(
-                configuration, healthMonitor: apps, dataDirectory: configuration.node.dataDirectory, store: store,
-                mailbox: mailbox, logger: logger
-            )
-        } catch {
-            throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
-        }
         let drain = DrainSwitch()
         let shutdown = Shutdown(daemonState: daemonState)
         let web = WebService(
@@ -166,7 +155,7 @@ struct Bootstrap {
             subscribers: [
                 // First, because it gives up a port that an app or the site gets.
                 dashboard,
-                privatePages, daemonState, threshold, mailbox, mdns, site, apps, programs, services,
+                privatePages, daemonState, threshold, mailbox, mdns, site, apps,
                 // After `site`, whose aliases are certificate names, and before `web`, which uses these two.
                 sharedFiles, accessLog, web, tunnels, jobSettings,
             ],
@@ -176,7 +165,7 @@ struct Bootstrap {
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
                 publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
-                files: files, fileWriter: fileWriter, logger: logger))
+                apps: apps, files: files, fileWriter: fileWriter, logger: logger))
         jobSettings.set(jobs)
         await sharedFiles.installCertificates()
         daemonState.recovery?.report(startup.repair)
@@ -208,7 +197,7 @@ struct Bootstrap {
                 reloader: reloader, settings: settingsService, settingsCommands: settingsCommands, hooks: hooks,
                 mdns: mdns, drain: drain, site: site,
                 activator: activator,
-                fetcher: fetcher, apps: apps, programs: programs, tunnels: tunnels,
+                fetcher: fetcher, apps: apps, tunnels: tunnels,
                 maintenance: maintenance, jobs: jobs,
                 shutdown: shutdown,
                 logger: logger))
@@ -223,9 +212,6 @@ struct Bootstrap {
             .named(jobs.runner(stopping: .afterWebServer)),
             .named(web),
             .named(dashboard),
-            .named(KeptAliveService(apps)),
-            .named(KeptAliveService(programs)),
-            .named(KeptAliveService(services)),
             .named(KeptAliveService(homeBackups)),
             .named(folderPublisher),
             .named(publishServer),

@@ -101,7 +101,7 @@ struct AppStateInstaller: Sendable {
         let (helper, recorder) = (StorageHelper(), context.backups.states.recorder)
         do {
             for app in state.apps {
-                let pause = await AppPause(app, monitor: context.backups.states.monitor, lockTimeout: Self.lockTimeout)
+                let pause = await context.apps.pause(app, lockTimeout: Self.lockTimeout)
                 defer { pause?.end() }
                 try await recorder.changeFolder(of: app) { try helper.commitState(of: app) }
                 await pause?.waitForRestart()

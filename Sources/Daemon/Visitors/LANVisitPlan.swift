@@ -125,8 +125,8 @@ struct LANVisitPlan {
         }
         var pages = [page(nil, isSecure: false)] + (hasHTTPS ? [page(nil, isSecure: true)] : [])
         pages += names.all.map { page($0, isSecure: hasHTTPS && names.usesHTTPS($0)) }
-        let down = (AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? [])
-            .flatMap { AppConditions(app: $0).all }.filter { $0.code == .appDown || $0.code == .appMissing }
+        let down = (snapshot.appSupervisor?.conditions(snapshot.view, at: now) ?? [])
+            .filter { $0.code == .appDown || $0.code == .appMissing }
         for app in configuration.apps where !down.contains(where: { $0.subject == app.name }) {
             let host = app.allRoutes.first?.host ?? hostForPath(of: app)
             let path = URLEncoding.encode(app.allRoutes.first?.path ?? app.path, keepingSlashes: true)

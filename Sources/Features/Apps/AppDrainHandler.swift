@@ -7,33 +7,37 @@ internal import ReverseProxy
 internal import Settings
 internal import Wire
 
-/// The commands that drain or resume one app on one node.
-struct AppCommands {
-    let driver: NodeDriver
-    let daemonState: DaemonState
+/// Drains or resumes one app on one node.
+struct AppDrainHandler {
+    let context: any FeatureContext
+
+    private static let unavailable = ControlReply.failure(
+        "this node is starting or stopping. Try again, or ask another one")
 
     /// Drains or resumes an app on the node called `name`, or on this node if that is nil.
-    func setDraining(_ draining: Bool, app: String, on name: String?, at now: Instant) throws -> ControlReply {
-        let members = driver.node.snapshot.members
+    func setDraining(_ draining: Bool, app: String, on name: String?) async throws -> ControlReply {
+        guard let node = await context.changes.node(once: { _ in true }) else { return Self.unavailable }
+        let members = node.members
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
-        let target = id.flatMap(NodeID.init) ?? driver.node.session.node
+        let target = id.flatMap(NodeID.init) ?? node.session.node
         let displayName =
-            target == driver.node.session.node
+            target == node.session.node
             ? "this node" : members.first { $0.id == target }?.info.name ?? target.short
-        let appStates = daemonState.snapshot.apps.statuses
+        let appStates = context.apps.registry.statuses
         guard let appState = appStates.first(where: { $0.route.name == app }) else {
             let names = appStates.map(\.route.name)
             let hint =
                 names.isEmpty ? "There is no [[app]] in the settings." : "The apps are \(HumanFormat.list(names))."
             return .failure("there is no app called \(TerminalText.escape(app)). \(hint)")
         }
-        let (delivery, actions) = driver.node.setAppDraining(draining, of: app, on: target, at: now)
+        guard let delivery = await context.apps.setDraining(draining, app: app, on: target) else {
+            return Self.unavailable
+        }
         guard delivery != .undeliverable else {
             return .failure(
                 "\(TerminalText.escape(displayName)) doesn't answer, so nothing was changed. It gets no requests anyway"
             )
         }
-        driver.perform(actions)
         let argument = name.map { " \(TerminalText.escape($0))" } ?? ""
         guard delivery == .immediate else {
             let outcome =

@@ -1,4 +1,6 @@
 internal import ControlAPI
+internal import Dashboard
+internal import Publishing
 internal import Wire
 
 /// Apps and their programs.
@@ -41,5 +43,18 @@ enum AppRoutes {
             throw .notFound("The settings have no app with this name. Add it there first.")
         }
         return (app, apps)
+    }
+}
+
+extension Call {
+    /// The pseudo host that stores the program of the parameter `app`. It is never that of a tunnel.
+    fileprivate var programHost: HostName {
+        get throws(APIError) {
+            let name = try required("app")
+            guard !name.contains("."), let host = AppSite.host(of: name), AppSite.app(of: host) == name else {
+                throw .invalid("\"app\" must be the name of an app from your settings, such as guestbook.")
+            }
+            return host
+        }
     }
 }

@@ -1,4 +1,5 @@
 internal import Alerts
+internal import Apps
 internal import Cards
 internal import DNS
 internal import DeploySources
@@ -13,6 +14,7 @@ internal import Telemetry
 package func registerFeatures() {
     Features.register([
         TelemetryFeature.self,
+        AppsFeature.self,
         InternetFeature.self,
         CertificatesFeature.self,
         DNSFeature.self,

@@ -1,11 +1,11 @@
-public import ControlAPI
-internal import Settings
+import ControlAPI
+import Settings
 
 extension AppStatus {
     /// The user-facing message that says whether the program can be stopped on a node where the app is drained.
     ///
     /// Without an upstream in service, the load balancer falls back to all healthy drained ones, ahead of any backup.
-    public func drainAdvice(for nodeID: String) -> String {
+    func drainAdvice(for nodeID: String) -> String {
         let otherUpstreams = upstreams.filter { $0.node != nodeID }
         if otherUpstreams.contains(where: { $0.state == .up }) {
             return "no request is left. You can stop the program now"

@@ -57,7 +57,10 @@ struct Check: ParsableCommand {
         let isTerminal = isatty(STDERR_FILENO) == 1
         let report = PreflightCheck.run(
             options.configuration.file,
-            featureFindings: { configuration in Features.all.flatMap { $0.findings(in: configuration) } },
+            featureFindings: { configuration, leasedAddress in
+                Features.all.flatMap { $0.findings(in: configuration) }
+                    + Features.all.flatMap { $0.serverFindings(in: configuration, leasedAddress: leasedAddress) }
+            },
             onProgress: { if isTerminal { Output.writeDiagnostic($0) } })
         if json {
             Output.writeLine(try JSONCoding.string(report, isPretty: true))

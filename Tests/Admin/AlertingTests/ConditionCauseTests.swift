@@ -2,6 +2,7 @@ import Testing
 import Wire
 
 @testable import Alerting
+@testable import Apps
 
 @Suite("Causes over time")
 struct ConditionCauseTests {

@@ -5,8 +5,6 @@ import Settings
 import Testing
 import Wire
 
-@testable import BrambleDaemon
-
 @Suite("What a program is started with")
 struct ProgramEnvironmentTests {
     @Test("the app's variables are quoted and follow Bramble's own, which are as older versions wrote them")

@@ -5,7 +5,7 @@ import Settings
 import Testing
 import Wire
 
-@testable import BrambleDaemon
+@testable import Apps
 
 @Suite("How a program is changed")
 struct RollingUpdateTests {

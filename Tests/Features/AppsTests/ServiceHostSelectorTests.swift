@@ -1,7 +1,7 @@
 import Balancing
 import Testing
 
-@testable import BrambleDaemon
+@testable import Apps
 
 @Suite("The host of a service's HTTP check")
 struct ServiceHostSelectorTests {

@@ -58,11 +58,6 @@ extension Condition.Code {
 
     package static let appDown = Self(
         "app_down", .outage, .apps, "The app % is down", of: .app, recovery: "The app % answers again")
-    package static let appDegraded = Self(
-        "app_degraded", .risk, .apps, "The app % fails on some nodes", of: .app, delay: 10, traits: .noLight,
-        ownCauses: [.appDown], recovery: "The app % no longer fails on any node")
-    package static let appRejected = Self(
-        "app_rejected", .risk, .apps, "A change of the app % has failed", of: .app, ownCauses: [.appDown])
     package static let appMissing = Self(
         "app_missing", .outage, .apps, "Some Pis lack the app %", of: .app, causes: [.settingsBehind, .settingsDamaged])
     package static let serviceDown = Self(
@@ -189,9 +184,6 @@ extension Condition.Code {
     package static let nameTaken = Self("name_taken", .advice, .settings, "Another device is called %", traits: .local)
     package static let nodeLimited = Self(
         "node_limited", .advice, .nodes, "A feature is off on %", of: .node, fix: .logs, traits: .local)
-    package static let appStopped = Self(
-        "app_stopped", .advice, .apps, "An app has stopped on %", of: .node, traits: [.local, .light],
-        causes: [.appDown, .appDegraded])
     package static let appStateUnsaved = Self(
         "app_state_unsaved", .advice, .backups, "Your apps' state has no nightly backup")
     package static let backupInconsistent = Self(
@@ -225,14 +217,14 @@ extension Condition.Code {
     static let catalog: [Self] = [
         .offline, .isolated, .homeGone, .nodeGone, .nodeHangs, .notServing, .noNodeServes, .networkFault, .badLink,
         .interfaceDown, .duplicateCard, .oldVersion, .keyProblem, .systemNotice, .nodeFault, .hookFailed, .noLease,
-        .addressConflict, .macConflict, .addressUnusable, .addressDown, .appDown, .appDegraded, .appRejected,
+        .addressConflict, .macConflict, .addressUnusable, .addressDown, .appDown,
         .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped, .webPort,
         .accessLog, .visitFailed, .appVisitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
         .tunnelDown, .tunnelDegraded, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline, .publicDown,
         .homeSync, .backup, .backupKey, .appStateLost, .restoreFailed,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
-        .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStopped, .appStateUnsaved,
+        .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStateUnsaved,
         .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused, .releaseConflict,
         .changeConflict, .settingsTrial, .portForwarding, .dnsRecord, .homeAddress, .homeDuplicate, .restoreWaiting,
         .unknown,

@@ -45,26 +45,3 @@ package struct ResumeApp: ControlOperation {
         try RequestArgument.check(node: node)
     }
 }
-
-/// Removes an app's program, if it has one, and deletes its state folder on all nodes.
-package struct PurgeApp: ControlOperation {
-    package static let signature = Signature.flat("purge_app")
-    package static let endpoints: [Endpoint<ControlReply>] = [
-        .action(
-            .delete, "/api/apps/{app}/state",
-            "Takes an app's program off all nodes, and deletes what it has stored there.")
-    ]
-    /// How long the daemon waits for the running nodes.
-    package static let timeout = Duration.seconds(20)
-
-    package var app: String
-
-    package init(app: String) { self.app = app }
-
-    package var permissions: [Permission] {
-        [.daemonUser(otherwise: "Nothing was changed. Only root may delete what an app has stored. Use sudo.")]
-    }
-    package var persistence: Persistence { .records }
-
-    package func validate() throws(Refusal) { try RequestArgument.check(app: app) }
-}

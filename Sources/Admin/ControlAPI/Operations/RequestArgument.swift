@@ -2,7 +2,7 @@ internal import Settings
 public import Wire
 
 /// Validates the arguments that several operations have.
-enum RequestArgument {
+package enum RequestArgument {
     /// The maximum length in bytes of a node, app, release or address argument.
     static let maxLength = 64
 
@@ -10,7 +10,7 @@ enum RequestArgument {
         try check(node, "write the node's name, its ID, or the first digits of its ID; `bramble status` lists them")
     }
 
-    static func check(app: String) throws(Refusal) {
+    package static func check(app: String) throws(Refusal) {
         try check(app, "write the app's name; `bramble status` lists them")
     }
 

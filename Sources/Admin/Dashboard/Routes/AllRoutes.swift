@@ -7,7 +7,7 @@ extension Route {
     }
 
     private static let areas: [[Route]] = [
-        SiteRoutes.all, AppRoutes.all,
+        SiteRoutes.all,
         StatusRoutes.all,
         NightlyRoutes.all,
         NodeRoutes.all, LogRoutes.all, DrillRoutes.all,

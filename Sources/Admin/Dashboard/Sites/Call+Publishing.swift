@@ -1,6 +1,6 @@
-internal import ControlAPI
+package import ControlAPI
 internal import Publishing
-internal import Wire
+package import Wire
 
 extension Call {
     /// The host of the parameter `site`; nil for the main site. It is never the pseudo host of a program.
@@ -8,17 +8,6 @@ extension Call {
         get throws(APIError) {
             guard case .site(let host) = try publishTarget, host.flatMap(AppSite.app) == nil else {
                 throw .invalid("\"site\" must be the name of a host, such as blog.example.org.")
-            }
-            return host
-        }
-    }
-
-    /// The pseudo host that stores the program of the parameter `app`. It is never that of a tunnel.
-    var programHost: HostName {
-        get throws(APIError) {
-            let name = try required("app")
-            guard !name.contains("."), let host = AppSite.host(of: name), AppSite.app(of: host) == name else {
-                throw .invalid("\"app\" must be the name of an app from your settings, such as guestbook.")
             }
             return host
         }
@@ -72,7 +61,9 @@ extension Call {
     }
 
     /// Uploads a body of a kind that publishes.
-    func publish(_ kind: Upload.Kind, to host: HostName?, mode: Upload.Mode = .replace) async throws -> PublishReport {
+    package func publish(_ kind: Upload.Kind, to host: HostName?, mode: Upload.Mode = .replace) async throws
+        -> PublishReport
+    {
         guard case .published(let report) = try await upload(kind, to: host, mode: mode) else {
             throw Upload.unexpectedResult
         }

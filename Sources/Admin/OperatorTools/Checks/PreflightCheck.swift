@@ -5,7 +5,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import NodeCore
 public import Settings
-internal import Wire
+public import Wire
 
 /// Implements `bramble check`: validates the configuration, then checks this machine against the settings in force.
 public enum PreflightCheck {
@@ -14,7 +14,8 @@ public enum PreflightCheck {
     /// An unresponsive daemon or DHCP server delays the result by some seconds. The wait for DHCP is announced through
     /// `onProgress`.
     public static func run(
-        _ file: ConfigurationFile, featureFindings: (Configuration) -> [Finding] = { _ in [] },
+        _ file: ConfigurationFile,
+        featureFindings: (Configuration, _ leasedAddress: IPAddress?) -> [Finding] = { _, _ in [] },
         onProgress: (String) -> Void = { _ in }
     ) -> CheckReport {
         run(file, as: ServiceUser(), featureFindings: featureFindings, onProgress: onProgress)
@@ -23,7 +24,8 @@ public enum PreflightCheck {
     /// Runs all checks. Those that access files use the permissions of `serviceUser`.
     static func run(
         _ file: ConfigurationFile, as serviceUser: ServiceUser,
-        featureFindings: (Configuration) -> [Finding] = { _ in [] }, onProgress: (String) -> Void = { _ in }
+        featureFindings: (Configuration, _ leasedAddress: IPAddress?) -> [Finding] = { _, _ in [] },
+        onProgress: (String) -> Void = { _ in }
     ) -> CheckReport {
         let loadResult = file.read()
         let daemon = checkDaemon(at: loadResult.controlSocket)
@@ -60,15 +62,13 @@ public enum PreflightCheck {
         }
         findings += checkPeerReleasePorts(daemon.report, configuration)
         findings += serviceUser.withFilePermissions { HookChecks.findings(configuration.hooks) }
-        findings += featureFindings(configuration)
         findings += BackupCheck.findings(configuration.backup)
         let leasedAddress =
             daemon.report?.lease?.address.flatMap { IPAddress($0) }
             ?? serviceUser.withFilePermissions {
                 NodeFiles(directory: configuration.node.dataDirectory).leasedAddress()
             }
-        findings += AppChecks.findings(configuration, leasedAddress: leasedAddress)
-        findings += ServiceChecks.findings(configuration, leasedAddress: leasedAddress)
+        findings += featureFindings(configuration, leasedAddress)
         findings += checkProcessPrivileges(isDaemonRunning: daemon.isRunning)
         findings += checkNetwork(
             configuration,

@@ -67,13 +67,4 @@ public struct AppPackage: Sendable {
 
     /// Deletes the package's temporary directory.
     public func remove() { scratch.remove() }
-
-    /// The error message for an app name that is not in the configuration.
-    public static func unknownAppMessage(_ name: String, among apps: [AppStatus]) -> String {
-        let names = apps.map(\.name)
-        let others = names.isEmpty ? "" : " They have \(HumanFormat.list(names))."
-        return
-            "the settings have no app called \(TerminalText.escape(name)).\(others) Add one with `bramble config edit`, under "
-            + "[[app]], with the port at which your program is to listen."
-    }
 }

@@ -38,7 +38,6 @@ public struct StatusRenderer: Sendable {
         var blocks = [headline + problemLines]
         if !report.cluster.members.isEmpty { blocks.append(memberTable) }
         if !report.floating.isEmpty { blocks.append(floatingAddressTable) }
-        if let apps = report.apps { blocks.append(AppStatusTable(apps: apps, terminal: terminal).lines) }
         blocks += featureBlocks
         if let homes = report.homes { blocks.append(HomeTable(HomesReport(homes: homes), terminal: terminal).lines) }
         if let tunnels = report.tunnels { blocks.append(TunnelTable(tunnels, terminal: terminal).lines) }

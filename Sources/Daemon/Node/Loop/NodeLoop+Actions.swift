@@ -59,15 +59,15 @@ extension NodeLoop: ActionExecutor {
         case .storeSite(let bytes, let writeID): storeSite(bytes, writeID)
         case .settings(let task): setup.settings.enqueue(task)
         case .setUpstreams(let reports, let node, let address):
-            setup.apps.receive(reports, of: node, at: ReleasePort.address(forGossip: address))
-        case .removeUpstreams(let node): setup.apps.removeNode(node)
-        case .recordPrograms(let programs, let node): setup.apps.receive(programs, of: node)
+            setup.apps.post(.health(reports, of: node, at: ReleasePort.address(forGossip: address)))
+        case .removeUpstreams(let node): setup.apps.post(.nodeRemoved(node))
+        case .recordPrograms(let programs, let node): setup.apps.post(.programs(programs, of: node))
         case .recordConnectors(let message, let node): setup.tunnels.receive(message, of: node, at: now)
         case .receiveTelemetry(let bytes, let node) where bytes.first == ConditionGossip.Message.code:
             setup.daemonState.conditionDatagrams.continuation.yield((bytes, node))
         case .receiveTelemetry(let bytes, let node):
             setup.daemonState.telemetry.messages.continuation.yield((bytes, node))
-        case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)
+        case .recordTraffic(let traffic, let node): setup.apps.post(.traffic(traffic, of: node))
         case .addTicketKey(let key): SessionTicketKeys.shared.add(key)
         case .setFloatingAddresses: handleFloatingAddressChange(at: now)
         case .showSignal(let signal): lights.show(signal, at: now)
@@ -101,7 +101,7 @@ extension NodeLoop: ActionExecutor {
             if site.isStale { hostSite?.setSuspensionReason(SiteAccess.behind.unavailableMessage) }
         }
         setup.activator.serveHosts(sites)
-        setup.programs.setPrograms(hosts.filter { AppSite.app(of: $0.host) != nil })
+        setup.apps.post(.published(hosts))
         setup.tunnels.setPrograms(hosts)
     }
 

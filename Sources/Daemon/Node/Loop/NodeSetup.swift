@@ -28,8 +28,7 @@ struct NodeSetup: Sendable {
     var site: ServedSite
     var activator: ReleaseActivator
     var fetcher: ReleaseFetcher
-    var apps: AppHealthMonitor
-    var programs: ProgramDeployer
+    var apps: AppRouting
     var tunnels: TunnelService
     var maintenance: MaintenanceService
     var jobs: Jobs

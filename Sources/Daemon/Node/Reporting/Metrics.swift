@@ -62,7 +62,6 @@ enum Metrics {
         }
         snapshot.hardware?.writeHardwareMetrics(to: &page)
         writeHooks(snapshot.hooks, to: &page)
-        page.write(snapshot.apps, of: node)
         for job in snapshot.jobs { job.writeMetrics(snapshot.view, at: now, to: &page) }
         if let lease = node.lease { LeaseReporting.writeMetrics(lease, to: &page, at: now) }
         page.addFamily("bramble_dropped_datagrams_total", "counter", "Datagrams that were dropped, by reason.")

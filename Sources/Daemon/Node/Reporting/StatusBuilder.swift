@@ -44,7 +44,6 @@ enum StatusBuilder {
                 warnings: conditions.warnings))
         report.conditions = conditions.shown
         report.lease = LeaseReporting.report(node, names, at: now)
-        report.apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
         report.services = SharingReporting.services(snapshot, node)
         report.sharing = SharingReporting.status(snapshot, node, names)
         report.mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.status) }
@@ -183,14 +182,24 @@ enum StatusBuilder {
         let served = snapshot.node?.site.served
         if served?.release.description == status.release { status.number = served?.number }
         if let node = snapshot.node {
-            status.releases = ReleaseStatusBuilder.releases(node)
-            status.hosts = ReleaseStatusBuilder.hosts(node, advice: SiteNameAdvice(snapshot, node))
+            status.releases = node.releaseStatuses()
+            status.hosts = hostStatuses(node, advice: SiteNameAdvice(snapshot, node))
             if node.hasLostRecords { status.loss = node.lossRefusal }
         }
         if let skipped = snapshot.site?.skippedFiles, skipped.count > 0 {
             status.skippedFiles = SkippedFilesStatus(skipped)
         }
         return status
+    }
+
+    /// The status of each virtual host that has its own site; nil if there are none.
+    private static func hostStatuses(_ node: NodeSnapshot, advice: SiteNameAdvice) -> [HostSiteStatus]? {
+        let hosts = node.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil }
+        guard !hosts.isEmpty else { return nil }
+        return hosts.map {
+            HostSiteStatus(
+                name: $0.description, releases: node.releaseStatuses(of: $0), advice: advice.messages(for: $0))
+        }
     }
 
     private static func httpStatus(_ snapshot: DaemonState.Snapshot) -> WebServerStatus {

@@ -126,7 +126,7 @@ final class UploadService: Service {
         // A token for sites must never publish an app's program.
         if let host = request.site.flatMap({ HostName($0) }), AppSite.app(of: host) != nil { return Self.invalidHost }
         if let app = request.app {
-            let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now) ?? []
+            let apps = snapshot.appSupervisor?.statuses(of: node, at: now) ?? []
             if let refusal = UploadErrorResponses.refusal(ofApp: app, scope: token.scope, among: apps) {
                 return .reject(refusal)
             }

@@ -1,12 +1,12 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Publishing
-import Settings
-import Wire
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Publishing
+internal import Settings
+internal import Wire
 
-struct App: ParsableCommand {
+struct AppCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "app",
         abstract: "Put a program of yours on all nodes, and keep it the same everywhere.",
@@ -73,14 +73,14 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func validate() throws {
-            _ = try App.pseudoHost(for: name)
+            _ = try AppCommand.pseudoHost(for: name)
             guard (1...86400).contains(timeout) else {
                 throw ValidationError("--timeout must be from 1 to 86400 seconds.")
             }
         }
 
         func run() async throws {
-            let host = try App.pseudoHost(for: name)
+            let host = try AppCommand.pseudoHost(for: name)
             let client = RolloutMonitor.client(for: options)
             let app = try RolloutMonitor.fetchApp(name, from: client)
             let (previousRelease, allApps) = (app.release, (try? client.status())?.apps ?? [])
@@ -146,7 +146,7 @@ struct App: ParsableCommand {
         func run() throws {
             let app = try RolloutMonitor.fetchApp(name, from: options.client)
             if json { return Output.writeLine(try JSONCoding.string(app)) }
-            Output.write(AppDetailsTable(app, terminal: .detect(descriptor: STDOUT_FILENO)).text)
+            Output.write(AppDetailsTable(app: app, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
     }
 
@@ -203,7 +203,7 @@ struct App: ParsableCommand {
             let client = RolloutMonitor.client(for: options)
             let previousRelease = try RolloutMonitor.fetchApp(name, from: client).release
             try options.execute(
-                ActivateRelease(release: release, site: App.pseudoHost(for: name)), json: json,
+                ActivateRelease(release: release, site: AppCommand.pseudoHost(for: name)), json: json,
                 defaultMessage: "going back",
                 isQuiet: json && !noWait)
             if noWait { return }
@@ -250,7 +250,7 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let host = try App.pseudoHost(for: name)
+            let host = try AppCommand.pseudoHost(for: name)
             let warning =
                 "All Pis delete the program of \(name) and what it has stored. Only a backup can bring that back."
             if deleteState, !yes, ConfirmationPrompt.isInteractive, !ConfirmationPrompt.confirm(warning, "Delete it?") {

@@ -1,16 +1,14 @@
-public import ControlAPI
+internal import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Renders the statistics of one app for `bramble app status`: a column for the totals and one for each upstream.
-public struct AppDetailsTable: Sendable {
+struct AppDetailsTable: Sendable {
     /// A row's label and the function that formats its cell, which returns nil if there is no value.
     private typealias Row = (label: String, format: @Sendable (AppTrafficStats) -> String?)
 
-    private let app: AppStatus
-    private let terminal: TerminalInfo
-
-    /// Creates a table of `app` that fits `terminal`.
-    public init(_ app: AppStatus, terminal: TerminalInfo) { (self.app, self.terminal) = (app, terminal) }
+    let app: AppStatus
+    let terminal: TerminalInfo
 
     private static let summaryRows: [Row] = [
         countRow("errors that visitors saw", \.clientVisibleErrors),
@@ -43,7 +41,7 @@ public struct AppDetailsTable: Sendable {
     ]
 
     /// The rendered output. Every line ends with a newline.
-    public var text: String {
+    var text: String {
         let limitText = app.limit.map { ", at most \($0) at once from each node to a copy" } ?? ""
         let title = TerminalText.escape(
             "\(app.name) at \(app.routes.joined(separator: ", ")), port \(app.port)\(limitText)")

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Renders the apps and their upstreams for `bramble status`.

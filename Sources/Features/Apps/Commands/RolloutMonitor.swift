@@ -1,7 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
 /// Polls the daemon while the nodes switch, one at a time, to another release of an app's program.
 struct RolloutMonitor {
@@ -24,7 +25,10 @@ struct RolloutMonitor {
     static func fetchApp(_ name: String, from client: ControlClient) throws -> AppStatus {
         let apps = try client.requireStatus().apps ?? []
         if let app = apps.first(where: { $0.name == name }) { return app }
-        Output.writeDiagnostic("bramble: \(AppPackage.unknownAppMessage(name, among: apps))")
+        let others = apps.isEmpty ? "" : " They have \(HumanFormat.list(apps.map(\.name)))."
+        Output.writeDiagnostic(
+            "bramble: the settings have no app called \(TerminalText.escape(name)).\(others) Add one with "
+                + "`bramble config edit`, under [[app]], with the port at which your program is to listen.")
         throw ExitCode(1)
     }
 

@@ -1,4 +1,5 @@
 internal import Balancing
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -26,13 +27,13 @@ extension AppHealthMonitor {
                 return lock.annotate(report)
             }
             // Posting under the mutex keeps the reports of different threads in order.
-            if state.programs.updateValue(reports, forKey: node) != reports { mailbox.post(.programReports(reports)) }
+            if state.programs.updateValue(reports, forKey: node) != reports { context.apps.report(programs: reports) }
         }
     }
 
     /// Requests or renews the app's `RestartLock`, and returns whether `owner` holds it.
     func acquireLock(of app: String, for owner: RestartLock.Owner) -> Bool {
-        guard let members = daemonState.snapshot.node?.knownMembers else { return false }
+        guard let members = context.node.view.node?.knownMembers else { return false }
         let present = Set(members.filter(\.state.isPresent).map(\.id))
         defer { sendPrograms() }
         return state.withLock { state in
@@ -61,7 +62,7 @@ extension AppHealthMonitor {
             && !remoteUpstreams(of: app).contains { $0.problem == nil }
         // A node that couldn't store the release won't take its turn.
         let skipped =
-            daemonState.snapshot.node?.site.nodes.filter { desired.map($0.hasOnDisk) == false }.map(\.node) ?? []
+            context.node.view.node?.site.nodes.filter { desired.map($0.hasOnDisk) == false }.map(\.node) ?? []
         return state.withLock { state in
             let remotePrograms = state.programs(of: app, except: node).values
             let nodesAhead = state.programs.count { node, programs in
@@ -120,6 +121,6 @@ extension AppHealthMonitor {
         }
         registry.setUpdating(app, isUpdating)
         reportStatus()
-        recheckContinuation.yield(app)
+        context.apps.recheck(app)
     }
 }

@@ -13,7 +13,10 @@ internal import Wire
 
 /// Deploys the published programs of apps on this node, as a rolling update: all nodes get the same release and
 /// the same environment, one node at a time.
-final class ProgramDeployer: ThreadService {
+///
+/// It only executes steps. `RollingUpdate` chooses them, `ProgramDirectory` has the files that tell systemd what to run,
+/// and `AppHealthMonitor` drains the copy and says whether it answers. Its thread starts with the first app or program.
+final class ProgramDeployer: Job {
     private struct State {
         /// The cluster's current release of each app.
         var releases: [String: ReleaseID] = [:]
@@ -22,16 +25,18 @@ final class ProgramDeployer: ThreadService {
         var hasReleaseList = false
         var apps: [Configuration.App] = []
         var isStopping = false
+        /// Wakes the thread; nil until that starts.
+        var wakeUp: EventFD?
     }
 
-    let threadName = "bramble-programs"
     private let healthMonitor: AppHealthMonitor
     private let dataDirectory: String
     private let store: ObjectStore
-    private let mailbox: Mailbox
+    private let hosting: any AppHosting
     private let logger: Logger
     private let state = Mutex(State())
-    private let wakeUp: EventFD
+    /// Whether there has been an app or a program.
+    private let isNeeded = LatestValue(false)
     /// The environment that each program had before its last drain, for a rollback.
     private let previousEnvironments = Mutex<[String: ProgramEnvironment]>([:])
 
@@ -40,21 +45,18 @@ final class ProgramDeployer: ThreadService {
     /// How often systemd is triggered again while it has not applied a request.
     private static let retriggerInterval = Duration.seconds(1)
 
-    init(
-        _ configuration: Configuration, healthMonitor: AppHealthMonitor, dataDirectory: String, store: ObjectStore,
-        mailbox: Mailbox,
-        logger: Logger
-    ) throws(SystemError) {
-        (self.healthMonitor, self.dataDirectory, self.store) = (healthMonitor, dataDirectory, store)
-        (self.mailbox, self.logger) = (mailbox, logger)
-        wakeUp = try EventFD()
-        state.withLock { $0.apps = configuration.apps }
+    init(_ context: any FeatureContext, healthMonitor: AppHealthMonitor) {
+        let configuration = context.node.view.configuration
+        (self.healthMonitor, dataDirectory) = (healthMonitor, configuration.node.dataDirectory)
+        (store, hosting, logger) = (context.sites.store, context.apps, context.logger)
+        setApps(configuration.apps)
         for app in ProgramDirectory.installedApps(in: dataDirectory) {
             healthMonitor.setProgramPort(programDirectory(app).environment?.port, of: app)
+            isNeeded.publish(true)
         }
     }
 
-    /// Replaces the list of the cluster's published programs.
+    /// Replaces the list of the cluster's published programs. Sites and the programs of tunnels are ignored.
     func setPrograms(_ programs: [HostedSite]) {
         updateState { state in
             (state.hasReleaseList, state.releases, state.awaitingRelease) = (true, [:], [])
@@ -69,21 +71,40 @@ final class ProgramDeployer: ThreadService {
     /// Replaces the list of configured apps.
     func setApps(_ apps: [Configuration.App]) { updateState { $0.apps = apps } }
 
-    /// Shutdown waits only briefly for the thread, which may be blocked on a failing disk.
-    func run() async throws { try await runThread(stopTimeout: .seconds(3)) }
+    var stopStage: StopStage { .afterNode }
 
-    func requestStop() { updateState { $0.isStopping = true } }
+    func run() async throws {
+        guard await isNeeded.values().contains(true) else { return }
+        let (wakeUp, hasExited) = (try EventFD(), LatestValue(false))
+        state.withLock { $0.wakeUp = wakeUp }
+        _ = try NamedThread(name: "bramble-programs") {
+            self.threadMain(wakeUp)
+            hasExited.publish(true)
+        }
+        // This ends when the job is cancelled.
+        for await _ in hasExited.values() {}
+        updateState { $0.isStopping = true }
+        // Wait in a task that isn't cancelled, and only briefly: the thread may be blocked on a failing disk.
+        let deadline = ContinuousClock.now + .seconds(3)
+        await Task {
+            while !hasExited.value, .now < deadline { try? await Task.sleep(for: .milliseconds(10)) }
+        }.value
+    }
 
     private func updateState(_ body: (inout State) -> Void) {
-        state.withLock { body(&$0) }
-        wakeUp.signal()
+        let state = state.withLock { state in
+            body(&state)
+            return state
+        }
+        if !state.apps.isEmpty || !state.releases.isEmpty { isNeeded.publish(true) }
+        state.wakeUp?.signal()
     }
 
     private func programDirectory(_ app: String) -> ProgramDirectory {
         ProgramDirectory(app, in: dataDirectory, store: store)
     }
 
-    func threadMain() {
+    private func threadMain(_ wakeUp: EventFD) {
         var updates: [String: RollingUpdate] = [:]
         // Releases that this node has rolled back cluster-wide. They are removed from the release list, so that nobody
         // returns to them.
@@ -263,23 +284,16 @@ final class ProgramDeployer: ThreadService {
     /// - Returns: `release` if the cluster returns to `previous`, otherwise nil.
     private func rollBackCluster(_ release: ReleaseID, of app: String, to previous: ReleaseID?) -> ReleaseID? {
         guard !healthMonitor.isRunningElsewhere(release, of: app), let host = AppSite.host(of: app) else { return nil }
-        mailbox.post(
-            .updateSite { site, now in
-                let actions = SiteRegisters.reject(release, of: host, isRemoval: previous == nil, in: &site, at: now)
-                guard let previous else { return actions + (site.removeSite(of: host, at: now) ?? []) }
-                return actions + site.rollBack(from: release, to: previous, of: host, at: now)
-            })
+        hosting.changePrograms { site, now in
+            let actions = SiteRegisters.reject(release, of: host, isRemoval: previous == nil, in: &site, at: now)
+            guard let previous else { return actions + (site.removeSite(of: host, at: now) ?? []) }
+            return actions + site.rollBack(from: release, to: previous, of: host, at: now)
+        }
         return previous == nil ? nil : release
     }
 
     private func removeFromReleaseList(_ release: ReleaseID, of app: String) {
         guard let host = AppSite.host(of: app) else { return }
-        mailbox.post(.updateSite { $0.remove(release, of: host, at: $1) ?? [] })
-    }
-}
-
-extension ProgramDeployer: SettingsSubscriber {
-    var subscriptions: [SettingsSubscription] {
-        [SettingsSubscription(to: \.apps) { self.setApps($0) }]
+        hosting.changePrograms { $0.remove(release, of: host, at: $1) ?? [] }
     }
 }

@@ -1,5 +1,7 @@
 internal import Alerting
 internal import ControlAPI
+internal import FeatureKit
+internal import NodeCore
 internal import Settings
 
 /// The conditions of one app.
@@ -7,6 +9,11 @@ struct AppConditions {
     let app: AppStatus
 
     var all: [Condition] { [down ?? degraded, rejectedRelease, rejectedSettings, missing].compactMap { $0 } }
+
+    /// The condition of an app that has answered on this node, and no longer does.
+    static func stopped(_ app: String, on node: NodeSnapshot) -> Condition {
+        node.condition(.appStopped, "The app \(app) no longer answers there.").withoutWarning
+    }
 
     /// The upstreams on the nodes, without the backups.
     private var copies: [AppStatus.Upstream] { app.upstreams.filter { !$0.node.isEmpty } }

@@ -19,18 +19,15 @@ struct AppsSnapshot: Sendable {
     var programs: [NodeID: [ProgramReport]] = [:]
     /// The apps that have answered on this node, and no longer do.
     var stoppedApps: [String] = []
-    /// The other linked homes, which a backup may name.
-    var homes: [Home] = []
-    /// Whether this home only follows, so that the others refuse its requests.
-    var isFollowing = false
 }
 
 /// Builds the app section of the status report.
 enum AppStatusBuilder {
-    /// The status of each app; nil if there are no apps.
-    static func status(_ apps: AppsSnapshot, of node: NodeSnapshot, at now: Instant) -> [AppStatus]? {
+    /// The status of each app.
+    static func statuses(_ apps: AppsSnapshot, of node: NodeSnapshot, homes: LinkedHomes?, at now: Instant)
+        -> [AppStatus]
+    {
         let names = node.memberNames
-        guard !apps.statuses.isEmpty else { return nil }
         return apps.statuses.map { app in
             let route = app.route
             let host = AppSite.host(of: route.name)
@@ -56,7 +53,7 @@ enum AppStatusBuilder {
             }
             let backups = app.backups.enumerated().map { index, backup in
                 let problem =
-                    linkProblem(of: backup.target, apps, node) ?? backup.problem.map(backup.target.message)
+                    linkProblem(of: backup.target, homes, node) ?? backup.problem.map(backup.target.message)
                 var status = AppStatus.Upstream(
                     node: "", name: "\(backup.target)", state: problem == nil ? .backup : .down, sinceSeconds: 0,
                     problem: problem)
@@ -75,7 +72,7 @@ enum AppStatusBuilder {
             status.lastHour?.peakQueueLength = queue?.peakInFlight
             status.limit = route.maxInFlight < .max ? route.maxInFlight : nil
             status.release = shortID(release?.prefix)
-            if let host, status.release != nil { status.releases = ReleaseStatusBuilder.releases(node, of: host) }
+            if let host, status.release != nil { status.releases = node.releaseStatuses(of: host) }
             let reportingNodes = Set(app.visibleUpstreams(in: node).map(\.state.node))
             // Right after startup, the other nodes have not sent their reports yet.
             let isPastStartup = node.startedAt.elapsedSeconds(to: now) > 10
@@ -86,10 +83,10 @@ enum AppStatusBuilder {
     }
 
     /// Why a backup in another home can't be reached; nil if it can, or if it is a server.
-    private static func linkProblem(of backup: AppBackup, _ apps: AppsSnapshot, _ node: NodeSnapshot) -> String? {
+    private static func linkProblem(of backup: AppBackup, _ homes: LinkedHomes?, _ node: NodeSnapshot) -> String? {
         guard case .home(let name) = backup else { return nil }
-        guard !apps.isFollowing else { return "a home that only follows can't use another one as backup" }
-        guard let home = apps.homes.first(where: { $0.name == name }) else { return "no linked home has this name" }
+        guard homes?.isFollowing != true else { return "a home that only follows can't use another one as backup" }
+        guard let home = homes?.others.first(where: { $0.name == name }) else { return "no linked home has this name" }
         return node.records[.link(to: home.id)]?.isReachable == true ? nil : backup.message(for: .nodeUnreachable)
     }
 

@@ -1,6 +1,7 @@
 internal import Balancing
 internal import ControlAPI
 internal import LinuxPlatform
+internal import OperatorTools
 internal import ReverseProxy
 internal import Settings
 internal import Wire

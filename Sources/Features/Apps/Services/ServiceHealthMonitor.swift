@@ -3,13 +3,12 @@ internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import ReverseProxy
-internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
 internal import Wire
 
 /// Periodically checks which configured TCP services are available on this node, and reports them to the node thread.
-final class ServiceHealthMonitor: Service {
+final class ServiceHealthMonitor: Sendable {
     private struct State {
         var configuration: Configuration?
         /// Whether each service is available here, keyed by its port on the floating addresses. Unchecked services have
@@ -24,21 +23,17 @@ final class ServiceHealthMonitor: Service {
         var services: [Configuration.Service] { configuration?.services ?? [] }
     }
 
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
+    private let apps: any AppHosting
     private let logger: Logger
     private let state = Mutex(State())
-    private let configurationChanges: AsyncStream<Void>
-    private let changeContinuation: AsyncStream<Void>.Continuation
+    private let configurationChanges = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     /// Short, because a database can become the primary at any time.
     private static let checkInterval = Duration.milliseconds(300)
 
-    init(_ configuration: Configuration, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        (configurationChanges, changeContinuation) = AsyncStream.makeStream(
-            of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
-        apply(configuration)
+    init(_ context: any FeatureContext) {
+        (apps, logger) = (context.apps, context.logger)
+        apply(context.node.view.configuration)
     }
 
     /// Replaces the monitored services with those of `configuration`.
@@ -57,19 +52,17 @@ final class ServiceHealthMonitor: Service {
         }
         guard isNew else { return }
         reportStatus()
-        changeContinuation.yield()
+        configurationChanges.continuation.yield()
     }
 
-    func run() async throws {
-        let configurationChanges = configurationChanges
-        await cancelWhenGracefulShutdown {
-            var monitorTask: Task<Void, Never>?
-            for await _ in configurationChanges {
-                monitorTask?.cancel()
-                monitorTask = Task { await self.monitorServices() }
-            }
+    /// Runs until the task is cancelled.
+    func run() async {
+        var monitorTask: Task<Void, Never>?
+        for await _ in configurationChanges.stream {
             monitorTask?.cancel()
+            monitorTask = Task { await self.monitorServices() }
         }
+        monitorTask?.cancel()
     }
 
     /// Checks all services until cancelled, each in its own task so that a hanging service does not delay the others.
@@ -90,7 +83,7 @@ final class ServiceHealthMonitor: Service {
 
     /// Runs one check, and reports a change of availability.
     private func checkHealth(of service: Configuration.Service, using selector: inout ServiceHostSelector) async {
-        let problem = await runCheck(of: service, at: daemonState.snapshot.shareAddress, using: &selector)
+        let problem = await runCheck(of: service, at: apps.shareAddress, using: &selector)
         guard !Task.isCancelled else { return }
         let isAvailable = problem == nil
         let wasAvailable = state.withLock { state -> Bool? in
@@ -115,7 +108,7 @@ final class ServiceHealthMonitor: Service {
         of service: Configuration.Service, at address: IPAddress?, using selector: inout ServiceHostSelector
     ) async -> UpstreamProblem? {
         guard service.checkPort == 0 else {
-            let leasedAddress = daemonState.snapshot.leasedAddress
+            let leasedAddress = apps.leasedAddress
             let hosts = state.withLock(\.configuration)?.healthCheckHosts(leasedAddress: leasedAddress)
             return await selector.run(hosts: hosts ?? ["localhost"]) { host in
                 var check = UpstreamHealthCheck(port: service.checkPort, path: service.checkPath, hosts: [host])
@@ -150,13 +143,6 @@ final class ServiceHealthMonitor: Service {
         let (services, availablePorts) = state.withLock { state in
             (state.services, state.services.map(\.port).filter { state.availability[$0] == true })
         }
-        mailbox.post(.services(services, localPorts: availablePorts))
-    }
-}
-
-extension ServiceHealthMonitor: SettingsSubscriber {
-    var subscriptions: [SettingsSubscription] {
-        // The cluster's host names come from several sections.
-        [SettingsSubscription(to: \.self) { self.apply($0) }]
+        apps.report(services: services, localPorts: availablePorts)
     }
 }

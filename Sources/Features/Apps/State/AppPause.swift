@@ -63,9 +63,3 @@ struct AppPause: PausedApp {
         return true
     }
 }
-
-extension AppHealthMonitor: AppStateAccess {
-    func pause(_ app: String, lockTimeout: Duration) async -> (any PausedApp)? {
-        await AppPause(app, monitor: self, lockTimeout: lockTimeout)
-    }
-}

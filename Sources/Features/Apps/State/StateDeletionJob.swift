@@ -16,7 +16,7 @@ internal import Wire
 ///
 /// A new program or a restore cancels a pending deletion, so a late or repeated one never hits state that is in use.
 final class StateDeletionJob: Job {
-    private let context: JobContext
+    private let context: any FeatureContext
     /// The apps whose state this node has failed to delete.
     private let failed = Mutex<Set<String>>([])
 
@@ -24,7 +24,7 @@ final class StateDeletionJob: Job {
     /// How many attempts may fail without backoff or a condition, because a program has 10 seconds to stop.
     private static let graceAttempts = 30
 
-    init(_ context: JobContext) { self.context = context }
+    init(_ context: any FeatureContext) { self.context = context }
 
     var handlers: [OperationHandler] { [OperationHandler(PurgeApp.self) { await self.purge($0.app) }] }
 
@@ -32,7 +32,7 @@ final class StateDeletionJob: Job {
         guard DataFolderEntry.isAppName(app), let host = AppSite.host(of: app) else {
             return .failure("Nothing was changed. Write the name of an app, such as guestbook.")
         }
-        guard let node = await context.daemonState.node(once: { $0.hasCaughtUp }), !node.hasLostState else {
+        guard let node = await context.changes.node(once: { $0.hasCaughtUp }), !node.hasLostState else {
             return .failure("Nothing was changed, because this node isn't up to date. Try again, or use another one.")
         }
         guard !Self.isRestoring(app, node) else {
@@ -41,16 +41,16 @@ final class StateDeletionJob: Job {
             )
         }
         if Self.hasProgram(app, node) {
-            let removal = await context.daemonState.control.execute(RemoveSite(site: host), as: .root)
+            let removal = await context.operations.execute(RemoveSite(site: host), as: .root)
             guard removal.ok else { return removal }
-            await context.records.waitForPeers()
+            await context.node.waitForPeers()
         }
         guard let open = await requestDeletion(of: app, on: node.knownMembers.filter { !$0.info.isForgotten }) else {
             return .failure(
                 "The program is removed, but not its state, because this node is stopping. Use another one.")
         }
         let names = HumanFormat.list(open.map { TerminalText.escape($0.info.name) })
-        let isConfigured = context.daemonState.snapshot.configuration.apps.contains { $0.name == app }
+        let isConfigured = context.node.view.configuration.apps.contains { $0.name == app }
         let hadState = node.records.cardStates.contains { $0.state.apps.contains(app) }
         // An unknown name is still requested, because a node may have state that no record lists.
         guard isConfigured || hadState || Self.lastRelease(of: app, in: node.records) > 0 else {
@@ -71,7 +71,7 @@ final class StateDeletionJob: Job {
 
     /// Writes the records, and waits for the running members. Returns those that aren't done; nil if the node stops.
     private func requestDeletion(of app: String, on members: [Member]) async -> [Member]? {
-        let written = await context.mailbox.updateSite { site, now -> (Bool, [SiteReplication.Action]) in
+        let written = await context.changes.updateSite { site, now -> (Bool, [SiteReplication.Action]) in
             let actions = site.updateRecords(at: now) { replica in
                 let last = Self.lastRelease(of: app, in: replica.records)
                 for member in members { StateDeletion.set(app, lastRelease: last, on: member.id, in: &replica) }
@@ -83,7 +83,7 @@ final class StateDeletionJob: Job {
         let deadline = ContinuousClock.now + PurgeApp.timeout
         while open.contains(where: \.state.isPresent), .now < deadline, await sleepUnlessCancelled(Self.pollInterval) {
             // The published snapshot may be from before the write.
-            guard let records = await context.mailbox.updateSite({ site, _ in (site.records, []) }) else { break }
+            guard let records = await context.changes.updateSite({ site, _ in (site.records, []) }) else { break }
             open = members.filter { records[StateDeletion.key($0.id)]?.apps[app] != nil }
         }
         return open
@@ -93,7 +93,7 @@ final class StateDeletionJob: Job {
         let requests = LatestValue<[RecordKey<StateDeletion>: StateDeletion]>([:])
         await withDiscardingTaskGroup { group in
             group.addTask {
-                await self.context.daemonState.recordFeed.observe {
+                await self.context.changes.observeRecords {
                     requests.publish($0.values(of: StateDeletion.self))
                 }
             }
@@ -119,7 +119,7 @@ final class StateDeletionJob: Job {
         var (delay, attempts) = (Self.pollInterval, 0)
         while await sleepUnlessCancelled(delay) {
             // A node that was off must first learn whether the app has a program again.
-            guard let node = context.daemonState.snapshot.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else {
+            guard let node = context.node.view.node, node.hasCurrentSettings, !node.hasUnsyncedPeers else {
                 continue
             }
             attempts += 1
@@ -128,16 +128,14 @@ final class StateDeletionJob: Job {
             let (id, helper) = (node.session.node, StorageHelper())
             for (app, last) in node.records[StateDeletion.key(id)]?.apps ?? [:] {
                 // Deleting the previous folder may have taken minutes.
-                guard !Task.isCancelled, let node = context.daemonState.snapshot.node else { return }
+                guard !Task.isCancelled, let node = context.node.view.node else { return }
                 let isOutdated = Self.hasProgram(app, node) || Self.lastRelease(of: app, in: node.records) > last
                 do {
                     if helper.path != nil, !isOutdated, !Self.isRestoring(app, node) {
-                        try await context.backups.states.recorder.changeFolder(of: app) {
-                            try helper.deleteState(of: app)
-                        }
+                        try await deleteFolder(of: app, with: helper)
                         context.logger.notice("deleted the state of the app \(app), as requested")
                     }
-                    context.mailbox.post(.updateRecords { StateDeletion.set(app, lastRelease: nil, on: id, in: &$0) })
+                    context.changes.post { StateDeletion.set(app, lastRelease: nil, on: id, in: &$0) }
                     failed.withLock { _ = $0.remove(app) }
                 } catch {
                     guard isOverdue else { continue }
@@ -146,6 +144,13 @@ final class StateDeletionJob: Job {
                 }
             }
         }
+    }
+
+    private func deleteFolder(of app: String, with helper: StorageHelper) async throws {
+        guard let recorder = context.jobs.first((any AppStateRecorder).self) else {
+            return try await BlockingThread.run(name: "bramble-state") { try helper.deleteState(of: app) }
+        }
+        try await recorder.changeFolder(of: app) { try helper.deleteState(of: app) }
     }
 
     private static func hasProgram(_ app: String, _ node: NodeSnapshot) -> Bool {

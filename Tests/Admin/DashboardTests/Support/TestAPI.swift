@@ -8,6 +8,7 @@ import NIOCore
 import Synchronization
 import Wire
 
+@testable import Apps
 @testable import Dashboard
 
 /// The router without sockets. A token is the name of its scope, such as `admin`, `read` or `site:blog.test`.
@@ -94,6 +95,7 @@ extension Backend {
 }
 
 extension Route {
-    /// The routes that are declared here, and those of some operations. The daemon's tests check the whole API.
-    static let all = all(for: [GetStatus.self, GetVisits.self, DrainApp.self, ResumeApp.self, PurgeApp.self])
+    /// The routes that are declared here, and those of the apps and of some operations. The daemon's tests check the whole API.
+    static let all =
+        all(for: [GetStatus.self, GetVisits.self, DrainApp.self, ResumeApp.self, PurgeApp.self]) + AppRoutes.all
 }

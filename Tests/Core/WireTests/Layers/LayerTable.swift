@@ -40,6 +40,7 @@ struct Layer: Sendable {
         .feature("DNS"),
         .feature("SiteCertificates", folder: "Certificates", others: ["FoundationEssentials", "SwiftASN1", "X509"]),
         .feature("Internet"),
+        .feature("Apps"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
         Layer(

@@ -10,6 +10,7 @@ import Testing
 import Wire
 
 @testable import Alerts
+@testable import Apps
 @testable import BrambleDaemon
 @testable import ControlAPI
 @testable import NodeCore
@@ -72,7 +73,7 @@ struct ConditionCollectorTests {
         #expect(codes { $0.faults = ["No."] } == [.nodeFault])
         #expect(codes { $0.node?.health.cannotWrite = true } == [.cardReadOnly])
         #expect(codes { $0.limitations = ["No."] } == [.nodeLimited])
-        #expect(codes { $0.apps.stoppedApps = ["shop"] } == [.appStopped])
+        #expect(snapshot().node.map { AppConditions.stopped("shop", on: $0).code } == .appStopped)
         #expect(codes { $0.mdnsName = ("bramble", .conflict(with: [Self.ip])) } == [.nameTaken])
         #expect(ForwardingAdviceJob.advice(([], ["No."]), snapshot().view).map(\.code) == [.portForwarding])
         #expect(codes { $0.node?.siteAccess = .settingsDamaged } == [.settingsDamaged])

@@ -48,13 +48,12 @@ enum OperationFixture {
             startup, subscribers: [], sharedFiles: sharedFiles, mailbox: mailbox,
             fileWriter: fileWriter, daemonState: state,
             restart: RestartTrigger(Shutdown(daemonState: state)) { false }, logger: logger)
-        let apps = AppHealthMonitor(
-            configuration, node: NodeID(high: 1, low: 1), drained: [], daemonState: state, mailbox: mailbox,
-            logger: logger)
+        let apps = AppRouting(
+            node: NodeID(high: 1, low: 1), drainedApps: [], daemonState: state, mailbox: mailbox, logger: logger)
         return JobContext(
             daemonState: state, mailbox: mailbox, settings: settings, releaseManager: releases, publisher: publisher,
             backups: BackupCreator(store: store, apps: apps, daemonState: state) { _ in }, site: site,
             siteMonitor: .init(PrivatePages(), site: site, store: store, daemonState: state, logger: logger),
-            files: files, fileWriter: fileWriter, logger: logger)
+            apps: apps, files: files, fileWriter: fileWriter, logger: logger)
     }
 }
