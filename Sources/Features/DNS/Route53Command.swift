@@ -10,8 +10,6 @@ internal import Wire
 /// The record sets change first, and then the owner record, from which the workers learn it. So an interrupted command
 /// leaves a name that resolves, and can be run again.
 struct Route53Command {
-    private struct Refusal: Error { let reason: String }
-
     let inputs: DNSInputs
     let view: NodeView
 
@@ -19,14 +17,12 @@ struct Route53Command {
         var lines: [String] = []
         do {
             guard let calls = ProviderCallRunner(inputs), let route53 = calls.route53, !inputs.dns.names.isEmpty else {
-                throw Refusal(reason: "This needs provider = \"route53\", its credentials and names under [dns].")
+                throw Refusal("This needs provider = \"route53\", its credentials and names under [dns].")
             }
             guard inputs.homes?.isFollowing != true else {
-                throw Refusal(reason: "This home only follows. Run the command in another home.")
+                throw Refusal("This home only follows. Run the command in another home.")
             }
-            guard let node = view.node else {
-                throw Refusal(reason: "This node is starting. Try again.")
-            }
+            guard let node = view.node else { throw Refusal("This node is starting. Try again.") }
             let settings = inputs.failoverSettings(on: node)
             let report = DNSReporting.report(view.configuration, node)
             let members = isOn ? try Self.members(settings, report) : []
@@ -35,7 +31,7 @@ struct Route53Command {
                 if isOn {
                     // Without an owner record, nothing says that the name's records are Bramble's.
                     guard old != nil else {
-                        throw Refusal(reason: "\(name) points to no home yet. `bramble dns` says why.")
+                        throw Refusal("\(name) points to no home yet. `bramble dns` says why.")
                     }
                     let targets = zip([true, false], members).flatMap { calls.targets(isPrimary: $0, $1.addresses) }
                     lines += try await route53.setUp(name: name, targets: targets, ttl: calls.ttl)
@@ -49,7 +45,7 @@ struct Route53Command {
                 isOn ? "Route 53 decides where the names point." : "Bramble's own failover resumes within a minute."
             return .success((lines + [outcome]).joined(separator: "\n"))
         } catch {
-            let reason = (error as? Refusal)?.reason ?? "It failed: \(error). Fix that, and try again."
+            let reason = (error as? Refusal)?.description ?? "It failed: \(error). Fix that, and try again."
             return .failure((lines + [reason]).joined(separator: " "))
         }
     }
@@ -59,13 +55,13 @@ struct Route53Command {
         .Route53Member]
     {
         guard settings.homes.count >= 2 else {
-            throw Refusal(reason: "Failover needs two homes with the DNS credentials. `bramble home invite` adds one.")
+            throw Refusal("Failover needs two homes with the DNS credentials. `bramble home invite` adds one.")
         }
         return try settings.homes.prefix(2).map { home in
             let name = settings.name(of: home)
             let addresses = report?.homes.first { $0.name == name }?.addresses.compactMap { IPAddress($0) } ?? []
             guard !addresses.isEmpty else {
-                throw Refusal(reason: "The public address of \(name) isn't known. Try again when that home is online.")
+                throw Refusal("The public address of \(name) isn't known. Try again when that home is online.")
             }
             return OwnerRecord.Route53Member(home, addresses: AddressPair(addresses))
         }
@@ -77,7 +73,7 @@ struct Route53Command {
         let texts = try await calls.provider.values(named: OwnerRecord.recordName(for: name), type: .txt)
         let record = OwnerRecord(among: texts)
         guard !(record.map(settings.isForeign) ?? texts.contains(where: OwnerRecord.isBrambleText)) else {
-            throw Refusal(reason: "\(name) belongs to another Bramble, so it is left alone.")
+            throw Refusal("\(name) belongs to another Bramble, so it is left alone.")
         }
         return (texts, record)
     }

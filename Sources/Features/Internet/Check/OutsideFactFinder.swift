@@ -46,7 +46,7 @@ struct OutsideFactFinder: Sendable {
         if let own = addresses.ipv6, let named = records?.first(where: { $0.matches(own, prefix: 64) }),
             records?.contains(own) == false
         {
-            addresses.ipv6 = named
+            addresses = AddressPair([named] + addresses.all)
         }
         (facts.ipv4, facts.ipv6) = (addresses.ipv4?.description, addresses.ipv6?.description)
         facts.isOnInterface = observations.contains { $0.source == .interface && $0.address == addresses.ipv4 }

@@ -1,16 +1,5 @@
 internal import Wire
 
-/// The addresses at which visitors from the Internet reach a home.
-struct PublicAddresses: Hashable, Sendable {
-    /// The IPv4 address; nil if it isn't known.
-    var ipv4: IPAddress?
-    /// The IPv6 address; nil if the home has none.
-    var ipv6: IPAddress?
-
-    /// The known addresses, IPv4 first.
-    var all: [IPAddress] { [ipv4, ipv6].compactMap { $0 } }
-}
-
 /// Something that knows the home's public IPv4 address.
 enum AddressSource: Hashable, Sendable, CustomStringConvertible {
     /// A STUN server.

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import Wire
 
 /// Follows the home's public IPv4 address with as few requests as possible.
@@ -51,11 +52,6 @@ struct PublicAddressFinder: Sendable {
 
     /// Asks the sources concurrently, and returns the answers in their order.
     private static func ask(_ sources: [AddressSource], using lookup: @escaping Lookup) async -> [AddressObservation] {
-        await withTaskGroup(of: AddressObservation?.self) { group in
-            for source in sources { group.addTask { await lookup(source) } }
-            var answers: [AddressSource: AddressObservation] = [:]
-            for await case let answer? in group { answers[answer.source] = answer }
-            return sources.compactMap { answers[$0] }
-        }
+        await sources.concurrentMap(lookup).compactMap { $0 }
     }
 }

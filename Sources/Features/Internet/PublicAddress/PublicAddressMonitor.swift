@@ -1,5 +1,6 @@
 internal import Alerting
 internal import FeatureKit
+internal import Homes
 internal import LinuxPlatform
 internal import Logging
 internal import Settings
@@ -14,7 +15,6 @@ final class PublicAddressMonitor: Job, PublicAddressAccess {
         var lastCheck: Instant?
         /// Whether one of the watchers is checking. The others use its result.
         var isChecking = false
-        var addresses = PublicAddresses()
         /// Why the IPv4 address is unknown or unconfirmed.
         var warning: String?
     }
@@ -52,7 +52,7 @@ final class PublicAddressMonitor: Job, PublicAddressAccess {
         var reported: [IPAddress]?
         repeat {
             await refresh()
-            let addresses = state.withLock { $0.addresses.all }
+            let addresses = watched.value
             if addresses != reported, !Task.isCancelled { await onChange(addresses) }
             reported = addresses
         } while await sleepUnlessCancelled(Self.pollInterval)
@@ -65,7 +65,7 @@ final class PublicAddressMonitor: Job, PublicAddressAccess {
     }
 
     /// Asks all sources now, for a command. The router is asked even if the address is fixed.
-    func askAllSources() async -> (addresses: PublicAddresses, observations: [AddressObservation]) {
+    func askAllSources() async -> (addresses: AddressPair, observations: [AddressObservation]) {
         let configuration = node.view.configuration
         let sources = Self.sources(configuration.internet)
         var finder = PublicAddressFinder(sources: sources.isEmpty ? [.router, .interface] : sources)
@@ -95,12 +95,9 @@ final class PublicAddressMonitor: Job, PublicAddressAccess {
             publishWarning(of: finder)
         }
         let addresses = Self.addresses(found: state.withLock { $0.finder.address }, configuration)
-        let old = state.withLock { state in
-            defer { state.addresses = addresses }
-            return state.addresses
-        }
-        watched.publish(addresses.all)
-        for address in addresses.all where !old.all.contains(address) {
+        var old: [IPAddress] = []
+        watched.update { (old, $0) = ($0, addresses.all) }
+        for address in addresses.all where !old.contains(address) {
             logger.notice("this home's public address is \(address)")
         }
     }
@@ -121,13 +118,10 @@ final class PublicAddressMonitor: Job, PublicAddressAccess {
         return stun + [.router, .interface, .linkedHome] + settings.echoServers.map(AddressSource.echo)
     }
 
-    private static func addresses(found ipv4: IPAddress?, _ configuration: Configuration) -> PublicAddresses {
-        let fixed = configuration.internet.fixedAddresses
-        let ipv6 =
-            fixed.first { !$0.isIPv4 }
-            ?? IPv6Selection.address(
-                floating: configuration.floating.addresses, interfaces: (try? InterfaceList.current()) ?? [],
-                listening: configuration.http.addresses)
-        return PublicAddresses(ipv4: fixed.first(where: \.isIPv4) ?? ipv4, ipv6: ipv6)
+    private static func addresses(found ipv4: IPAddress?, _ configuration: Configuration) -> AddressPair {
+        let ipv6 = IPv6Selection.address(
+            floating: configuration.floating.addresses, interfaces: (try? InterfaceList.current()) ?? [],
+            listening: configuration.http.addresses)
+        return AddressPair(configuration.internet.fixedAddresses + [ipv4, ipv6].compactMap { $0 })
     }
 }
