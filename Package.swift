@@ -60,6 +60,9 @@ let features: [Target] = [
     feature("DNS", dependencies: ["Homes"]),
     feature("Alerts", dependencies: ["Homes"]),
     feature(
+        "HomeLinking", folder: "Homes", dependencies: ["HomeLink", "Exchange", "ReverseProxy"],
+        exclude: ["Link", "Logic"]),
+    feature(
         "SystemUpdates", folder: "Updates", dependencies: ["Updates", "Backups", "Exchange", "VRRP"],
         exclude: ["Logic"]),
     feature(
@@ -309,6 +312,12 @@ let tests: [Target] = [
         name: "DNSSimulationTests", dependencies: ["Alerting", "Homes", "Wire"],
         path: "Tests/Features/DNSSimulationTests", swiftSettings: simulated),
     .testTarget(
+        name: "HomeLinkingTests",
+        dependencies: [
+            "HomeLinking", "CTestStartup", "FeatureKit", "Homes", "JobCoordination", "Alerting", "Settings", "NodeCore",
+            "Publishing", "ClusterState", "Wire",
+        ], path: "Tests/Features/HomeLinkingTests", swiftSettings: standard),
+    .testTarget(
         name: "HomeLinkTests",
         dependencies: ["TestSupport", "HomeLink", "Exchange", "LinuxPlatform", "Homes", "Releases", "Wire"],
         path: "Tests/Features/HomeLinkTests",
@@ -474,6 +483,7 @@ let decoders: [Target.Dependency] = [
     "CTestStartup", "Alerts", "DeploySources", "Mirrors", "SystemUpdates",
     "Telemetry", "Backups", "Deploying", "Updates", "Cards", "Internet", "SiteCertificates",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
+    "HomeLinking",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Dashboard",
     "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Alerting", "Wire", nioCore,

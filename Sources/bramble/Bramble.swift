@@ -57,7 +57,6 @@ struct Bramble: AsyncParsableCommand {
         Pair.self,
         Admit.self,
         Drill.self,
-        Home.self,
 
         Tidy.self,
         PrintGitSettings.self,

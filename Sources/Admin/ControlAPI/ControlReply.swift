@@ -41,16 +41,12 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var preview: SettingsPreview?
     /// The cards' SSH keys, if requested.
     public var sshKeys: [SSHKeyStatus]?
-    /// The linked homes, for a `home` request.
-    @Boxed public var homes: HomesReport?
     /// The log lines, if requested.
     @Boxed public var logs: LogReport?
     /// The result of a `nightly` request.
     @Boxed public var nightly: NightlyReply?
     /// The running or the latest drill, if requested.
     @Boxed public var drill: DrillReport?
-    /// The code of a new invitation, which is a secret.
-    public var invitationCode: String?
     /// The private pages that a join may make public.
     @Boxed public var exposure: PrivatePageExposure?
     /// What the user should know although the request succeeded, in full sentences.
@@ -59,8 +55,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, pending, settings,
-            settingsTable, rejection, setting, history, change, preview, sshKeys, homes,
-            logs, nightly, drill, invitationCode, exposure, warning
+            settingsTable, rejection, setting, history, change, preview, sshKeys, logs, nightly, drill, exposure,
+            warning
     }
 
     /// Makes a success reply.

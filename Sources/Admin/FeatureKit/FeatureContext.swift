@@ -7,10 +7,12 @@ package protocol FeatureContext: Sendable {
     var reports: any ReportAccess { get }
     var operations: any OperationClient { get }
     var sites: any SiteHosting { get }
+    var releases: any ReleaseStorage { get }
     var publisher: any SitePublisher { get }
     var settings: any ClusterSettingsAccess { get }
     var homes: any HomeAccess { get }
     var links: any HomeMessaging { get }
+    var linkHost: any LinkHosting { get }
     var certificates: any CertificateAccess { get }
     var publicAddress: any PublicAddressAccess { get }
     var events: any EventSink { get }

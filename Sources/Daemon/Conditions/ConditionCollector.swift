@@ -36,8 +36,7 @@ struct ConditionCollector {
         all += snapshot.settingsWarnings.conditions(node)
         all += SharingReporting.conditions(snapshot, node)
         all += (TunnelStatusBuilder.status(snapshot, of: node) ?? []).flatMap(TunnelStatusBuilder.conditions)
-        all += HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).conditions
-        all += HomeBackupRule(node.members)?.conditions(configuration.apps) ?? []
+        all += HomeUpstreamRule(node.members)?.conditions(configuration.apps) ?? []
         return all + snapshot.jobs.flatMap { $0.conditions(snapshot.view, at: now) }
     }
 }

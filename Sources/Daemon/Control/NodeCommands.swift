@@ -53,7 +53,7 @@ struct NodeCommands {
 
     private static let credentials: [OperationRoute] = [
         .onNodeThread(AddToken.self) { node, token in
-            let home = node.daemonState.homeLinks.homes?.own.id
+            let home = node.daemonState.homeLinks.linked?.own.id
             return node.updateRecords {
                 TokenCommands.add(token.name, digest: token.digest, scope: token.scope, home: home, to: &$0)
             }

@@ -38,9 +38,6 @@ struct OperationRouter {
                 let addresses = configuration.http.addresses.map(\.description)
                 respond(GetWebAddresses.reply(.init(addresses: addresses, httpsPort: configuration.https.port)))
             },
-            .init(HomeRequest.self) {
-                $2.daemonState.homeLinks.commands.continuation.yield(.init(request: $0, respond: $3))
-            },
         ]
 
     let setup: NodeSetup
@@ -68,7 +65,7 @@ struct OperationRouter {
             case .nodeFiles:
                 fileWriter.confirmMembership { respond($0 ? reply : .failure(Acknowledgement.localFailure)) }
             case .records, .activation, .credential:
-                let isLinked = links.homes?.others.isEmpty == false
+                let isLinked = links.linked?.others.isEmpty == false
                 mailbox.post(
                     .confirmStorage(awaitsActivation: request.persistence == .activation) {
                         respond(Acknowledgement($0).reply(reply, to: request, hasLinkedHomes: isLinked))

@@ -19,8 +19,6 @@ internal import Wire
 final class DaemonState: Sendable {
     /// The changes of the shared records.
     let recordFeed = RecordFeed()
-    /// Counts the changes of the cluster's settings that this node has put in force.
-    let settingsCommits = LatestValue(0)
     /// Which node does the home's outside work. Services use it through `WorkerRole`.
     let worker = LatestValue(WorkerStatus())
     /// Counts the calls of `update`.
@@ -137,8 +135,6 @@ final class DaemonState: Sendable {
         var services: [Configuration.Service] = []
         /// The cluster's mDNS name and its status; nil if none is published.
         var mdnsName: (name: String, status: MDNSStatus)?
-        /// When this node saw each home's link go up or down, by the record's ID. For `status` without a clock.
-        var homeLinkChanges: [String: (isReachable: Bool, at: Instant)] = [:]
         /// The results of the user's hooks.
         var hooks = HookStats()
         /// The errors and warnings in the current configuration file.

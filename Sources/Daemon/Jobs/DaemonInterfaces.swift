@@ -13,10 +13,12 @@ struct DaemonInterfaces: FeatureContext {
     var reports: any ReportAccess { parts.daemonState }
     var operations: any OperationClient { parts.daemonState.control }
     var sites: any SiteHosting { parts }
+    var releases: any ReleaseStorage { parts.releaseManager }
     var publisher: any SitePublisher { parts }
     var settings: any ClusterSettingsAccess { parts.settings }
     var homes: any HomeAccess { parts.daemonState.homeLinks }
     var links: any HomeMessaging { parts.daemonState.homeLinks }
+    var linkHost: any LinkHosting { parts }
     var certificates: any CertificateAccess { parts.daemonState }
     var publicAddress: any PublicAddressAccess { parts.daemonState.publicAddress }
     var events: any EventSink { parts.daemonState.events }

@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Deploying
+internal import Exchange
 internal import FeatureKit
 internal import Logging
 internal import NodeCore
@@ -24,6 +25,7 @@ struct JobContext: Sendable {
     let files: NodeFiles
     let fileWriter: NodeFileWriter
     let logger: Logger
+    var serveLinkedHome: @Sendable (Int32) -> Bool = { _ in false }
 
     /// Reads and writes the shared records.
     var records: RecordWriter { RecordWriter(daemonState: daemonState, mailbox: mailbox) }
@@ -47,6 +49,15 @@ extension JobContext: SiteHosting {
     }
 
     func closedPagesNote() -> String? { siteMonitor.currentClosedReleases().first?.note }
+}
+
+extension JobContext: LinkHosting {
+    var homeLinks: HomeLinks { daemonState.homeLinks }
+    var exchange: Exchange? { daemonState.exchange.value }
+
+    func reportRecoveredSettings(from origin: String, hasClosedReleases: Bool) {
+        daemonState.recovery?.reportSettings(from: origin, hasClosedReleases: hasClosedReleases)
+    }
 }
 
 extension JobContext: DataFolder {

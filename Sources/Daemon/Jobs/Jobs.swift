@@ -2,6 +2,7 @@ internal import ClusterState
 internal import ControlAPI
 internal import Deploying
 internal import FeatureKit
+internal import Homes
 internal import JobCoordination
 internal import NodeCore
 internal import ServiceLifecycle
@@ -32,15 +33,13 @@ final class Jobs: SettingsSubscriber {
     /// Each operation's handler, with its job's scope.
     private let handlers: [ObjectIdentifier: (handler: OperationHandler, scope: JobScope)]
     private let context: JobContext
-    private let homes: JobHomes
     /// The indices of the enabled jobs.
     private let enabled = LatestValue(Set<Int>())
     private let userCalls = AsyncStream.makeStream(of: InProcessControl.Call.self)
     private let remoteCalls = AsyncStream.makeStream(of: InProcessControl.Call.self)
 
     init(_ context: JobContext) {
-        let homes = JobHomes(context)
-        var all = Self.makeJobs(context) + [homes]
+        var all = Self.makeJobs(context)
         var groups = [(name: "jobs", jobs: all.indices)]
         for feature in Features.all {
             let start = all.count
@@ -50,8 +49,10 @@ final class Jobs: SettingsSubscriber {
         }
         let handlers = all.flatMap { job in job.handlers.map { (handler: $0, scope: job.scope) } }
         self.handlers = Dictionary(uniqueKeysWithValues: handlers.map { (ObjectIdentifier($0.handler.type), $0) })
-        (self.all, self.groups, self.context, self.homes) = (all, groups, context, homes)
+        (self.all, self.groups, self.context) = (all, groups, context)
         context.daemonState.control.register(handlers.map(\.handler.type))
+        let forwarder = JobForwarder(daemonState: context.daemonState)
+        context.homeLinks.onRequest(.job) { await forwarder.respond(to: $1) }
         apply(context.daemonState.snapshot.configuration)
     }
 
@@ -119,15 +120,15 @@ final class Jobs: SettingsSubscriber {
 
     private func work(on job: any Job, under supervisor: JobSupervisor) async {
         let role = WorkerRole(daemonState: context.daemonState, mailbox: context.mailbox)
-        await role.whileWorker(\.runsJobs) { [homes] in
+        await role.whileWorker(\.runsJobs) { [mayWork = context.homeLinks.mayWorkForAll] in
             guard job.scope == .allHomes else { return await supervisor.run { try await job.work() } }
-            await homes.mayWork.run(forEach: { $0 ? true : nil }) { _ in await supervisor.run { try await job.work() } }
+            await mayWork.run(forEach: { $0 ? true : nil }) { _ in await supervisor.run { try await job.work() } }
         }
     }
 
     private func apply(_ configuration: Configuration) {
         let indices = all.indices.filter { all[$0].isEnabled(in: configuration) }
-        homes.setNeeded(indices.contains { all[$0].scope == .allHomes })
+        context.homeLinks.hasWorkForAll.publish(indices.contains { all[$0].scope == .allHomes })
         enabled.publish(Set(indices))
         guard context.daemonState.worker.value.runsJobs else { return }
         let used = Set(all.flatMap { $0.stateKeys(in: configuration) })

@@ -2,6 +2,7 @@ internal import Alerting
 internal import Balancing
 internal import Exchange
 internal import FeatureKit
+internal import Logging
 internal import ReverseProxy
 internal import Settings
 internal import WebServer
@@ -45,6 +46,10 @@ struct NodeService: ServiceAccess {
     }
 
     func handOver(_ ip: IPAddress, to node: NodeID) { mailbox.post(.resign(ip, to: node)) }
+
+    func reportFault(_ message: String, to logger: Logger) { daemonState.reportFault(message, to: logger) }
+
+    func clearFault(startingWith prefix: String) { daemonState.clearFault(startingWith: prefix) }
 
     func setDrained(_ isDrained: Bool) { mailbox.post(.setDrainedForUpdate(isDrained)) }
 

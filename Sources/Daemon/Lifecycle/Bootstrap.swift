@@ -119,7 +119,7 @@ struct Bootstrap {
         let sharedFiles = SharedFiles(
             configuration, store: settings.store, files: files, daemonState: daemonState, logger: logger)
         await sharedFiles.apply(configuration, store: settings.store)
-        endpoints.homeName = { daemonState.homeLinks.homes?.own.name }
+        endpoints.homeName = { daemonState.homeLinks.linked?.own.name }
         endpoints.caCertificate = { daemonState.snapshot.certificateProvider?.caCertificate }
         endpoints.acmeKeyAuthorization = {
             daemonState.snapshot.certificateProvider?.keyAuthorization(forToken: $0, host: $1)
@@ -161,11 +161,16 @@ struct Bootstrap {
             ],
             sharedFiles: sharedFiles, mailbox: mailbox, fileWriter: fileWriter, daemonState: daemonState,
             restart: restart, logger: logger)
+        let fetcher = ReleaseFetcher(
+            port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
+            apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
+        fetcher.exchange.setSiteAcceptor { [weak web] in web?.serveRelayingPeer(on: $0) ?? false }
         let jobs = Jobs(
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
                 publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
-                apps: apps, files: files, fileWriter: fileWriter, logger: logger))
+                apps: apps, files: files, fileWriter: fileWriter, logger: logger,
+                serveLinkedHome: { [weak web] in web?.serveLinkedHome(on: $0) ?? false }))
         jobSettings.set(jobs)
         await sharedFiles.installCertificates()
         daemonState.recovery?.report(startup.repair)
@@ -175,19 +180,6 @@ struct Bootstrap {
             subscribers: [folderPublisher, fileWatcher], daemonState: daemonState, logger: logger)
         let settingsCommands = SettingsCommandService(
             settings: settingsService, daemonState: daemonState, shutdown: shutdown, logger: logger)
-        let homeLinks = HomeLinkService(
-            settings: settingsService, daemonState: daemonState, mailbox: mailbox, apps: apps.registry,
-            addressMonitor: daemonState.publicAddress, logger: logger)
-        let fetcher = ReleaseFetcher(
-            port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
-            apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
-        fetcher.exchange.setSiteAcceptor { [weak web] in web?.serveRelayingPeer(on: $0) ?? false }
-        let homeBackups = HomeBackups(apps: apps.registry, exchange: fetcher.exchange, daemonState: daemonState) {
-            [weak web] in web?.serveLinkedHome(on: $0) ?? false
-        }
-        let homeSync = HomeSyncService(
-            settings: settingsService, releaseManager: releaseManager, exchange: fetcher.exchange, mailbox: mailbox,
-            daemonState: daemonState, logger: logger)
         let maintenance = MaintenanceService(history: logHistory, daemonState: daemonState, logger: logger)
         let nodeThread = NodeThread(
             NodeSetup(
@@ -212,7 +204,6 @@ struct Bootstrap {
             .named(jobs.runner(stopping: .afterWebServer)),
             .named(web),
             .named(dashboard),
-            .named(KeptAliveService(homeBackups)),
             .named(folderPublisher),
             .named(publishServer),
             .named(uploads),
@@ -227,11 +218,9 @@ struct Bootstrap {
             .named(selfCheckLoop),
             .named(KeptAliveService(fileWatcher)),
             .named(reload),
-            .named(homeSync),
             .named(maintenance),
             // Stops after `settingsService`, which ends the change that it may be waiting for.
             .named(settingsCommands),
-            .named(homeLinks),
             .named(settingsService),
             .named(jobs.remoteCallService),
             .named(nodeThread),

@@ -1,3 +1,4 @@
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -203,7 +204,7 @@ final class ReleaseManager: Sendable {
     func collectGarbage(_ removed: [ReleaseID], evictingAtLeast count: Int = 0) -> Bool {
         guard let report = daemonState.snapshot.node?.site else { return false }
         // A routine collection would delete the objects that an interrupted download from another home resumes with.
-        if removed.isEmpty, count == 0, daemonState.hasRunningDownloads { return false }
+        if removed.isEmpty, count == 0, hasRunningDownloads { return false }
         let now = MonotonicClock.now()
         let (expired, pinned) = state.withLock { state in
             let expired = state.pinned.filter { $0.value.advanced(by: Self.pinTimeout) <= now }.keys
@@ -254,4 +255,10 @@ final class ReleaseManager: Sendable {
             $0.siteWarning = nil
         }
     }
+}
+
+extension ReleaseManager: ReleaseStorage {
+    var incompleteReleases: [ReleaseID: String] { daemonState.snapshot.incompleteReleases }
+    var hasSiteProblem: Bool { daemonState.snapshot.siteProblem != nil }
+    var hasRunningDownloads: Bool { daemonState.homeLinks.hasRunningDownloads(in: daemonState.snapshot.node?.records) }
 }

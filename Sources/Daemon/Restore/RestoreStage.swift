@@ -92,7 +92,7 @@ final class RestoreStage: Sendable {
     private func removeFile() async {
         state.withLock { $0.file.take() }?.cluster.objects.release()
         stagedID.publish(nil)
-        guard !context.daemonState.hasRunningDownloads else { return }
+        guard !context.releaseManager.hasRunningDownloads else { return }
         _ = try? await DiskThreads.run { [store = context.releaseManager.store] () throws(StoreError) in
             try store.removeUnreferencedIfIdle(keeping: try store.releases)
         }

@@ -6,7 +6,7 @@ internal import Settings
 internal import Wire
 
 /// Keeps a `backup` that names a home from nodes of an older version, which would skip the whole `[[app]]`.
-struct HomeBackupRule {
+struct HomeUpstreamRule {
     private let olderNodes: String
 
     /// Creates the rule; nil unless a present member gets the cluster's settings, but has no support for homes.

@@ -17,6 +17,7 @@ actor SettingsService: Service, ClusterSettingsAccess {
         case adopt(Configuration.LoadResult, done: AsyncStream<Void>.Continuation)
     }
 
+    nonisolated let commits = LatestValue(0)
     /// The valid file that is in force.
     private(set) var file: Configuration.LoadResult
     /// The cluster's settings that are in force.
@@ -77,7 +78,7 @@ actor SettingsService: Service, ClusterSettingsAccess {
     /// Returns why a change from this home is refused before the nodes check it; nil if it isn't.
     private func refusal(of edits: [SettingEdit]) -> String? {
         if let reason = daemonState.homeLinks.followerRule?.refusal(of: edits, in: store) { return reason }
-        guard let rule = HomeBackupRule(daemonState.snapshot.node?.members ?? []) else { return nil }
+        guard let rule = HomeUpstreamRule(daemonState.snapshot.node?.members ?? []) else { return nil }
         let next = SettingsCheck(file: file, store: store, running: running).resolved(with: edits)
         return rule.refusal(changing: running.apps, to: next.configuration.apps)
     }
@@ -146,7 +147,7 @@ actor SettingsService: Service, ClusterSettingsAccess {
         undoTimers.update(store.shared.provisionalChanges)
         await apply()
         mailbox.post(.updateSettings { replica, _ in replica.commitCompleted(generation) })
-        daemonState.settingsCommits.update { $0 += 1 }
+        commits.update { $0 += 1 }
         verification = Task { [verifier, running] in
             let problem = await verifier.problem(with: running)
             guard !Task.isCancelled else { return }

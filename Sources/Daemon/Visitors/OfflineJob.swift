@@ -51,7 +51,7 @@ final class OfflineJob: Job {
         var onlineSince: Instant?
         while await sleepUnlessCancelled(.seconds(2)) {
             let (snapshot, now) = (daemonState.snapshot, MonotonicClock.now())
-            let homes = daemonState.homeLinks.homes?.others ?? []
+            let homes = daemonState.homeLinks.linked?.others ?? []
             let servers = OutsideServer.all(snapshot.configuration, homes: homes)
             let hasWork = !servers.isEmpty || !homes.isEmpty || !snapshot.configuration.tunnels.isEmpty
             // The route ends with the DHCP lease.

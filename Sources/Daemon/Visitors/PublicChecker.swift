@@ -116,7 +116,7 @@ actor PublicChecker {
         }
         history.port = evidence.hasArrived ? target?.port : nil
         // A home that is linked at another port has its visitors there, too.
-        let ports = daemonState.homeLinks.homes?.own.addresses.map(\.port) ?? []
+        let ports = daemonState.homeLinks.linked?.own.addresses.map(\.port) ?? []
         evidence.isExpected =
             found.isExpected || hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
         evidence.hasProxy = names.hasProxy
@@ -154,7 +154,7 @@ actor PublicChecker {
             let exists = records.isEmpty ? await dns.hasAuthoritativeAddress(host) : true
             return PublicEvidence(route: exists ? .unknown : .nowhere)
         }
-        let homes = daemonState.homeLinks.homes?.others.map(\.name) ?? []
+        let homes = daemonState.homeLinks.linked?.others.map(\.name) ?? []
         let ports: [UInt16] = names.usesHTTPS(host) ? [443] : histories[host]?.port.map { [$0] } ?? [80, 443]
         let results = await ports.concurrentMap { port -> (rank: Int, evidence: PublicEvidence) in
             let address = SocketAddress(ip: ip, port: port)

@@ -72,9 +72,11 @@ struct VisitorAddressBuilder {
         }
     }
 
-    func homes(_ homes: [HomeStatus]) -> [VisitorAddress] {
-        homes.filter { !$0.isSelf }.map { home in
-            let isGone = !home.reachable && home.through == nil && problem(.offline) == nil
+    func homes(_ homes: LinkedHomes?) -> [VisitorAddress] {
+        (homes?.others ?? []).map { home in
+            let relay = node.records[.release(of: home.id)]?.relay.flatMap { homes?.other($0) }
+            let isGone =
+                node.records[.link(to: home.id)]?.isReachable != true && relay == nil && problem(.offline) == nil
             return Self.entry(
                 .home, home.name, url: snapshot.configuration.dns.homeNames[home.name].map { "http://\($0)/" },
                 problem: isGone ? "It can't be reached." : nil, doubt: problem(.offline))

@@ -110,6 +110,6 @@ final class VisitorJob: Job {
         let builder = VisitorAddressBuilder(snapshot: snapshot, node: node, conditions: conditions)
         report.addresses =
             builder.lan(answering: answering) + builder.publicNames(working: node.records.names(for: Self.stateKey))
-            + builder.tunnels(report.tunnels ?? []) + builder.homes(report.homes ?? [])
+            + builder.tunnels(report.tunnels ?? []) + builder.homes(context.homeLinks.linked)
     }
 }

@@ -1,7 +1,9 @@
+internal import ControlAPI
+
 /// A request of `bramble home`. The daemon validates the fields that the action uses.
-public struct HomeRequest: Codable, Hashable, Sendable {
+struct HomeRequest: Codable, Hashable, Sendable {
     /// What to do.
-    public enum Action: String, CaseIterable, Codable, Hashable, Sendable {
+    enum Action: String, CaseIterable, Codable, Hashable, Sendable {
         /// Returns the homes and the open invitations.
         case list
         /// Makes an invitation code for the home `name`.
@@ -17,36 +19,36 @@ public struct HomeRequest: Codable, Hashable, Sendable {
     }
 
     /// How long a code is valid by default, in seconds.
-    public static let defaultLifetime: UInt32 = 24 * 3600
+    static let defaultLifetime: UInt32 = 24 * 3600
     /// How long a code can be valid, in seconds.
-    public static let maxLifetime: UInt32 = 7 * 24 * 3600
+    static let maxLifetime: UInt32 = 7 * 24 * 3600
 
     /// What to do.
-    public var action: Action
+    var action: Action
     /// The name of a home.
-    public var name: String?
+    var name: String?
     /// The new name.
-    public var newName: String?
+    var newName: String?
     /// The addresses of this home, or of the home whose addresses are set.
-    public var addresses: [String]?
+    var addresses: [String]?
     /// The addresses of the invited home, if this one dials.
-    public var theirAddresses: [String]?
+    var theirAddresses: [String]?
     /// Whether the invited home can't change anything.
-    public var followsOnly: Bool?
+    var followsOnly: Bool?
     /// Whether a follow-only home gets the DNS and tunnel credentials.
-    public var sharesCredentials: Bool?
+    var sharesCredentials: Bool?
     /// How long the code is valid.
-    public var seconds: UInt32?
+    var seconds: UInt32?
     /// The invitation code, which is a secret.
-    public var code: String?
+    var code: String?
 
     /// Creates a request.
-    public init(_ action: Action, name: String? = nil, addresses: [String]? = nil) {
+    init(_ action: Action, name: String? = nil, addresses: [String]? = nil) {
         (self.action, self.name, self.addresses) = (action, name, addresses)
     }
 
     /// How long a client should wait. A join retries, and stores two changes.
-    public var timeout: Duration { action == .list ? .seconds(15) : .seconds(300) }
+    var timeout: Duration { action == .list ? .seconds(15) : .seconds(300) }
 
     enum CodingKeys: String, CodingKey {
         case action, name, addresses, seconds, code
@@ -57,11 +59,20 @@ public struct HomeRequest: Codable, Hashable, Sendable {
     }
 }
 
-// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
 extension HomeRequest: ControlOperation {
-    public static let signature = Signature.nested("home")
+    /// The result of any action.
+    struct Output: Codable, Hashable {
+        /// What was done.
+        var message: String?
+        /// The homes afterwards.
+        var homes = HomesReport(homes: [])
+        /// The code of a new invitation, which is a secret.
+        var invitationCode: String?
+    }
 
-    public var permissions: [Permission] {
+    static let signature = Signature.nested("home")
+
+    var permissions: [Permission] {
         let refusal = "Nothing was changed. Linked homes share their secrets, so only root may link them. Use sudo."
         return [[.invite, .join].contains(action) ? .daemonUser(otherwise: refusal) : .group]
     }

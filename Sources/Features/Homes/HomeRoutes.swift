@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Dashboard
 
 /// Linked homes. An address is a name or an IP address, with `:PORT` unless that is 443.
 enum HomeRoutes {
@@ -46,7 +47,7 @@ enum HomeRoutes {
             .get, "/api/homes", scope: .admin, summary: "Returns the linked homes and the open invitations.",
             returns: HomesReport.self
         ) { call in
-            try await call.send(HomeRequest(.list)).homes ?? HomesReport(homes: [])
+            try await call.send(HomeRequest(.list)).homes
         },
         Route(
             .post, "/api/homes/invitations", scope: .admin,
@@ -64,7 +65,7 @@ enum HomeRoutes {
             summary: "Removes a home, or withdraws its invitation. With its own name, this home leaves.",
             returns: ActionResult.self
         ) { call in
-            ActionResult(try await call.send(HomeRequest(.remove, name: call.required("name"))))
+            ActionResult(message: try await call.send(HomeRequest(.remove, name: call.required("name"))).message)
         },
     ]
 
@@ -80,7 +81,7 @@ enum HomeRoutes {
         let join: JoinRequest
         do { join = try JoinRequest(body.code) } catch { throw APIError.invalid("\(error)") }
         if body.dryRun == true { return ActionResult(message: join.consequences) }
-        return ActionResult(try await call.send(join.request(addresses: body.addresses ?? [])))
+        return ActionResult(message: try await call.send(join.request(addresses: body.addresses ?? [])).message)
     }
 
     private static func edit(_ call: Call, _ body: HomeEdit) async throws -> ActionResult {

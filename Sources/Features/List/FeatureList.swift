@@ -4,6 +4,7 @@ internal import Cards
 internal import DNS
 internal import DeploySources
 internal import FeatureKit
+internal import HomeLinking
 internal import Internet
 internal import Mirrors
 internal import SiteCertificates
@@ -16,6 +17,7 @@ package func registerFeatures() {
         TelemetryFeature.self,
         AppsFeature.self,
         InternetFeature.self,
+        HomesFeature.self,
         CertificatesFeature.self,
         DNSFeature.self,
         AlertsFeature.self,

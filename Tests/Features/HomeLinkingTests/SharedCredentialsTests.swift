@@ -1,7 +1,7 @@
 import ClusterState
 import Testing
 
-@testable import BrambleDaemon
+@testable import HomeLinking
 @testable import Homes
 
 struct SharedCredentialsTests {

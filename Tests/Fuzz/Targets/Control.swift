@@ -1,5 +1,6 @@
 @testable import BrambleDaemon
 @testable import ControlAPI
+@testable import HomeLinking
 @testable import Settings
 @testable import SystemUpdates
 @testable import LinuxPlatform
@@ -40,7 +41,7 @@ extension FuzzTarget {
         OperationRouter.routes.map(\.type) + [
             TelemetryRequest.self,
             DrillRequest.self, RestoreRequest.self, NightlyRequest.self, GetUpdateStatus.self, StartUpdate.self,
-            ContinueUpdate.self, CancelUpdate.self, RollBackUpdate.self,
+            ContinueUpdate.self, CancelUpdate.self, RollBackUpdate.self, HomeRequest.self,
         ])
 
     /// Checks that a line round-trips as a request and as JSON, or is rejected with a printable error.

@@ -143,8 +143,6 @@ extension Condition.Code {
             .offline, .nodeOffline, .isolated, .noNodeServes, .noLease, .addressDown, .tunnelDown, .dnsProvider,
             .portForwarding,
         ], ownCauses: [.dnsName, .visitFailed])
-    package static let homeSync = Self(
-        "home_sync", .risk, .homes, "The homes don't have the same sites", traits: .confidential, causes: [.offline])
 
     // MARK: - Work that one node does for all
 
@@ -201,10 +199,6 @@ extension Condition.Code {
     package static let portForwarding = Self(
         "port_forwarding", .advice, .outside, "The router refuses to open ports", traits: .local, causes: [.offline])
     package static let dnsRecord = Self("dns_record", .advice, .dns, "% also points elsewhere")
-    package static let homeAddress = Self(
-        "home_address", .advice, .homes, "The link to \"%\" needs a new address", traits: .notice)
-    package static let homeDuplicate = Self(
-        "home_duplicate", .advice, .homes, "Two homes have joined as \"%\"", traits: .notice)
     package static let restoreWaiting = Self("restore_waiting", .advice, .restore, "A restore isn't finished")
 
     // MARK: - A condition that only a newer version knows
@@ -222,11 +216,11 @@ extension Condition.Code {
         .accessLog, .visitFailed, .appVisitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
         .tunnelDown, .tunnelDegraded, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline, .publicDown,
-        .homeSync, .backup, .backupKey, .appStateLost, .restoreFailed,
+        .backup, .backupKey, .appStateLost, .restoreFailed,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
         .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStateUnsaved,
         .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused, .releaseConflict,
-        .changeConflict, .settingsTrial, .portForwarding, .dnsRecord, .homeAddress, .homeDuplicate, .restoreWaiting,
+        .changeConflict, .settingsTrial, .portForwarding, .dnsRecord, .restoreWaiting,
         .unknown,
     ]
 }

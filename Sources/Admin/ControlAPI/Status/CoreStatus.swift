@@ -32,8 +32,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     public var apps: [AppStatus]?
     /// The TCP services at the floating addresses; nil if there are none.
     public var services: [ServiceStatus]?
-    /// This home and the linked ones; nil until a command has named this home.
-    public var homes: [HomeStatus]?
     /// The tunnels and their connectors; nil if there are none.
     public var tunnels: [TunnelStatus]?
     /// What is left to do after a restore; nil if nothing is.
@@ -87,7 +85,7 @@ public struct CoreStatus: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
-        case drops, http, lights, hooks, lifelines, warnings, homes
+        case drops, http, lights, hooks, lifelines, warnings
         case backup
         case tunnels, addresses
         case problems = "troubles"

@@ -11,7 +11,7 @@ extension Route {
         StatusRoutes.all,
         NightlyRoutes.all,
         NodeRoutes.all, LogRoutes.all, DrillRoutes.all,
-        SettingsRoutes.all, TunnelRoutes.all, HomeRoutes.all,
+        SettingsRoutes.all, TunnelRoutes.all,
         BackupRoutes.all,
         RestoreRoutes.all,
         SessionRoutes.all, PasswordRoutes.all, TokenRoutes.all,

@@ -5,6 +5,8 @@ package import Settings
 package protocol ClusterSettingsAccess: Sendable {
     /// The settings that are in force.
     var store: SettingsStore { get async }
+    /// Counts the changes that this node has put in force.
+    var commits: LatestValue<Int> { get }
     /// The file and the cluster's settings at one moment, and whether a change that was submitted here hasn't ended.
     var state: (file: Configuration.LoadResult, store: SettingsStore, isChanging: Bool) { get async }
 

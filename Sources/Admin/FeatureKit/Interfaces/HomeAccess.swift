@@ -29,6 +29,11 @@ extension HomeAccess {
         connected.value.subtracting(caughtUp.value).contains { linked?.other($0)?.followsOnly == false }
     }
 
+    /// Whether a release is arriving from another home. The store may then have objects that no release names yet.
+    package func hasRunningDownloads(in records: SharedRecords?) -> Bool {
+        linked?.others.isEmpty == false && records?[RunningDownloads.key] != nil
+    }
+
     /// Returns the home that does the work of the scope `allHomes`, if that is another one.
     package func otherWorkingHome(in records: SharedRecords) -> Home? {
         records[WorkingHome.key].flatMap { linked?.other($0.home) }

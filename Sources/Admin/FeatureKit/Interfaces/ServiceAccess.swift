@@ -1,4 +1,5 @@
 package import WebServer
+package import Logging
 package import Wire
 
 /// How this node serves visitors, and the switches that take it out of service for a while. No call blocks.
@@ -26,6 +27,10 @@ package protocol ServiceAccess: Sendable {
     func appHealth(on node: NodeID) -> [String: Bool]
     /// Hands a floating address to another member, if this node has it.
     func handOver(_ ip: IPAddress, to node: NodeID)
+    /// Logs that a part of a job has failed, unless that is known, and shows it in the status.
+    func reportFault(_ message: String, to logger: Logger)
+    /// Removes the fault of a part that works again.
+    func clearFault(startingWith prefix: String)
     /// Drains this node, or ends that. This drain isn't stored, and leaves an operator's drain as it is.
     func setDrained(_ isDrained: Bool)
     /// Tells the node whether its system is being replaced, which its lights show.

@@ -2,7 +2,6 @@ internal import ClusterState
 internal import Alerting
 internal import ControlAPI
 internal import FeatureKit
-internal import Homes
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -50,8 +49,6 @@ enum StatusBuilder {
         report.tunnels = TunnelStatusBuilder.status(snapshot, of: node)
         report.pairing = node.pairing.map { PairingReport($0, at: now) }
         report.cluster.keys = KeyReporting.report(node, file: snapshot.configuredKeys)
-        let homes = HomeStatusBuilder(StoredHomes(node.settings.values), snapshot, at: now).homes
-        report.homes = homes.isEmpty ? nil : homes
         for job in snapshot.jobs { job.addStatus(snapshot.view, at: now, to: &report) }
         report.dashboard = DashboardStatus(snapshot)
         report.problems = node.problems.map { ClusterProblemStatus($0, names, at: now) }

@@ -1,10 +1,10 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
-extension Home {
+extension HomeCommand {
     struct Invite: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "invite",

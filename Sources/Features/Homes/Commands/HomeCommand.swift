@@ -1,10 +1,10 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
+internal import Settings
 
-struct Home: ParsableCommand {
+struct HomeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "home",
         abstract: "Link this cluster with one in another place.",
@@ -35,7 +35,7 @@ struct Home: ParsableCommand {
             let homes: [HomeStatus]
         }
 
-        func send(_ request: HomeRequest) throws -> ControlReply {
+        func send(_ request: HomeRequest) throws -> HomeRequest.Output {
             try daemon.send(request, timeout: request.timeout)
         }
 
@@ -43,7 +43,7 @@ struct Home: ParsableCommand {
         func execute(_ request: HomeRequest) throws {
             let reply = try send(request)
             guard json else { return Output.writeMessage(reply.message ?? "done") }
-            Output.writeLine(try JSONCoding.string(Result(message: reply.message, homes: reply.homes?.homes ?? [])))
+            Output.writeLine(try JSONCoding.string(Result(message: reply.message, homes: reply.homes.homes)))
         }
     }
 
@@ -60,9 +60,9 @@ struct Home: ParsableCommand {
         @OptionGroup var options: Options
 
         func run() throws {
-            let report = try options.send(HomeRequest(.list)).homes ?? HomesReport(homes: [])
+            let report = try options.send(HomeRequest(.list)).homes
             if options.json { return Output.writeLine(try JSONCoding.string(report)) }
-            Output.write(HomeTable(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
+            Output.write(HomeTable(report: report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
     }
 

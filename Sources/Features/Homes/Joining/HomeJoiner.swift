@@ -20,12 +20,12 @@ struct HomeJoiner {
 
     /// Returns when this home has stored its new identity.
     func join(addresses: [HomeAddress]) async throws(HomeProblem) {
-        context.links.joinProblem.publish(nil)
+        context.joinProblem.publish(nil)
         let isRetry = context.links.stored.value.pendingJoin?.secret == code.secret
         let join = try await context.store.change { [code] in try $0.beginJoin(code, addresses: addresses) }
         guard let problem = code.addresses.isEmpty ? await accept(join) : await dial(join) else { return }
         // If the inviter may have stored this home's key, another attempt needs the same one.
-        var needsKey = isRetry || context.links.joinProblem.value != nil
+        var needsKey = isRetry || context.joinProblem.value != nil
         if case .refused = problem { needsKey = false }
         try? await context.store.change { [needsKey] in needsKey ? $0.suspendJoin(join) : $0.cancelJoin(join) }
         throw problem
@@ -41,7 +41,7 @@ struct HomeJoiner {
             case .success(let connection):
                 defer { connection.close() }
                 let result = await JoinExchange(context, connection).join(join)
-                context.links.joinProblem.publish(result)
+                context.joinProblem.publish(result)
                 guard result == JoinExchange.interrupted else { return result }
             case .failure(let failure) where failure.cause?.isRefusal == true:
                 refusals += 1
@@ -56,7 +56,7 @@ struct HomeJoiner {
             round += 1
             guard refusals < Self.maxRefusals, MonotonicClock.now() < deadline else { break }
         } while await sleepUnlessCancelled(.seconds(1))
-        return context.links.joinProblem.value ?? problem
+        return context.joinProblem.value ?? problem
     }
 
     private var unreachableAdvice: String {
@@ -72,10 +72,10 @@ struct HomeJoiner {
     private func accept(_ join: PendingJoin) async -> HomeProblem? {
         let deadline = MonotonicClock.now().advanced(by: Self.acceptTimeout)
         while await sleepUnlessCancelled(.milliseconds(100)), MonotonicClock.now() < deadline {
-            if context.links.homes?.own.id == join.identity.id { return nil }
-            if let problem = context.links.joinProblem.value, problem != JoinExchange.interrupted { return problem }
+            if context.links.linked?.own.id == join.identity.id { return nil }
+            if let problem = context.joinProblem.value, problem != JoinExchange.interrupted { return problem }
         }
-        return context.links.joinProblem.value
+        return context.joinProblem.value
             ?? .other(
                 "Nothing was changed, because \"\(code.inviterName)\" didn't connect within a minute. Either it can't reach "
                     + "this home, or the code was used or has expired.")

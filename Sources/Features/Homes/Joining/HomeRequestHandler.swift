@@ -10,7 +10,7 @@ internal import Settings
 internal import Wire
 
 /// Executes the requests of `bramble home`.
-struct HomeCommands {
+struct HomeRequestHandler {
     private let context: LinkContext
 
     /// How long a command waits for the link to come up, for the first sync, or for a removal to be confirmed.
@@ -18,23 +18,18 @@ struct HomeCommands {
 
     init(_ context: LinkContext) { self.context = context }
 
-    func reply(to request: HomeRequest) async -> ControlReply {
-        do {
-            var reply = try await execute(request)
-            let (stored, snapshot) = (context.links.stored.value, context.daemonState.snapshot)
-            reply.homes = HomeStatusBuilder(stored, snapshot, at: MonotonicClock.now()).report
-            let names = await sharedNames().all
-            reply.homes?.sharedNames = names.isEmpty ? nil : names
-            return reply
-        } catch {
-            return .failure("\(error)")
-        }
+    func reply(to request: HomeRequest) async throws(HomeProblem) -> HomeRequest.Output {
+        var reply = try await execute(request)
+        reply.homes = context.status(of: context.links.stored.value, context.view, at: MonotonicClock.now()).report
+        let names = await sharedNames().all
+        reply.homes.sharedNames = names.isEmpty ? nil : names
+        return reply
     }
 
-    private func execute(_ request: HomeRequest) async throws(HomeProblem) -> ControlReply {
+    private func execute(_ request: HomeRequest) async throws(HomeProblem) -> HomeRequest.Output {
         let (name, addresses) = (request.name.map(Pasted.name), try Self.parse(request.addresses))
         switch request.action {
-        case .list: return .success()
+        case .list: return .init()
         case .invite: return try await invite(request, addresses: addresses)
         case .join: return try await join(InvitationCode(request.code ?? ""), addresses: addresses)
         case .remove: return try await remove(name ?? "")
@@ -44,21 +39,23 @@ struct HomeCommands {
             let list = HumanFormat.list(addresses.map(\.description))
             let result =
                 "\(name ?? "This home") " + (list.isEmpty ? "now has no address." : "is now dialed at \(list).")
-            guard context.links.homes?.others.contains(where: \.getsCredentials) == true,
+            guard context.links.linked?.others.contains(where: \.getsCredentials) == true,
                 let problem = await sharedNames().problem(with: addresses)
-            else { return .success(result) }
-            return .success("\(result) But \(problem)")
+            else { return .init(message: result) }
+            return .init(message: "\(result) But \(problem)")
         }
     }
 
     /// Prefers the connectors to the stored names, which lack a name that the owner has just added.
     private func sharedNames() async -> SharedNames {
-        let snapshot = context.daemonState.snapshot
-        let names = await TunnelNames.fetch(snapshot.configuration)
-        return SharedNames(names ?? snapshot.node?.records.names(for: TunnelNames.stateKey) ?? [])
+        let view = context.view
+        let names = await TunnelNames.fetch(view.configuration)
+        return SharedNames(names ?? view.node?.records.names(for: TunnelNames.stateKey) ?? [])
     }
 
-    private func invite(_ request: HomeRequest, addresses: [HomeAddress]) async throws(HomeProblem) -> ControlReply {
+    private func invite(_ request: HomeRequest, addresses: [HomeAddress]) async throws(HomeProblem)
+        -> HomeRequest.Output
+    {
         let lifetime = request.seconds ?? HomeRequest.defaultLifetime
         guard (1...HomeRequest.maxLifetime).contains(lifetime) else {
             throw .other("A code can be valid for 1 s to 7 days.")
@@ -79,7 +76,7 @@ struct HomeCommands {
             guestAddresses: try Self.parse(request.theirAddresses), createdAt: SettingsProposal.now, lifetime: lifetime)
         let code = try await context.store.change { try $0.invite(invitation, addresses: addresses) }
         context.logger.notice("the home \"\(invitation.name)\" was invited")
-        var reply = ControlReply.success()
+        var reply = HomeRequest.Output()
         reply.invitationCode = code.text
         if let address = (code.addresses + invitation.guestAddresses).first(where: { $0.ip?.isPublic == false }) {
             reply.message =
@@ -97,44 +94,45 @@ struct HomeCommands {
 
     /// Whether this home would have nothing to give to a home that it invites.
     private var isJoining: Bool {
-        guard let own = context.links.homes?.own, !own.isRemoved, !own.followsOnly,
-            let settings = context.daemonState.snapshot.node?.settings
+        guard let own = context.links.linked?.own, !own.isRemoved, !own.followsOnly,
+            let settings = context.view.node?.settings
         else { return false }
         return SettingRegisters(settings).isJoining(own)
     }
 
-    private func join(_ code: InvitationCode, addresses: [HomeAddress]) async throws(HomeProblem) -> ControlReply {
+    private func join(_ code: InvitationCode, addresses: [HomeAddress]) async throws(HomeProblem) -> HomeRequest.Output
+    {
         try await HomeJoiner(context, code: code).join(addresses: addresses)
         context.logger.notice("this home has joined \(code.inviterName) as \(code.name)")
         let key = RecordKey.link(to: HomeID(publicKey: code.inviterKey))
-        let isUp = await waitUntil { context.daemonState.snapshot.node?.records[key]?.isReachable == true }
+        let isUp = await waitUntil { context.view.node?.records[key]?.isReachable == true }
         let state = isUp ? "The sites and settings are on their way." : "The link isn't up yet."
-        return .success(
-            "This home has joined \"\(code.inviterName)\", and is called \"\(code.name)\". \(state) "
+        return .init(
+            message: "This home has joined \"\(code.inviterName)\", and is called \"\(code.name)\". \(state) "
                 + "`bramble home list` shows more.")
     }
 
-    private func rename(_ name: String?, to newName: String) async throws(HomeProblem) -> ControlReply {
-        let oldName = name ?? context.links.homes?.own.name ?? HomeEditor.defaultName
+    private func rename(_ name: String?, to newName: String) async throws(HomeProblem) -> HomeRequest.Output {
+        let oldName = name ?? context.links.linked?.own.name ?? HomeEditor.defaultName
         try await context.store.change { try $0.rename(name, to: newName) }
-        let dns = context.daemonState.snapshot.configuration.dns
+        let dns = context.view.configuration.dns
         let isInSettings = oldName != newName && (dns.homes.contains(oldName) || dns.homeNames[oldName] != nil)
         let advice =
             " [dns] still has the old name, which no longer applies. Change it with `sudo bramble config edit`."
-        return .success("\(name ?? "This home") is now called \(newName)." + (isInSettings ? advice : ""))
+        return .init(message: "\(name ?? "This home") is now called \(newName)." + (isInSettings ? advice : ""))
     }
 
-    private func remove(_ name: String) async throws(HomeProblem) -> ControlReply {
-        let settings = context.daemonState.snapshot.node?.settings ?? SettingsStore()
-        let linked = context.links.homes.flatMap { $0.others.isEmpty ? nil : $0 }
+    private func remove(_ name: String) async throws(HomeProblem) -> HomeRequest.Output {
+        let settings = context.view.node?.settings ?? SettingsStore()
+        let linked = context.links.linked.flatMap { $0.others.isEmpty ? nil : $0 }
         let credentials = linked.map { SharedCredentials(settings, own: $0.own.id).all } ?? []
         guard let home = try await context.store.change({ try $0.remove(name) }) else {
-            return .success("The invitation for \(name) is withdrawn.")
+            return .init(message: "The invitation for \(name) is withdrawn.")
         }
         context.logger.notice("the home \"\(name)\" was removed")
-        context.daemonState.events.record(.home, "\"\(name)\" was removed from the linked homes.")
-        let isOwn = context.links.homes?.own.id == home.id
-        let isTold = await waitUntil { context.links.homes?.list[home.id]?.membership == .removalConfirmed }
+        context.daemon.events.record(.home, "\"\(name)\" was removed from the linked homes.", level: .info)
+        let isOwn = context.links.linked?.own.id == home.id
+        let isTold = await waitUntil { context.links.linked?.list[home.id]?.membership == .removalConfirmed }
         let text =
             switch (isOwn, isTold) {
             case (true, true): "This home has left, and serves on alone."
@@ -144,8 +142,8 @@ struct HomeCommands {
             case (false, true): "\(name) is removed. It knows that, and serves on alone."
             case (false, false): "\(name) is removed. It can't be reached now, and is told when it connects."
             }
-        return .success(
-            ([text] + Self.advice(on: credentials, afterRemoving: home, isOwn: isOwn)).joined(separator: " "))
+        return .init(
+            message: ([text] + Self.advice(on: credentials, afterRemoving: home, isOwn: isOwn)).joined(separator: " "))
     }
 
     /// Says which credentials a removed home stops using, and which it keeps.

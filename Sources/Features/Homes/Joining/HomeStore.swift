@@ -1,7 +1,7 @@
-internal import FeatureKit
-internal import LinuxPlatform
 internal import ClusterState
+internal import FeatureKit
 internal import Homes
+internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Settings
@@ -9,14 +9,14 @@ internal import Wire
 
 /// Writes `StoredHomes` to the cluster's settings, one change at a time.
 actor HomeStore {
-    private let settings: SettingsService
-    private let daemonState: DaemonState
+    private let settings: any ClusterSettingsAccess
+    private let changes: any NodeChanges
     private let logger: Logger
     /// The changes that wait for the running one, in order; nil while none is running.
     private var queue: [CheckedContinuation<Void, Never>]?
 
-    init(settings: SettingsService, daemonState: DaemonState, logger: Logger) {
-        (self.settings, self.daemonState, self.logger) = (settings, daemonState, logger)
+    init(_ context: any FeatureContext) {
+        (settings, changes, logger) = (context.settings, context.changes, context.logger)
     }
 
     /// Returns an editor for a state. It changes nothing by itself.
@@ -85,7 +85,7 @@ actor HomeStore {
     }
 
     private func waitUntilCurrent() async throws(HomeProblem) {
-        if await daemonState.node(once: { $0.hasCurrentSettings || $0.siteAccess == .settingsDamaged }) != nil {
+        if await changes.node(once: { $0.hasCurrentSettings || $0.siteAccess == .settingsDamaged }) != nil {
             return
         }
         throw .other("Nothing was changed, because this node doesn't have the cluster's settings yet. Use another one.")

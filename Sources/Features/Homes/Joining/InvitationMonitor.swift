@@ -48,7 +48,7 @@ struct InvitationMonitor {
             linkedOnce.formUnion(context.links.connected.value)
             for invitation in guests(in: context.links.stored.value) {
                 guard invitation.usedBy.map(linkedOnce.contains) != true else { continue }
-                let known = (context.links.homes?.list.active ?? []).map(\.id).filter { $0 != invitation.usedBy }
+                let known = (context.links.linked?.list.active ?? []).map(\.id).filter { $0 != invitation.usedBy }
                 let dialer = LinkDialer(.invitation(id: invitation.secret.id), key: invitation.secret.linkKey) {
                     !known.contains($0)
                 }

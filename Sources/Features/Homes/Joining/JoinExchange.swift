@@ -33,7 +33,7 @@ struct JoinExchange {
                     try $0.admit(publicKey, addresses: addresses, with: invitation.secret, at: SettingsProposal.now)
                 })
             context.logger.notice("the home \"\(invitation.name)\" has joined")
-            context.daemonState.events.record(.home, "The home \"\(invitation.name)\" has joined.")
+            context.daemon.events.record(.home, "The home \"\(invitation.name)\" has joined.", level: .info)
         } catch {
             context.logger.notice("the invitation for \(invitation.name) was refused. \(error)")
             answer = .refused(.unavailable)

@@ -1,20 +1,20 @@
 internal import Homes
 
 /// An invitation code as a person has pasted it, checked before the daemon gets it.
-public struct JoinRequest: Sendable {
+struct JoinRequest: Sendable {
     /// The maximum length of the pasted text, in bytes.
-    public static let maxLength = InvitationCode.maxLength
+    static let maxLength = InvitationCode.maxLength
 
     private let code: InvitationCode
 
     /// Parses a code. The error says in full sentences what is wrong with it.
-    public init(_ text: String) throws { code = try InvitationCode(text) }
+    init(_ text: String) throws { code = try InvitationCode(text) }
 
     /// Whether the inviting home dials this one.
-    public var waitsForInviter: Bool { code.addresses.isEmpty }
+    var waitsForInviter: Bool { code.addresses.isEmpty }
 
     /// What joining does, for the question before it.
-    public var consequences: String {
+    var consequences: String {
         let place = waitsForInviter ? "" : " at \(code.addresses.map(\.description).joined(separator: ", "))"
         let rights =
             code.role == .full
@@ -26,7 +26,7 @@ public struct JoinRequest: Sendable {
     }
 
     /// Returns the request for the daemon.
-    public func request(addresses: [String]) -> HomeRequest {
+    func request(addresses: [String]) -> HomeRequest {
         var request = HomeRequest(.join, addresses: addresses)
         request.code = code.text
         return request

@@ -1,79 +1,69 @@
+internal import Alerting
 internal import ClusterState
 internal import ControlAPI
+internal import Dashboard
 internal import Exchange
 internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import LinuxPlatform
-internal import Logging
 internal import NodeCore
 internal import ReverseProxy
-internal import ServiceLifecycle
 internal import Synchronization
 internal import Wire
 
-/// What the parts of the link service share.
-struct LinkContext: Sendable {
-    let daemonState: DaemonState
-    let store: HomeStore
-    let mailbox: Mailbox
-    let addressMonitor: any PublicAddressAccess
-    let logger: Logger
-
-    var links: HomeLinks { daemonState.homeLinks }
-}
-
 /// Executes `bramble home`. While there are homes or invitations, it also routes `/.bramble/link` to the worker, and on
 /// the worker it keeps the links.
-struct HomeLinkService: Service {
+struct LinkJob: Job {
     private let context: LinkContext
-    private let apps: AppRegistry
 
-    init(
-        settings: SettingsService, daemonState: DaemonState, mailbox: Mailbox, apps: AppRegistry,
-        addressMonitor: any PublicAddressAccess, logger: Logger
-    ) {
-        context = LinkContext(
-            daemonState: daemonState, store: HomeStore(settings: settings, daemonState: daemonState, logger: logger),
-            mailbox: mailbox,
-            addressMonitor: addressMonitor, logger: logger)
-        self.apps = apps
+    init(_ context: LinkContext) {
+        self.context = context
+        context.links.handlers.withLock { $0.sender = request }
     }
 
-    func run() async {
-        await cancelWhenGracefulShutdown {
-            await withDiscardingTaskGroup { group in
-                group.addTask { await context.links.stored.run(forEach: \.linkID) { await takePart(as: $0) } }
-                // The control socket limits the number of commands.
-                for await command in context.links.commands.stream {
-                    group.addTask { command.respond(await HomeCommands(context).reply(to: command.request)) }
-                }
-            }
-        }
+    var stopStage: StopStage { .afterNode }
+    var routes: [Route] { HomeRoutes.all }
+
+    var handlers: [OperationHandler] {
+        [OperationHandler(HomeRequest.self) { try await HomeRequestHandler(context).reply(to: $0) }]
+    }
+
+    func run() async { await context.links.stored.run(forEach: \.linkID) { await takePart(as: $0) } }
+
+    func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
+        if let homes = status(view, at: now)?.homes, !homes.isEmpty { report[.homes] = homes }
+    }
+
+    func conditions(_ view: NodeView, at now: Instant) -> [Condition] { status(view, at: now)?.conditions ?? [] }
+
+    private func status(_ view: NodeView, at now: Instant) -> HomeStatusBuilder? {
+        view.node.map { context.status(of: StoredHomes($0.settings.values), view, at: now) }
     }
 
     private func takePart(as id: HomeID) async {
-        let (daemonState, port) = (context.daemonState, LatestValue<UInt16?>(nil))
-        context.links.handlers.withLock { $0.sender = { try await askWorker($0, $1, to: $2) } }
+        let (changes, proxy, port) = (context.daemon.changes, context.daemon.apps.registry, LatestValue<UInt16?>(nil))
         await withDiscardingTaskGroup { group in
             group.addTask {
-                await WorkerRole(daemonState: daemonState, mailbox: context.mailbox).whileWorker {
-                    await LinkWorker(context, id: id).run(port: port)
-                }
+                await changes.whileWorker(\.isWorker) { await LinkWorker(context, id: id).run(port: port) }
             }
-            group.addTask { await daemonState.recordFeed.subscribe(to: HomeLinkRecord.self, recordChange) }
+            group.addTask { await recordLinkChanges() }
             await port.run(forEach: { $0 ?? 0 }) { port in
-                for await status in daemonState.worker.values() { apps.setHomeLink(Self.route(status, port: port)) }
+                await changes.observeWorker { proxy.setHomeLink(Self.route(changes.worker, port: port)) }
             }
         }
-        apps.setHomeLink(nil)
-        context.links.handlers.withLock { $0.sender = nil }
+        proxy.setHomeLink(nil)
     }
 
-    private func recordChange(_ key: RecordKey<HomeLinkRecord>, _ record: HomeLinkRecord?) {
-        let change = record.map { (isReachable: $0.isReachable, at: MonotonicClock.now()) }
-        context.daemonState.update {
-            if $0.homeLinkChanges[key.id]?.isReachable != change?.isReachable { $0.homeLinkChanges[key.id] = change }
+    private func recordLinkChanges() async {
+        var subscription = RecordSubscription<HomeLinkRecord>()
+        await context.daemon.changes.observeRecords { records in
+            for (key, record) in subscription.changes(in: records) {
+                let change = record.map { (isReachable: $0.isReachable, at: MonotonicClock.now()) }
+                context.linkChanges.withLock {
+                    if $0[key.id]?.isReachable != change?.isReachable { $0[key.id] = change }
+                }
+            }
         }
     }
 
@@ -84,13 +74,27 @@ struct HomeLinkService: Service {
         return .peer(ReleasePort.address(forGossip: address))
     }
 
+    /// Sends a request over this node's link to a home, or else through the worker.
+    private func request(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID, timeout: Duration)
+        async throws(HomeRequestError) -> [UInt8]
+    {
+        let asksWorker = context.links.stored.value.linkID != nil && context.open.withLock { $0[home] == nil }
+        do {
+            return try await LinkError.withTimeout(timeout) {
+                try await asksWorker ? askWorker(kind, body, to: home) : context.forward(kind, body, to: home)
+            }
+        } catch {
+            throw error == .closed ? .closed : .unanswered
+        }
+    }
+
     /// Has the worker send a request. The connection goes through this node's web server, like one from another home.
     private func askWorker(_ kind: LinkRequestKind, _ body: [UInt8], to home: HomeID) async throws -> [UInt8] {
-        guard !context.daemonState.worker.value.isWorker, let identity = context.links.homes?.identity,
+        guard !context.daemon.changes.worker.isWorker, let identity = context.links.linked?.identity,
             let key = identity.linkKey(with: identity.publicKey)
         else { throw LinkError.closed }
         let loopback = IPAddress.v4(0x7F00_0001)
-        let address = HomeAddress(ip: loopback, port: context.daemonState.snapshot.httpPort, usesTLS: false)
+        let address = HomeAddress(ip: loopback, port: context.daemon.service.httpPort, usesTLS: false)
         let dialer = LinkDialer(.home(identity.id), key: key) { $0 == identity.id }
         let connection = try await dialer.connect(to: address, at: loopback)
         defer { connection.close() }

@@ -28,7 +28,7 @@ final class LinkReporter: Sendable {
     /// The addresses that the home has reported or has come from.
     var knownAddresses: [HomeAddress] { record.map { $0.reportedAddresses + $0.seenAddresses } ?? [] }
 
-    private var record: HomeLinkRecord? { context.daemonState.snapshot.node?.records[.link(to: home)] }
+    private var record: HomeLinkRecord? { context.view.node?.records[.link(to: home)] }
 
     func setReachable(_ isReachable: Bool) {
         problem.publish("")
@@ -40,7 +40,6 @@ final class LinkReporter: Sendable {
 
     /// Records where the home can be dialed. Earlier addresses stay until there are new ones.
     func setAddresses(reported: [HomeAddress], seen: HomeAddress?) {
-        if !reported.isEmpty { publish(reported) }
         update { record in
             // Only IP addresses are kept, which also keeps the record small.
             if !reported.isEmpty { record.reportedAddresses = reported.filter { $0.ip != nil } }
@@ -50,10 +49,9 @@ final class LinkReporter: Sendable {
 
     /// Runs until the task is cancelled.
     func run() async {
-        if let record { publish(record.reportedAddresses) }
         await isReachable.run(forEach: { $0 }) { [self] isReachable in
             if !isReachable { guard await sleepUnlessCancelled(Self.gracePeriod) else { return } }
-            guard let name = context.links.homes?.other(home)?.name else { return }
+            guard let name = context.links.linked?.other(home)?.name else { return }
             let time = SettingsProposal.now
             if isReachable || record?.isReachable != false {
                 context.logger.notice("the link to the home \"\(name)\" is \(isReachable ? "up" : "down")")
@@ -68,21 +66,19 @@ final class LinkReporter: Sendable {
                 await reconcileRecord(isReachable: isReachable, since: time, homeName: name)
             }
         }
-        context.links.reportedAddresses.update { $0[home] = nil }
     }
 
     /// Deletes the records of homes that are no longer linked.
     static func removeRecords(exceptOf linked: LinkedHomes, _ context: LinkContext) {
         let ids = Set(linked.list.active.map { "\($0.id)" })
-        context.mailbox.post(
-            .updateRecords { replica in
-                for key in replica.records.values(of: HomeLinkRecord.self).keys where !ids.contains(key.id) {
-                    replica.write(nil, to: key)
-                }
-                for key in replica.records.values(of: HomeRelease.self).keys where !ids.contains(key.id) {
-                    replica.write(nil, to: key)
-                }
-            })
+        context.daemon.changes.post { replica in
+            for key in replica.records.values(of: HomeLinkRecord.self).keys where !ids.contains(key.id) {
+                replica.write(nil, to: key)
+            }
+            for key in replica.records.values(of: HomeRelease.self).keys where !ids.contains(key.id) {
+                replica.write(nil, to: key)
+            }
+        }
     }
 
     /// Reports why the link is down, until the task is cancelled.
@@ -115,21 +111,16 @@ final class LinkReporter: Sendable {
 
     private func recordEvent(isReachable: Bool, homeName: String) {
         let text = "The link to \"\(homeName)\" is \(isReachable ? "up" : "down")."
-        context.daemonState.events.record(.home, text, level: isReachable ? .info : .warning)
-    }
-
-    private func publish(_ addresses: [HomeAddress]) {
-        context.links.reportedAddresses.update { $0[home] = addresses.compactMap(\.ip) }
+        context.daemon.events.record(.home, text, level: isReachable ? .info : .warning)
     }
 
     private func update(_ change: @escaping @Sendable (inout HomeLinkRecord) -> Void) {
         let key = RecordKey.link(to: home)
-        context.mailbox.post(
-            .updateRecords { replica in
-                let old = replica.records[key] ?? HomeLinkRecord(isReachable: false, since: 0)
-                var new = old
-                change(&new)
-                if new != old { replica.write(new, to: key) }
-            })
+        context.daemon.changes.post { replica in
+            let old = replica.records[key] ?? HomeLinkRecord(isReachable: false, since: 0)
+            var new = old
+            change(&new)
+            if new != old { replica.write(new, to: key) }
+        }
     }
 }

@@ -29,21 +29,21 @@ final class LinkWorker: Sendable {
 
     private func listen(port: LatestValue<UInt16?>) async {
         let fault = "other homes can't connect, because this node can't open a local port"
-        defer { context.daemonState.clearFault(startingWith: fault) }
+        defer { context.daemon.service.clearFault(startingWith: fault) }
         repeat {
             do {
                 let listener = try await LinkListener(as: id) { [links = context.links] in
                     Self.key($0, links.stored.value)
                 }
                 port.publish(listener.port)
-                context.daemonState.clearFault(startingWith: fault)
+                context.daemon.service.clearFault(startingWith: fault)
                 await withDiscardingTaskGroup { group in
                     for await connection in listener.connections { group.addTask { await self.accept(connection) } }
                     port.publish(nil)
                     listener.close()
                 }
             } catch {
-                context.daemonState.reportFault("\(fault): \(error)", to: context.logger)
+                context.daemon.service.reportFault("\(fault): \(error)", to: context.logger)
             }
         } while await sleepUnlessCancelled(.seconds(10))
     }
@@ -62,7 +62,7 @@ final class LinkWorker: Sendable {
 
     private func accept(_ connection: LinkConnection) async {
         switch connection.credential {
-        case .home(id): await LinkRequests(connection).run { try await self.context.links.forward($0, $2, to: $1) }
+        case .home(id): await LinkRequests(connection).run { try await self.context.forward($0, $2, to: $1) }
         case .home(let home):
             if let peer = peers.withLock({ $0[home] }) { return peer.offer(connection, dialedBy: home) }
         case .invitation(let id):
@@ -72,7 +72,7 @@ final class LinkWorker: Sendable {
             if let invitation = stored.invitations.first(where: { $0.secret.id == id }) {
                 await JoinExchange(context, connection).admit(with: invitation)
             } else if let join = stored.waitingJoin, join.secret.id == id {
-                context.links.joinProblem.publish(await JoinExchange(context, connection).join(join))
+                context.joinProblem.publish(await JoinExchange(context, connection).join(join))
             }
         }
         connection.close()

@@ -56,7 +56,7 @@ final class PeerLink: Sendable {
 
     /// Runs until the task is cancelled.
     func run() async {
-        let wasLinked = context.links.homes?.other(peer) != nil
+        let wasLinked = context.links.linked?.other(peer) != nil
         await withDiscardingTaskGroup { group in
             group.addTask { await self.reporter.run() }
             group.addTask { [self] in
@@ -95,11 +95,11 @@ final class PeerLink: Sendable {
     }
 
     private func dialOnce(round: Int) async {
-        guard let linked = context.links.homes, let home = linked.list[peer],
+        guard let linked = context.links.linked, let home = linked.list[peer],
             let key = linked.identity.linkKey(with: home.publicKey)
         else { return }
         let dialer = LinkDialer(.home(own), key: key) { [peer] in $0 == peer }
-        let dnsName = context.daemonState.snapshot.configuration.dns.homeNames[home.name].flatMap { HomeAddress($0) }
+        let dnsName = context.view.configuration.dns.homeNames[home.name].flatMap { HomeAddress($0) }
         let addresses = home.addresses + [dnsName].compactMap { $0 } + reporter.knownAddresses
         let round = DialRound(addresses, round: round, context: context)
         switch await round.run(dialer, while: { state.value.link == nil }) {
@@ -113,7 +113,7 @@ final class PeerLink: Sendable {
 
     /// Dials this home's own address to see what the peer gets. Nil without a tunnel, because few routers hairpin.
     private func inboundProblem(of home: Home, key: [UInt8]) async -> String? {
-        guard !context.daemonState.snapshot.configuration.tunnels.isEmpty,
+        guard !context.view.configuration.tunnels.isEmpty,
             let address = home.addresses.first(where: { $0.ip == nil }),
             case .failure(let failure) = await DialRound([address], round: 0, context: context)
                 .run(LinkDialer(.home(own), key: key) { _ in false }, while: { state.value.link == nil })

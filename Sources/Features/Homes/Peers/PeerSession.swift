@@ -5,7 +5,7 @@ internal import Logging
 internal import Synchronization
 internal import Wire
 
-/// One connection to a home. It exchanges the list of homes, and hands the link to the other services for as long as both
+/// One connection to a home. It exchanges the list of homes, and hands the link to the other jobs for as long as both
 /// homes agree that they are linked.
 final class PeerSession: Sendable {
     private let context: LinkContext
@@ -33,7 +33,7 @@ final class PeerSession: Sendable {
         await withDiscardingTaskGroup { group in
             group.addTask { for await _ in links.stored.values() { changes.continuation.yield() } }
             group.addTask {
-                for await _ in self.context.addressMonitor.watched.values() { changes.continuation.yield() }
+                for await _ in self.context.daemon.publicAddress.watched.values() { changes.continuation.yield() }
             }
             group.addTask { await self.announce(on: changes.stream) }
             group.addTask { await self.serveWhileLinked() }
@@ -46,13 +46,13 @@ final class PeerSession: Sendable {
             connection.close()
             group.cancelAll()
         }
-        context.addressMonitor.record(seenAddress: nil, byHome: peer.value)
+        context.daemon.publicAddress.record(seenAddress: nil, byHome: peer.value)
     }
 
     private func announce(on changes: AsyncStream<Void>) async {
         var last: HomeMessage?
         for await _ in changes {
-            guard let message = context.links.homes.map(announcement), message != last else { continue }
+            guard let message = context.links.linked.map(announcement), message != last else { continue }
             last = message
             try? await connection.send(message.encoded, on: .homes)
         }
@@ -60,7 +60,7 @@ final class PeerSession: Sendable {
 
     private func announcement(_ linked: LinkedHomes) -> HomeMessage {
         guard linked.other(peer) != nil else { return .announcement(.init(list: linked.list(for: peer))) }
-        let addresses = context.addressMonitor.watched.value.map(linked.own.address)
+        let addresses = context.daemon.publicAddress.watched.value.map(linked.own.address)
         return .announcement(
             .init(list: linked.list(for: peer), publicAddresses: addresses, seenAddress: connection.sourceAddress))
     }
@@ -70,12 +70,12 @@ final class PeerSession: Sendable {
         while let bytes = try? await connection.receive(on: .homes), let message = try? HomeMessage(decoding: bytes) {
             guard case .announcement(let announcement) = message else { continue }
             do { try await merge(announcement.list) } catch { return reporter.setProblem("\(error)") }
-            guard let linked = context.links.homes, let home = linked.other(peer) else { continue }
+            guard let linked = context.links.linked, let home = linked.other(peer) else { continue }
             let isLinked = [linked.own.id, peer].allSatisfy { announcement.list[$0]?.isRemoved == false }
             if isLinked {
                 let source = connection.sourceAddress.flatMap { $0.isPublic && !home.addresses.isEmpty ? $0 : nil }
                 reporter.setAddresses(reported: announcement.publicAddresses, seen: source.map(home.address))
-                context.addressMonitor.record(seenAddress: announcement.seenAddress, byHome: peer.value)
+                context.daemon.publicAddress.record(seenAddress: announcement.seenAddress, byHome: peer.value)
             } else {
                 reporter.setProblem("It says that this home was removed.")
             }
@@ -107,27 +107,25 @@ final class PeerSession: Sendable {
         }
     }
 
-    /// Runs the other services' handlers until the task is cancelled.
+    /// Runs the other jobs' handlers until the task is cancelled.
     private func serve() async {
         let (links, requests) = (context.links, LinkRequests(connection))
-        guard let home = links.homes?.other(peer) else { return }
-        let handlers = links.handlers.withLock { handlers in
-            handlers.open[peer] = requests
-            return handlers.sessions
-        }
+        guard let home = links.linked?.other(peer) else { return }
+        context.open.withLock { $0[peer] = requests }
         links.peerAddresses.update { $0[peer] = connection.sourceAddress }
         links.connected.update { $0.insert(peer) }
         isServing.publish(true)
         reporter.setReachable(true)
         await withDiscardingTaskGroup { group in
-            for handler in handlers { group.addTask { await handler(home, self.connection) } }
+            for handler in links.handlers.withLock({ $0.linked }) { group.addTask { await handler(home) } }
+            for user in context.users { group.addTask { await user.run(self.connection, with: home) } }
             await requests.run { kind, _, body in
                 guard let handler = links.handlers.withLock({ $0.requests[kind] }),
-                    let current = links.homes?.other(home.id)
+                    let current = links.linked?.other(home.id)
                 else { throw LinkError.refused }
                 return await handler(current, body)
             }
-            links.handlers.withLock { $0.open[peer] = nil }
+            context.open.withLock { $0[peer] = nil }
             links.connected.update { $0.remove(peer) }
             links.peerAddresses.update { $0[peer] = nil }
             isServing.publish(false)

@@ -9,9 +9,11 @@ internal import Wire
 
 /// Builds the status of the homes from the settings and the shared records, so it is the same on every node.
 struct HomeStatusBuilder {
-    private let stored: StoredHomes
-    private let snapshot: DaemonState.Snapshot
-    private let now: Instant
+    let stored: StoredHomes
+    let view: NodeView
+    /// See `LinkContext.linkChanges`.
+    var linkChanges: [String: Instant] = [:]
+    let now: Instant
     /// Seconds since 1970; 0 if the clock isn't set.
     private let time = SettingsProposal.now
 
@@ -19,10 +21,6 @@ struct HomeStatusBuilder {
     private static let warningDelay: UInt64 = 60
     /// For how many seconds a code that was used twice gets a warning.
     private static let reusedCodeWarningPeriod: UInt64 = 7 * 86400
-
-    init(_ stored: StoredHomes, _ snapshot: DaemonState.Snapshot, at now: Instant) {
-        (self.stored, self.snapshot, self.now) = (stored, snapshot, now)
-    }
 
     var report: HomesReport { HomesReport(homes: homes, invited: stored.openInvitations.map(\.name).sorted()) }
 
@@ -59,7 +57,7 @@ struct HomeStatusBuilder {
                     + "linked. The other was removed, but may have got secrets. Run `bramble home list --json` in the home "
                     + "that you invited. Unless its own ID is \(kept.id), run `bramble home remove \(kept.name)` here.")
         }
-        if !linked.others.isEmpty, let problems = snapshot.node?.records[SyncProblems.key] {
+        if !linked.others.isEmpty, let problems = view.node?.records[SyncProblems.key] {
             found += problems.messages.map {
                 Condition(.homeSync, message: $0).with(\.severity, problems.isAdvice ? .advice : .risk)
             }
@@ -68,9 +66,9 @@ struct HomeStatusBuilder {
     }
 
     private func addressProblem(of home: Home) -> String? {
-        guard let own = stored.linked?.own, let records = snapshot.node?.records else { return nil }
+        guard let own = stored.linked?.own, let records = view.node?.records else { return nil }
         return SharedNames(records.names(for: TunnelNames.stateKey))
-            .problem(between: own, and: home, dnsNames: snapshot.configuration.dns.homeNames)
+            .problem(between: own, and: home, dnsNames: view.configuration.dns.homeNames)
     }
 
     /// Whether a removed home has joined lately. Without clocks, that is until it has confirmed its removal.
@@ -80,7 +78,7 @@ struct HomeStatusBuilder {
     }
 
     var homes: [HomeStatus] {
-        guard let linked = stored.linked, let node = snapshot.node else { return [] }
+        guard let linked = stored.linked, let node = view.node else { return [] }
         return (linked.own.isRemoved ? [linked.own] : linked.list.active).map { home in
             let (isSelf, link) = (home.id == linked.own.id, node.records[.link(to: home.id)])
             var status = HomeStatus(
@@ -94,7 +92,7 @@ struct HomeStatusBuilder {
                 status.worker = stored.linkID == nil ? nil : node.workerStatus.worker.flatMap { node.memberNames[$0] }
             } else if let link {
                 status.since = link.since == 0 ? nil : link.since
-                let observed = snapshot.homeLinkChanges["\(home.id)"]?.at.elapsedSeconds(to: now)
+                let observed = linkChanges["\(home.id)"]?.elapsedSeconds(to: now)
                 status.sinceSeconds = time == 0 || link.since == 0 ? observed : time - min(link.since, time)
                 status.problem = link.problem.isEmpty ? nil : link.problem
                 if !link.isReachable, let problem = addressProblem(of: home) { status.problem = problem }

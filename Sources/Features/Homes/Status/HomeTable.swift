@@ -1,16 +1,13 @@
-public import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// Renders the linked homes, for `bramble status` and `bramble home list`.
-public struct HomeTable: Sendable {
-    private let report: HomesReport
-    private let terminal: TerminalInfo
-
-    /// Creates a table that fits `terminal`.
-    public init(_ report: HomesReport, terminal: TerminalInfo) { (self.report, self.terminal) = (report, terminal) }
+struct HomeTable: Sendable {
+    let report: HomesReport
+    let terminal: TerminalInfo
 
     /// The table, followed by the reason for each home that can't be reached. Every line ends with a newline.
-    public var text: String {
+    var text: String {
         guard !report.homes.isEmpty else {
             return "This home isn't linked with another one. `bramble home invite --help` says how to begin.\n"
         }

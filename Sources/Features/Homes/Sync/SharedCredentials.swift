@@ -4,7 +4,7 @@ internal import Settings
 
 /// A home's credentials, with the homes in which they were set.
 struct SharedCredentials {
-    /// A tunnel, an alert, a mirror, a source, a deploy key, the DNS provider, or the account at the issuer.
+    /// A tunnel, an alert, a copier, a source, a deploy key, the DNS provider, or the account at the issuer.
     struct Credential {
         let secret: SettingKey
         /// All settings that belong to it.

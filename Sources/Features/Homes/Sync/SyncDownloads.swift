@@ -34,8 +34,7 @@ final class SyncDownloads: Sendable {
     private let downloads = Mutex([ReleaseID: Download]())
     /// The downloads of the previous worker that this one hasn't resumed yet, each with the time to give it up.
     private let inherited = Mutex([ReleaseID: Instant]())
-    private let releaseManager: ReleaseManager
-    private let mirror: DownloadMirror
+    private let context: any FeatureContext
     private let onChange: @Sendable () -> Void
 
     /// Per home, so that a slow one doesn't use up the others' share. Two let a small change pass a large one.
@@ -44,11 +43,11 @@ final class SyncDownloads: Sendable {
     private static let recordDelay = Duration.seconds(1)
 
     /// - Parameter onChange: Called when a download has ended, or `record` has changed.
-    init(_ releaseManager: ReleaseManager, mirror: DownloadMirror, onChange: @escaping @Sendable () -> Void) {
-        (self.releaseManager, self.mirror, self.onChange) = (releaseManager, mirror, onChange)
+    init(_ context: any FeatureContext, onChange: @escaping @Sendable () -> Void) {
+        (self.context, self.onChange) = (context, onChange)
     }
 
-    /// The downloads that the other nodes should mirror; nil if there are none.
+    /// The downloads that the other nodes should copy; nil if there are none.
     var record: RunningDownloads? {
         let running = downloads.withLock { $0.filter { $0.value.isRecorded && $0.value.result == nil }.keys }
         let releases = Set(running).union(inherited.withLock { $0.keys })
@@ -97,7 +96,7 @@ final class SyncDownloads: Sendable {
                     let task = Task { [obsolete] in
                         // This download continues with the files of the cancelled ones.
                         for task in obsolete { await task?.value }
-                        if isInherited { await mirror.catchUp(with: release) }
+                        if isInherited { await DownloadCopier(context: context).catchUp(with: release) }
                         await run(release, base: request.base, earlier: request.earlier)
                     }
                     downloads[release] = Download(
@@ -117,7 +116,7 @@ final class SyncDownloads: Sendable {
     }
 
     private func run(_ release: ReleaseID, base: ReleaseID?, earlier: PublishedRelease?) async {
-        let download = ReleaseDownload(release, base: base, store: releaseManager.store) { [self] in
+        let download = ReleaseDownload(release, base: base, store: context.sites.store) { [self] in
             downloads.withLock { $0[release]?.sources ?? [:] }
         }
         async let _ = recordAfterDelay(release)
@@ -125,8 +124,8 @@ final class SyncDownloads: Sendable {
         do throws(DownloadError) {
             if let earlier, await !hasRoom(for: earlier) { throw .interrupted }
             result = .success(
-                try await download.run { [releaseManager] in earlier == nil && releaseManager.evictOldestRelease() })
-            releaseManager.pin(release)
+                try await download.run { [context] in earlier == nil && context.releases.evictOldestRelease() })
+            context.releases.pin(release)
         } catch {
             result = .failure(error)
         }
@@ -135,7 +134,7 @@ final class SyncDownloads: Sendable {
     }
 
     private func hasRoom(for release: PublishedRelease) async -> Bool {
-        (try? await DiskThreads.run { [releaseManager] in releaseManager.hasRoom(for: release) }) == true
+        (try? await DiskThreads.run { [context] in context.releases.hasRoom(for: release) }) == true
     }
 
     private func recordAfterDelay(_ release: ReleaseID) async {

@@ -3,44 +3,32 @@ internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import Logging
-internal import ServiceLifecycle
+internal import NodeCore
 internal import Wire
 
 /// Keeps this home's sites, programs, tokens and shared settings the same as in the linked homes.
 ///
-/// It does nothing until the home has a link, and then only on the worker. The other nodes mirror its downloads.
-struct HomeSyncService: Service {
+/// It does nothing until the home has a link, and then only on the worker. The other nodes copy its downloads.
+struct SyncJob: LinkUser {
+    private let context: any FeatureContext
     private let peers = SyncPeers()
     private let server: ObjectServer
-    private let stores: SyncStores
-    private let mirror: DownloadMirror
-    private let logger: Logger
 
-    init(
-        settings: SettingsService, releaseManager: ReleaseManager, exchange: Exchange, mailbox: Mailbox,
-        daemonState: DaemonState, logger: Logger
-    ) {
-        stores = SyncStores(
-            settings: settings, releaseManager: releaseManager, mailbox: mailbox, daemonState: daemonState)
-        mirror = DownloadMirror(exchange: exchange, daemonState: daemonState)
-        (server, self.logger) = (ObjectServer(releaseManager.store), logger)
-        daemonState.homeLinks.onSession { [self] in await run($1, with: $0) }
-    }
+    init(_ context: any FeatureContext) { (self.context, server) = (context, ObjectServer(context.sites.store)) }
+
+    var stopStage: StopStage { .afterNode }
 
     func run() async {
-        let role = WorkerRole(daemonState: stores.daemonState, mailbox: stores.mailbox)
-        await cancelWhenGracefulShutdown {
-            await stores.daemonState.homeLinks.stored.run(forEach: { $0.linked.flatMap(Self.linkedID) }) { home in
-                await withDiscardingTaskGroup { group in
-                    group.addTask { await mirror.run() }
-                    await role.whileWorker { await work(as: home) }
-                }
+        await context.homes.stored.run(forEach: { $0.linked.flatMap(Self.linkedID) }) { home in
+            await withDiscardingTaskGroup { group in
+                group.addTask { await DownloadCopier(context: context).run() }
+                await context.changes.whileWorker(\.isWorker) { await work(as: home) }
             }
         }
     }
 
     private func work(as home: HomeID) async {
-        await SyncWorker(home, peers: peers, server: server, stores: stores, mirror: mirror, logger: logger).run()
+        await SyncWorker(home, peers: peers, server: server, context: context).run()
         peers.outgoing.publish(nil)
         server.share([])
     }
@@ -48,7 +36,7 @@ struct HomeSyncService: Service {
     private static func linkedID(_ homes: LinkedHomes) -> HomeID? { homes.others.isEmpty ? nil : homes.own.id }
 
     /// Exchanges states and objects on one link, until it ends.
-    private func run(_ session: any LinkSession, with home: Home) async {
+    func run(_ session: any LinkSession, with home: Home) async {
         let channel = ObjectChannel(session)
         defer { peers.connected.update { $0[home.id] = nil } }
         await withDiscardingTaskGroup { group in
@@ -80,7 +68,7 @@ struct HomeSyncService: Service {
                 try await session.send(state.encoded, on: .state)
                 sent = state
             } catch .tooLarge {
-                logger.error("this home has too many settings to send them to the home \"\(home.name)\"")
+                context.logger.error("this home has too many settings to send them to the home \"\(home.name)\"")
                 // The other home reports the problem.
                 var summary = state
                 (summary.entries, summary.problem) = (nil, "It has too many settings to send them. Remove some.")

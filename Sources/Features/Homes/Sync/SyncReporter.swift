@@ -3,6 +3,7 @@ internal import FeatureKit
 internal import HomeLink
 internal import Homes
 internal import Logging
+internal import Membership
 internal import NodeCore
 internal import Publishing
 internal import Releases
@@ -40,8 +41,8 @@ struct SyncReporter {
         let summary = failures.isEmpty && local.rejectedPrograms.isEmpty ? "" : problems.first ?? ""
         var outgoing = SyncState(entries: entries, release: release, problem: summary)
         outgoing.linkedReleases = connected.mapValues(\.state.release)
-        outgoing.keepsPagesClosed =
-            ClosedRelease.olderNodes(among: stores.daemonState.snapshot.node?.members ?? []).isEmpty
+        let members = stores.context.node.view.node?.members ?? []
+        outgoing.keepsPagesClosed = members.allSatisfy { !$0.state.isPresent || $0.info.keepsPagesClosed }
         peers.outgoing.publish(outgoing)
         let older = OlderHomes(
             among: homes.others.map(\.id), states: connected.mapValues(\.state),

@@ -26,23 +26,20 @@ struct SyncStores: Sendable {
         }
     }
 
-    let settings: SettingsService
-    let releaseManager: ReleaseManager
-    let mailbox: Mailbox
-    let daemonState: DaemonState
+    let context: any FeatureContext
 
     /// Returns this home's state; nil while this node lacks what the other nodes have, or the settings are changing.
     /// - Parameter needsSameRecords: Whether to wait until the records of all nodes are equal.
     func read(_ homes: LinkedHomes, needsSameRecords: Bool) async -> Snapshot? {
-        let store = await settings.store
+        let store = await context.settings.store
         let isRejoining = store.isDamaged && SettingRegisters(store).awaitsFirstCopy(homes.own)
         let allowed: [SiteAccess?] = isRejoining ? [.settingsDamaged] : [.open, .recordsLost]
-        guard allowed.contains(daemonState.snapshot.node?.siteAccess), store.startupProposal == nil,
-            let site = await mailbox.updateSite({ site, _ in (site, []) }),
+        guard allowed.contains(context.node.view.node?.siteAccess), store.startupProposal == nil,
+            let site = await context.changes.updateSite({ site, _ in (site, []) }),
             !needsSameRecords || !site.replica.hasUnsyncedPeers,
-            site.served != nil || site.localSite != nil || daemonState.snapshot.siteProblem != nil,
+            site.served != nil || site.localSite != nil || context.releases.hasSiteProblem,
             // A release must not be paired with private pages from another moment.
-            await settings.store.shared == store.shared
+            await context.settings.store.shared == store.shared
         else { return nil }
         let (settings, sites) = (SettingRegisters(store), SiteRegisters(site))
         let replica = SyncReplica(
@@ -59,7 +56,7 @@ struct SyncStores: Sendable {
         var proposal = SettingsProposal(edits, source: .command, time: SettingsProposal.now)
         (proposal.author, proposal.acceptsMissingProtection) = (home.origin, endsDamage)
         proposal.authorReleases = Set(releases.map(\.prefix))
-        return await settings.submit(proposal).problem
+        return await context.settings.submit(proposal).problem
     }
 
     /// Ends the wait for the first copy. If that has replaced damaged settings, the same change closes the releases that
@@ -67,29 +64,30 @@ struct SyncStores: Sendable {
     func finishFirstCopy(of own: HomeID, _ local: Snapshot, from home: Home, states: [[SyncKey: SyncEntry]]) async {
         let finish = [SettingRegisters.finishFirstCopy]
         guard local.settings.isDamaged else { return _ = await submit(finish, from: home) }
-        let stored = try? await DiskThreads.run { () throws(StoreError) in try releaseManager.store.releases }
+        let stored = try? await DiskThreads.run { () throws(StoreError) in try context.sites.store.releases }
         guard let stored else { return }
         let unknown = UnknownReleases.find(
             in: local.site, unlisted: local.site.loss == nil ? [] : stored, states: states)
         let closing = ClosedPages(local.settings.values).edits(closingUnknown: unknown, by: "unknown \(own)")
         guard await submit(finish + closing, from: home, endsDamage: true) == nil else { return }
-        daemonState.recovery?.reportSettings(from: home.origin, hasClosedReleases: !unknown.isEmpty)
+        context.linkHost.reportRecoveredSettings(from: home.origin, hasClosedReleases: !unknown.isEmpty)
     }
 
     /// Stores a token or a release. A new release must be in the store. Returns why that failed.
     func store(_ update: SyncUpdate, manifest: Manifest?, origin: String) async -> String? {
         if let manifest {
-            releaseManager.pin(manifest.id)
+            context.releases.pin(manifest.id)
             do throws(StoreError) {
                 try await DiskThreads.run { () throws(StoreError) in
-                    releaseManager.markRepaired(by: manifest.id)
-                    if update.key == .mainSite { try releaseManager.stage(manifest) }
+                    context.releases.markRepaired(by: manifest.id)
+                    if update.key == .mainSite { try context.releases.stage(manifest, isVerified: false) }
                 }
             } catch {
                 return "On this node, \(error)"
             }
         }
-        let failure = await mailbox.updateSite { site, now -> (SiteRegisters.Failure?, [SiteReplication.Action]) in
+        let failure = await context.changes.updateSite {
+            site, now -> (SiteRegisters.Failure?, [SiteReplication.Action]) in
             do throws(SiteRegisters.Failure) {
                 return (nil, try SiteRegisters.store(update, origin: origin, in: &site, at: now))
             } catch {
@@ -108,14 +106,14 @@ struct SyncStores: Sendable {
 
     /// Serves a damaged release again, whose files have come from another home.
     func markRepaired(_ release: ReleaseID) async {
-        try? await DiskThreads.run { releaseManager.markRepaired(by: release) }
-        await mailbox.updateSite { ((), $0.prefetchCompleted(release, at: $1)) }
+        try? await DiskThreads.run { context.releases.markRepaired(by: release) }
+        await context.changes.updateSite { ((), $0.prefetchCompleted(release, at: $1)) }
     }
 
     /// Publishes the site from this node's folder, unless something has been published meanwhile.
     func publishLocalSite(_ release: PublishedRelease) async {
-        releaseManager.pin(release.edition.release)
-        await mailbox.updateSite { site, now in
+        context.releases.pin(release.edition.release)
+        await context.changes.updateSite { site, now in
             (
                 (),
                 site.served == nil && site.target == nil
@@ -126,6 +124,6 @@ struct SyncStores: Sendable {
 
     /// Writes a shared record if it differs.
     func write<Value>(_ value: Value?, to key: RecordKey<Value>, in snapshot: Snapshot) {
-        if snapshot.site.records[key] != value { mailbox.post(.updateRecords { $0.write(value, to: key) }) }
+        if snapshot.site.records[key] != value { context.changes.post { $0.write(value, to: key) } }
     }
 }

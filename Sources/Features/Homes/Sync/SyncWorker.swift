@@ -41,29 +41,26 @@ actor SyncWorker {
     /// How often to look for damaged releases and updated members, which no event announces.
     private static let repairInterval = Duration.seconds(30)
 
-    init(
-        _ home: HomeID, peers: SyncPeers, server: ObjectServer, stores: SyncStores, mirror: DownloadMirror,
-        logger: Logger
-    ) {
-        (self.home, self.peers, self.stores, self.logger) = (home, peers, stores, logger)
+    init(_ home: HomeID, peers: SyncPeers, server: ObjectServer, context: any FeatureContext) {
+        (self.home, self.peers, stores, logger) = (home, peers, SyncStores(context: context), context.logger)
         reporter = SyncReporter(peers: peers, server: server, stores: stores, logger: logger)
         let steps = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         self.steps = steps
-        downloads = SyncDownloads(stores.releaseManager, mirror: mirror) { steps.continuation.yield() }
+        downloads = SyncDownloads(context) { steps.continuation.yield() }
     }
 
     /// Runs until the task is cancelled.
     func run() async {
-        let (wake, daemonState, isOutstanding) = (steps.continuation, stores.daemonState, LatestValue(false))
+        let (wake, context, isOutstanding) = (steps.continuation, stores.context, LatestValue(false))
         await withDiscardingTaskGroup { [peers] group in
             group.addTask { for await _ in peers.connected.values() { wake.yield() } }
-            group.addTask { for await _ in daemonState.settingsCommits.values() { wake.yield() } }
-            group.addTask { await daemonState.recordFeed.observe { _ in wake.yield() } }
+            group.addTask { for await _ in context.settings.commits.values() { wake.yield() } }
+            group.addTask { await context.changes.observeRecords { _ in wake.yield() } }
             group.addTask { await isOutstanding.run(forEach: { $0 ? true : nil }) { _ in await Self.poll(wake) } }
             group.addTask { while await sleepUnlessCancelled(Self.repairInterval) { wake.yield() } }
             for await _ in steps.stream { isOutstanding.publish(await step()) }
         }
-        daemonState.homeLinks.caughtUp.publish([])
+        context.homes.caughtUp.publish([])
         await downloads.stop()
     }
 
@@ -78,7 +75,7 @@ actor SyncWorker {
 
     /// Tells the others this home's state, and stores what they have. Returns whether anything is outstanding.
     private func step() async -> Bool {
-        guard let homes = stores.daemonState.homeLinks.homes, homes.own.id == home,
+        guard let homes = stores.context.homes.linked, homes.own.id == home,
             let local = await stores.read(homes, needsSameRecords: !hasCaughtUp)
         else { return true }
         if !hasCaughtUp { downloads.inherit(local.site.records[RunningDownloads.key]) }
@@ -94,7 +91,7 @@ actor SyncWorker {
         reporter.report(
             local, plans: offers.map { ($0.home, $0.plan) }, failures: failures.messages, connected: connected,
             homes: homes)
-        stores.daemonState.homeLinks.caughtUp.update { caughtUp in
+        stores.context.homes.caughtUp.update { caughtUp in
             // A release that has been stored counts only once it is served.
             let ahead = offers.filter { $0.plan.isBehind || !caughtUp.contains($0.home.id) && !$0.plan.servesAllSites }
             caughtUp = Set(connected.keys).subtracting(ahead.map(\.home.id))
@@ -106,7 +103,7 @@ actor SyncWorker {
         requestReleases(of: offers, local: local)
         stores.write(downloads.record, to: RunningDownloads.key, in: local)
         // One home's word isn't enough, as it may be waiting for its own first copy.
-        if stores.daemonState.homeLinks.awaitsFirstCopy.value, let offer = offers.first,
+        if stores.context.homes.awaitsFirstCopy.value, let offer = offers.first,
             offers.allSatisfy({ $0.plan.servesAllSites && !(local.settings.isDamaged && $0.plan.isBehind) })
         {
             let states = offers.compactMap { connected[$0.home.id]?.state.entries }
@@ -240,7 +237,7 @@ actor SyncWorker {
 
     /// The sites' current releases that lack a file on this node, or their manifest on all nodes.
     private func damagedReleases(_ local: SyncStores.Snapshot) -> [ReleaseID] {
-        let incomplete = stores.daemonState.snapshot.incompleteReleases
+        let incomplete = stores.context.releases.incompleteReleases
         let nodes = local.site.report.nodes
         return local.site.siteVersions.compactMap { version in
             guard let release = version.release?.edition.release else { return nil }

@@ -43,6 +43,7 @@ struct Layer: Sendable {
         .feature("Apps"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
+        .feature("HomeLinking", folder: "Homes"),
         Layer(
             name: "FeatureKit", folder: "Admin/FeatureKit", butNot: unmovedFeatures.subtracting(["Homes"]),
             others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),

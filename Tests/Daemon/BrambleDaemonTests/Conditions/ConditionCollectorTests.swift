@@ -161,40 +161,4 @@ struct ConditionCollectorTests {
         (report.conditions, report.warnings) = (nil, ["No."])
         #expect(report.problemList.map(\.code) == [.unknown])
     }
-
-    @Test(arguments: [true, false]) func aLinkAtTheSharedTunnelsName(isUp: Bool) throws {
-        let identities = try [1, 2].map { try #require(HomeIdentity(privateKey: [UInt8](repeating: $0, count: 32))) }
-        let secret = InvitationSecret([UInt8](repeating: 9, count: 16))
-        var editor = HomeEditor(StoredHomes(), spareIdentity: identities[0])
-        _ = try editor.invite(
-            Invitation(secret: secret, name: "parents", role: .full, guestAddresses: [], createdAt: 0, lifetime: 60),
-            addresses: [try #require(HomeAddress("www.example.org"))])
-        _ = try editor.admit(identities[1].publicKey, addresses: [], with: secret)
-        var replica = RecordReplica(node: Self.oak, keyFingerprint: 1)
-        replica.write(HomeLinkRecord(isReachable: isUp, since: 1), to: .link(to: identities[1].id))
-        replica.write(JobState(Array("www.example.org".utf8), after: nil), to: RecordKey(TunnelNames.stateKey))
-        var snapshot = snapshot()
-        snapshot.node?.records = replica.records
-        let found = HomeStatusBuilder(editor.stored, snapshot, at: now).conditions
-        #expect(found.map(\.code) == [isUp ? .homeAddress : .homeGone])
-        #expect(found.first?.details.contains("tunnel add \(Configuration.Tunnel.unsharedName)") == true)
-        #expect(AppSite.unshared.contains(AppSite.host(ofTunnel: Configuration.Tunnel.unsharedName)))
-    }
-
-    @Test func twoHomesThatJoinedWithOneCodeAndLagBehind() throws {
-        let identities = try [1, 2, 3].map { try #require(HomeIdentity(privateKey: [UInt8](repeating: $0, count: 32))) }
-        let secret = InvitationSecret([UInt8](repeating: 9, count: 16))
-        var first = HomeEditor(StoredHomes(), spareIdentity: identities[0])
-        _ = try first.invite(
-            Invitation(secret: secret, name: "parents", role: .full, guestAddresses: [], createdAt: 0, lifetime: 60),
-            addresses: [HomeAddress(ip: Self.ip)])
-        var second = first
-        _ = try first.admit(identities[1].publicKey, addresses: [], with: secret)
-        let other = try second.admit(identities[2].publicKey, addresses: [], with: secret)
-        first.merge(other, from: HomeID(publicKey: identities[1].publicKey))
-        var snapshot = snapshot()
-        snapshot.node?.records = records(SyncProblems(["No."]), SyncProblems.key)
-        let found = HomeStatusBuilder(first.stored, snapshot, at: now).conditions.filter { !$0.isExpected }
-        #expect(found.map(\.code) == [.homeDuplicate, .homeSync])
-    }
 }

@@ -7,7 +7,7 @@ import Wire
 @testable import BrambleDaemon
 
 @Suite("A home as backup, with nodes of an older version")
-struct HomeBackupRuleTests {
+struct HomeUpstreamRuleTests {
     private func member(_ state: Member.State = .alive, sharesSettings: Bool = true, isCurrent: Bool = false) -> Member
     {
         var info = MemberInfo(name: "pi2")
@@ -25,12 +25,12 @@ struct HomeBackupRuleTests {
 
     @Test("nodes that are current, absent, or only read their own file don't count")
     func unaffectedNodes() {
-        #expect(HomeBackupRule([member(isCurrent: true), member(.left), member(sharesSettings: false)]) == nil)
+        #expect(HomeUpstreamRule([member(isCurrent: true), member(.left), member(sharesSettings: false)]) == nil)
     }
 
     @Test("the setting is refused if it is new, and gets a warning if it is in force")
     func olderNode() throws {
-        let rule = try #require(HomeBackupRule([member()]))
+        let rule = try #require(HomeUpstreamRule([member()]))
         let (plain, linked) = (apps(.server(try #require(WebOrigin("https://example.org")))), apps(.home("parents")))
         let refusal = try #require(rule.refusal(changing: plain, to: linked))
         #expect(refusal.hasPrefix("pi2.") && refusal.contains("the app shop"))

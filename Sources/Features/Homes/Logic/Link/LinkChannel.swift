@@ -11,7 +11,7 @@ public enum LinkChannel: UInt8, Hashable, Sendable, CaseIterable {
     /// The objects of releases.
     case objects = 3
     /// Connections to an app in another home.
-    case backup = 4
+    case upstreams = 4
     /// The state of the jobs that one home runs for all.
     case jobs = 5
 
