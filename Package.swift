@@ -59,6 +59,8 @@ let features: [Target] = [
     feature("SiteCertificates", folder: "Certificates", dependencies: ["Certificates", "Homes", x509]),
     feature("DNS", dependencies: ["Homes"]),
     feature("Alerts", dependencies: ["Homes"]),
+    feature("Visitors", dependencies: ["Internet", "Balancing", nioCore, nioPosix, nioHTTP1, nioSSL]),
+    feature("Drill", dependencies: ["Visitors"]),
     feature(
         "HomeLinking", folder: "Homes", dependencies: ["HomeLink", "Exchange", "ReverseProxy"],
         exclude: ["Link", "Logic"]),
@@ -284,6 +286,12 @@ let tests: [Target] = [
         name: "MirrorsTests", dependencies: ["Mirrors", "CTestStartup", "Settings", "Wire"],
         path: "Tests/Features/MirrorsTests", swiftSettings: standard),
     .testTarget(
+        name: "VisitorsTests", dependencies: ["Visitors", "CTestStartup", "FeatureKit", "Outside", "Settings", "Wire"],
+        path: "Tests/Features/VisitorsTests", swiftSettings: standard),
+    .testTarget(
+        name: "DrillTests", dependencies: ["Drill", "ControlAPI", "Membership", "Wire"],
+        path: "Tests/Features/DrillTests", swiftSettings: standard),
+    .testTarget(
         name: "DeploySourcesTests",
         dependencies: ["DeploySources", "CTestStartup", "Deploying", "ControlAPI", "Settings", "ClusterState", "Wire"],
         path: "Tests/Features/DeploySourcesTests", swiftSettings: standard),
@@ -331,7 +339,9 @@ let tests: [Target] = [
         exclude: ["Fixtures"], swiftSettings: standard),
     .testTarget(
         name: "AlertingTests",
-        dependencies: ["Apps", "CTestStartup", "DeploySources", "Alerting", "Membership", "ClusterState", "Wire"],
+        dependencies: [
+            "Apps", "CTestStartup", "DeploySources", "Visitors", "Alerting", "Membership", "ClusterState", "Wire",
+        ],
         path: "Tests/Admin/AlertingTests", swiftSettings: standard
     ),
     .testTarget(
@@ -481,7 +491,7 @@ let simulator: [Target] = [
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "CTestStartup", "Alerts", "DeploySources", "Mirrors", "SystemUpdates",
-    "Telemetry", "Backups", "Deploying", "Updates", "Cards", "Internet", "SiteCertificates",
+    "Telemetry", "Backups", "Deploying", "Updates", "Cards", "Internet", "SiteCertificates", "Drill",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "HomeLinking",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",

@@ -56,7 +56,6 @@ struct Bramble: AsyncParsableCommand {
         Key.self,
         Pair.self,
         Admit.self,
-        Drill.self,
 
         Tidy.self,
         PrintGitSettings.self,

@@ -45,8 +45,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var logs: LogReport?
     /// The result of a `nightly` request.
     @Boxed public var nightly: NightlyReply?
-    /// The running or the latest drill, if requested.
-    @Boxed public var drill: DrillReport?
     /// The private pages that a join may make public.
     @Boxed public var exposure: PrivatePageExposure?
     /// What the user should know although the request succeeded, in full sentences.
@@ -55,8 +53,7 @@ public struct ControlReply: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, pending, settings,
-            settingsTable, rejection, setting, history, change, preview, sshKeys, logs, nightly, drill, exposure,
-            warning
+            settingsTable, rejection, setting, history, change, preview, sshKeys, logs, nightly, exposure, warning
     }
 
     /// Makes a success reply.

@@ -31,7 +31,7 @@ struct DashboardService: Service {
         backend.backups = backups
         backend.restores = DashboardRestores(daemonState: daemonState)
         backend.connectors = CloudflaredInstaller(daemonState: daemonState)
-        backend.probeURL = { DrillVisitor.browserURL(daemonState.snapshot) }
+        backend.probeURL = { daemonState.snapshot.jobs.first((any BrowserProbe).self)?.probeURL }
         self.backend = backend
         self.access = access
         self.daemonState = daemonState

@@ -19,10 +19,6 @@ final class Jobs: SettingsSubscriber {
             RecoveryJob(context),
             NightlyJob(context),
             ConditionJob(context),
-            VisitorJob(context),
-            DrillJob(context),
-            OfflineJob(context),
-            ForwardingAdviceJob(context),
         ]
     }
 

@@ -1,9 +1,9 @@
-import ArgumentParser
-import ControlAPI
-import Glibc
-import OperatorTools
+internal import ArgumentParser
+internal import ControlAPI
+internal import Glibc
+internal import OperatorTools
 
-struct Drill: ParsableCommand {
+struct DrillCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
         abstract: "Test that every Pi can take over, and how long visitors wait.",

@@ -1,17 +1,19 @@
 internal import ControlAPI
+internal import Dashboard
 internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Synchronization
+internal import Visitors
 internal import Wire
 
 /// Starts drills, and replicates their report.
 ///
 /// The runner sends the report to all nodes twice a second. Whoever holds an address hands it to the node whose turn
 /// it is. Nothing is stored: when the reports stop, each address goes back to its first holder.
-final class DrillJob: Job {
-    private let context: JobContext
+final class DrillJob: Job, BrowserProbe {
+    private let context: any FeatureContext
     private let report = LatestValue<DrillReport?>(nil)
     private let lastSync = Mutex(ContinuousClock.now)
 
@@ -19,45 +21,47 @@ final class DrillJob: Job {
     /// How long a node follows a silent runner.
     private static let lease = Duration.seconds(8)
 
-    init(_ context: JobContext) { self.context = context }
+    init(_ context: any FeatureContext) { self.context = context }
 
-    private var daemonState: DaemonState { context.daemonState }
-    private var ownID: NodeID? { daemonState.snapshot.node?.session.node }
+    private var visitor: DrillVisitor { DrillVisitor(context: context) }
+    private var ownID: NodeID? { context.node.view.node?.session.node }
 
-    var handlers: [OperationHandler] { [OperationHandler(DrillRequest.self) { await self.respond(to: $0) }] }
+    var handlers: [OperationHandler] { [OperationHandler(DrillRequest.self) { try await self.respond(to: $0) }] }
+    var routes: [Route] { DrillRoutes.all }
 
-    private func respond(to request: DrillRequest) async -> ControlReply {
-        var reply = ControlReply.success()
+    /// Nil for IPv6, which a Content-Security-Policy can't name.
+    var probeURL: String? { visitor.probe.flatMap { $0.address.ip.isIPv4 ? $0.url : nil } }
+
+    private func respond(to request: DrillRequest) async throws(Refusal) -> DrillRequest.Output {
         switch request {
         case .start(let plug):
-            reply.drill = await latest()
-            if reply.drill?.isRunning == true { break }
-            guard let new = makeReport(after: reply.drill, plug: plug) else {
-                return .failure(
+            let previous = await latest()
+            if previous?.isRunning == true { return .init(drill: previous) }
+            guard let new = makeReport(after: previous, plug: plug) else {
+                throw Refusal(
                     "No Pi has a floating address, so there is nothing to test. `bramble status` shows what is wrong.")
             }
             await announce(new)
-            reply.drill = report.value
-        case .show: reply.drill = await latest()
+            return .init(drill: report.value)
+        case .show: return .init(drill: await latest())
         case .stop:
-            reply.drill = await latest()
-            guard var ended = reply.drill, ended.isRunning else { break }
+            let previous = await latest()
+            guard var ended = previous, ended.isRunning else { return .init(drill: previous) }
             if ended.phase == .plug {
                 ended.phase = .done
             } else {
                 ended.interrupt("The drill was stopped on request.")
             }
             await announce(ended)
-            reply.drill = ended
+            return .init(drill: ended)
         case .sync(let offered):
             if let offered { follow(offered) }
-            reply.drill = report.value
+            return .init(drill: report.value)
         case .describe:
-            reply.message = (MachineDescription.read() + ["Bramble \(Version.current)"]).joined(separator: ", ")
-        case .visit(let address, let holder): return await DrillVisitor(context: context).visit(address, of: holder)
-        case .visitOutside: return await DrillVisitor(context: context).visitOutside()
+            return .init(message: (MachineDescription.read() + ["Bramble \(Version.current)"]).joined(separator: ", "))
+        case .visit(let address, let holder): return .init(message: try await visitor.visit(address, of: holder))
+        case .visitOutside: return .init(message: try await visitor.visitOutside())
         }
-        return reply
     }
 
     func run() async {
@@ -72,7 +76,7 @@ final class DrillJob: Job {
                 let cause = DrillTour.lostContact(with: current.steps.filter { $0.id == current.runner })
                 report.update { if $0?.phase == .moving { $0?.interrupt(cause) } }
             case .plug:
-                await OutageProber(daemonState: daemonState).complete(&current)
+                await OutageProber(context: context).complete(&current)
                 if !Task.isCancelled { merge(current) }
             case .interrupted where current.current != nil || current.steps.last?.state == .waiting:
                 // Repeated, because a handover may be in flight.
@@ -85,8 +89,7 @@ final class DrillJob: Job {
     }
 
     private func makeReport(after previous: DrillReport?, plug: Bool) -> DrillReport? {
-        let snapshot = daemonState.snapshot
-        guard let node = snapshot.node, let floating = DrillVisitor.address(snapshot),
+        guard let node = context.node.view.node, let floating = visitor.address,
             let holder = node.members.first(where: { $0.id == floating.holder })
         else { return nil }
         let others = node.knownMembers.filter { $0.id != holder.id }
@@ -107,7 +110,7 @@ final class DrillJob: Job {
                 }
             }
             defer { group.cancelAll() }
-            var tour = DrillTour(daemonState: daemonState, report: first) { self.merge($0) }
+            var tour = DrillTour(context: context, report: first) { self.merge($0) }
             return await tour.run()
         }
         if !Task.isCancelled { await announce(result) }
@@ -125,8 +128,8 @@ final class DrillJob: Job {
     }
 
     private func exchange(_ offered: DrillReport?) async -> [DrillReport] {
-        await daemonState.nodeRPC.broadcast(DrillRequest.sync(report: offered), timeout: .seconds(2)) { $0.id != ownID }
-            .compactMap { $0.reply?.drill }
+        await context.broadcast(.sync(report: offered), timeout: .seconds(2)) { $0.id != ownID }
+            .compactMap(\.output?.drill)
     }
 
     private func merge(_ copy: DrillReport) { report.update { if copy.supersedes($0) { $0 = copy } } }
@@ -140,7 +143,23 @@ final class DrillJob: Job {
 
     private func steer(_ report: DrillReport) {
         for (address, node) in report.targets {
-            if let ip = IPAddress(address), let target = NodeID(node) { context.mailbox.post(.resign(ip, to: target)) }
+            if let ip = IPAddress(address), let target = NodeID(node) { context.service.handOver(ip, to: target) }
         }
     }
+}
+
+extension FeatureContext {
+    /// Sends a request to the known members that `isIncluded` accepts, this node too.
+    func broadcast(_ request: DrillRequest, timeout: Duration, where isIncluded: (Member) -> Bool) async
+        -> [PeerResponse]
+    {
+        let members = node.view.node?.knownMembers.filter(isIncluded) ?? []
+        return await members.concurrentMap(limit: PeerLimits.maxConcurrentRequests) {
+            PeerResponse(member: $0, result: await peers.send(request, to: $0.id, timeout: timeout))
+        }
+    }
+}
+
+extension PeerResponse {
+    var output: DrillRequest.Output? { reply.flatMap(DrillRequest.output) }
 }

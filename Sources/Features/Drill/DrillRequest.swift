@@ -1,5 +1,7 @@
+internal import ControlAPI
+
 /// A request of `bramble drill`, or of the node that runs a drill.
-public enum DrillRequest: Codable, Hashable, Sendable {
+enum DrillRequest: Codable, Hashable, Sendable {
     /// Starts a drill, unless one is running. With `plug`, it ends by waiting for a pulled plug.
     case start(plug: Bool)
     /// Returns the running or the latest drill.
@@ -16,12 +18,18 @@ public enum DrillRequest: Codable, Hashable, Sendable {
     case visitOutside
 }
 
-// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
 extension DrillRequest: ControlOperation {
-    public static let signature = Signature.nested("drill", maxLength: Signature.maxLength)
-    public static var defaultInput: Self? { .show }
+    struct Output: Codable, Hashable, Sendable {
+        /// The description, or what a check has found; nil if the node can't tell.
+        var message: String?
+        /// The running or the latest drill.
+        var drill: DrillReport?
+    }
 
-    public var permissions: [Permission] {
+    static let signature = Signature.nested("drill", maxLength: Signature.maxLength)
+    static var defaultInput: Self? { .show }
+
+    var permissions: [Permission] {
         switch self {
         case .start, .show, .stop: [.group]
         case .sync, .describe, .visit, .visitOutside: [.peers]

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import Dashboard
 
 /// "Test my cluster".
 enum DrillRoutes {

@@ -5,12 +5,12 @@ internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Settings
-internal import Telemetry
+internal import Visitors
 internal import Wire
 
 /// The runner's part of a drill: gives each node its turn, and collects the checks for `DrillRules`.
 struct DrillTour {
-    let daemonState: DaemonState
+    let context: any FeatureContext
     var report: DrillReport
     /// Replicates the report, which moves the addresses.
     let publish: @Sendable (DrillReport) -> Void
@@ -26,25 +26,24 @@ struct DrillTour {
         .networkFault, .badLink, .interfaceDown, .noLease, .addressConflict, .macConflict, .addressUnusable, .nameTaken,
     ]
 
-    private var members: [Member] { daemonState.snapshot.node?.members ?? [] }
+    private var members: [Member] { context.node.view.node?.members ?? [] }
 
     /// Returns the report for the next phase.
     mutating func run() async -> DrillReport {
-        let nodes = await Self.ask(.describe, daemonState, timeout: NodeRPC.defaultTimeout)
-        let snapshot = daemonState.snapshot
+        let nodes = await Self.ask(.describe, context, timeout: PeerLimits.defaultTimeout)
+        let view = context.node.view
         let rules = DrillRules(
             nodes: nodes, leader: report.steps.last.flatMap { NodeID($0.id) },
-            isStandardMode: snapshot.configuration.floating.mode == .standard)
+            isStandardMode: view.configuration.floating.mode == .standard)
         let turns = report.steps.compactMap { step in nodes.first { "\($0.member.id)" == step.id } }
-        guard let rules, let own = snapshot.node, turns.count == report.steps.count else {
+        guard let rules, let own = view.node, turns.count == report.steps.count else {
             report.interrupt("The list of Pis changed while the drill started. Start it again.")
             return report
         }
         for (index, node) in turns.enumerated() where rules.obstacle(for: node.member) == nil {
             // Peers can't check an off-link address.
-            let held = LANVisitPlan.webAddresses(snapshot, own).filter { each in
-                each.holder == node.member.id
-                    && snapshot.trustedClients.networks.contains { $0.contains(each.address.ip) }
+            let held = own.webAddresses(view.configuration).filter {
+                $0.holder == node.member.id && context.service.isOnLink($0.address.ip)
             }
             let others = held.map { "\($0.address.ip)" }.filter { $0 != report.address }
             report.steps[index].otherAddresses = others
@@ -52,7 +51,7 @@ struct DrillTour {
         for (index, node) in turns.enumerated() {
             let member = members.first { $0.id == node.member.id } ?? node.member
             report.steps[index].machine = node.message
-            await Self.blink("\(member.id)", seconds: 20, daemonState)
+            await Self.blink("\(member.id)", seconds: 20, context)
             let verdict: DrillRules.Verdict
             if let obstacle = rules.obstacle(for: member) {
                 if member.state.isPresent {
@@ -63,7 +62,7 @@ struct DrillTour {
             } else {
                 verdict = await test(index, member.id, rules: rules)
             }
-            await Self.blink("\(member.id)", seconds: 0, daemonState)
+            await Self.blink("\(member.id)", seconds: 0, context)
             let present = members.filter(\.state.isPresent).map(\.id)
             let gone = rules.participants.filter { !present.contains($0) }.map { "\($0)" }
             guard !Task.isCancelled, gone.isEmpty else {
@@ -84,8 +83,7 @@ struct DrillTour {
     }
 
     private var networkConditions: [String] {
-        let snapshot = daemonState.snapshot
-        let all = snapshot.node.map { ConditionCollector(snapshot, $0, at: MonotonicClock.now()).list.shown } ?? []
+        let all = context.reports.conditions(at: MonotonicClock.now())?.shown ?? []
         return all.filter { Self.networkCodes.contains($0.code) && !$0.isDismissed }.prefix(16).map(\.title)
     }
 
@@ -99,15 +97,15 @@ struct DrillTour {
         _ = await sleepUnlessCancelled(.seconds(1))
         report.steps[index].state = .checking
         commit()
-        let (state, snapshot) = (daemonState, daemonState.snapshot)
-        let isPublic = snapshot.node.map { !VisitorNames(snapshot, $0).publicNames.isEmpty } == true
+        let context = context
+        let isPublic = context.node.view.node.map { !context.sites.visitorNames(on: $0).publicNames.isEmpty } == true
         async let dwell = sleepUnlessCancelled(Self.dwellTime)
-        async let remote = isPublic ? Self.ask(.visitOutside, state) : nil
+        async let remote = isPublic ? Self.ask(.visitOutside, context) : nil
         let deadline = ContinuousClock.now + Self.releaseTimeout
         var inside: [[DrillRules.Response]]
         repeat {
             inside = await report.targets.map(\.address).concurrentMap {
-                await Self.ask(.visit(address: $0, holder: "\(id)"), state, only: rules.visitors(of: id))
+                await Self.ask(.visit(address: $0, holder: "\(id)"), context, only: rules.visitors(of: id))
             }
             guard DrillRules.needsRetry(on: id, inside: inside), ContinuousClock.now < deadline else { break }
         } while await sleepUnlessCancelled(.milliseconds(500))
@@ -116,14 +114,15 @@ struct DrillTour {
     }
 
     private static func ask(
-        _ request: DrillRequest, _ daemonState: DaemonState, only ids: [NodeID]? = nil, timeout: Duration = checkTimeout
+        _ request: DrillRequest, _ context: any FeatureContext, only ids: [NodeID]? = nil,
+        timeout: Duration = checkTimeout
     ) async -> [DrillRules.Response] {
-        await daemonState.nodeRPC.broadcast(request, timeout: timeout) { ids?.contains($0.id) ?? true }
-            .map { .init(member: $0.member, message: $0.reply?.message, failure: $0.failure) }
+        await context.broadcast(request, timeout: timeout) { ids?.contains($0.id) ?? true }
+            .map { .init(member: $0.member, message: $0.output?.message, failure: $0.failure) }
     }
 
     private var misplacedAddresses: [String] {
-        let all = daemonState.snapshot.node?.floatingAddresses ?? []
+        let all = context.node.view.node?.floatingAddresses ?? []
         return report.targets.filter { address, node in
             !all.contains { "\($0.address.ip)" == address && $0.holder == NodeID(node) }
         }.map(\.address)
@@ -138,8 +137,8 @@ struct DrillTour {
         return misplacedAddresses
     }
 
-    static func blink(_ id: String, seconds: UInt16, _ daemonState: DaemonState) async {
-        _ = await daemonState.control.execute(IdentifyNode(node: id, seconds: seconds), as: .user(nil))
+    static func blink(_ id: String, seconds: UInt16, _ context: any FeatureContext) async {
+        _ = await context.operations.execute(IdentifyNode(node: id, seconds: seconds), as: .user(nil))
     }
 
     private mutating func commit() {

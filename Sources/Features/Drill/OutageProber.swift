@@ -4,34 +4,35 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Outside
 internal import Synchronization
-internal import Telemetry
+internal import Visitors
 internal import Wire
 
 /// Sends the requests for an `OutageMeter`. Every node does, because the owner may unplug any of them.
 final class OutageProber: Sendable {
-    private let daemonState: DaemonState
+    private let context: any FeatureContext
     private let meter: Mutex<OutageMeter>
 
-    init(daemonState: DaemonState) {
-        self.daemonState = daemonState
-        meter = Mutex(OutageMeter(members: daemonState.snapshot.node?.members ?? [], at: MonotonicClock.now()))
+    init(context: any FeatureContext) {
+        self.context = context
+        meter = Mutex(OutageMeter(members: context.node.view.node?.members ?? [], at: MonotonicClock.now()))
     }
 
     /// Waits for a pulled plug, and ends the report.
     func complete(_ report: inout DrillReport) async {
-        let snapshot = daemonState.snapshot
         report.phase = .interrupted
-        guard let node = snapshot.node, let probe = DrillVisitor.probe(snapshot), let leader = report.steps.last else {
+        guard let node = context.node.view.node, let probe = DrillVisitor(context: context).probe,
+            let leader = report.steps.last
+        else {
             return
         }
         let (key, isRunner) = (node.keyRing.newest.key, NodeID(report.runner) == node.session.node)
         await withDiscardingTaskGroup { group in
             defer { group.cancelAll() }
             if isRunner {
-                group.addTask { await DrillTour.blink(leader.id, seconds: OutageMeter.plugSeconds, self.daemonState) }
+                group.addTask { await DrillTour.blink(leader.id, seconds: OutageMeter.plugSeconds, self.context) }
             }
             while await sleepUnlessCancelled(meter.withLock { $0.requestInterval }),
-                let node = daemonState.snapshot.node
+                let node = context.node.view.node
             {
                 group.addTask { self.record(await probe.send(key: key, timeout: .seconds(1))) }
                 let faults = node.health.reasons + node.floatingAddresses.compactMap(\.fault)
@@ -51,7 +52,7 @@ final class OutageProber: Sendable {
                 break
             }
         }
-        if isRunner { await DrillTour.blink(leader.id, seconds: 0, daemonState) }
+        if isRunner { await DrillTour.blink(leader.id, seconds: 0, context) }
     }
 
     private func record(_ outcome: VisitRequest.Outcome) {

@@ -3,6 +3,7 @@ internal import Apps
 internal import Cards
 internal import DNS
 internal import DeploySources
+internal import Drill
 internal import FeatureKit
 internal import HomeLinking
 internal import Internet
@@ -10,6 +11,7 @@ internal import Mirrors
 internal import SiteCertificates
 internal import SystemUpdates
 internal import Telemetry
+internal import Visitors
 
 /// Registers the features of this program. Their settings and conditions are listed in this order.
 package func registerFeatures() {
@@ -21,6 +23,8 @@ package func registerFeatures() {
         CertificatesFeature.self,
         DNSFeature.self,
         AlertsFeature.self,
+        VisitorsFeature.self,
+        DrillFeature.self,
         UpdatesFeature.self,
         SourcesFeature.self,
         MirrorsFeature.self,

@@ -1,17 +1,17 @@
-internal import Crypto
 internal import Glibc
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
-public import Wire
+package import Outside
+package import Wire
 
 /// One GET over a new connection, which returns the response head and the names in the server's certificate.
 ///
 /// It accepts any certificate, and creates no connection pool, so it is cheap enough to repeat on an idle node.
-public struct VisitRequest: Hashable, Sendable {
+package struct VisitRequest: Hashable, Sendable {
     /// The result of a request.
-    public enum Outcome: Hashable, Sendable {
+    package enum Outcome: Hashable, Sendable {
         /// A web server answered. `certificateNames` is empty without TLS, and if the certificate has expired.
         case answered(VisitorProbe.Answer, release: String? = nil, certificateNames: [String] = [])
         /// The connection was refused.
@@ -24,17 +24,17 @@ public struct VisitRequest: Hashable, Sendable {
         case timedOut
 
         /// Whether there was no connection.
-        public var isClosed: Bool { self == .refused || self == .unreachable }
+        package var isClosed: Bool { self == .refused || self == .unreachable }
     }
 
     /// The address to connect to.
-    public var address: Wire.SocketAddress
+    package var address: Wire.SocketAddress
     /// The name for `Host` and SNI; nil to use the address.
-    public var host: HostName?
+    var host: HostName?
     /// The percent-encoded path.
-    public var path: String
+    var path: String
     /// Whether to use TLS.
-    public var isSecure: Bool
+    var isSecure: Bool
 
     /// It allows for two retransmissions of the SYN.
     private static let connectTimeout = TimeAmount.milliseconds(3300)
@@ -46,34 +46,25 @@ public struct VisitRequest: Hashable, Sendable {
     }()
 
     /// Creates a request.
-    public init(address: Wire.SocketAddress, host: HostName?, path: String, isSecure: Bool) {
+    package init(address: Wire.SocketAddress, host: HostName?, path: String, isSecure: Bool) {
         (self.address, self.host, self.path, self.isSecure) = (address, host, path, isSecure)
     }
 
     /// The URL that a visitor would open.
-    public var url: String { "\(isSecure ? "https" : "http")://\(authority)\(path)" }
+    package var url: String { "\(isSecure ? "https" : "http")://\(authority)\(path)" }
 
     private var authority: String {
         let name = host?.description ?? (address.ip.isIPv4 ? "\(address.ip)" : "[\(address.ip)]")
         return address.port == (isSecure ? 443 : 80) ? name : "\(name):\(address.port)"
     }
 
-    /// The value of `X-Bramble-Check`, by which nodes recognize each other's requests. It is valid for one path, so a
-    /// foreign server that gets the health request can't hide other requests with it.
-    public static func token(for path: String, key: ClusterKey) -> String {
-        HKDF<SHA256>.deriveKey(
-            inputKeyMaterial: SymmetricKey(data: key.bytes), salt: Array("bramble visitor check v1".utf8),
-            info: Array(path.utf8), outputByteCount: 8
-        ).withUnsafeBytes { String($0.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }, radix: 16) }
-    }
-
     /// Whether a host accepts or refuses a TCP connection. No data is sent.
-    public static func isReachable(_ address: Wire.SocketAddress) async -> Bool {
+    static func isReachable(_ address: Wire.SocketAddress) async -> Bool {
         await connect(to: address) != .unreachable
     }
 
     /// Opens a TCP connection and closes it again. The outcome is `broken` if that works.
-    public static func connect(to address: Wire.SocketAddress) async -> Outcome {
+    static func connect(to address: Wire.SocketAddress) async -> Outcome {
         await connect(to: address) { channel, report in
             report(.broken)
             channel.close(promise: nil)
@@ -81,10 +72,10 @@ public struct VisitRequest: Hashable, Sendable {
     }
 
     /// Sends the request. Follows no redirect. `timeout` starts when the connection is open.
-    public func send(key: ClusterKey, timeout: Duration) async -> Outcome {
+    package func send(key: ClusterKey, timeout: Duration) async -> Outcome {
         let headers: HTTPHeaders = [
             "Host": authority, "User-Agent": "bramble-check", "Accept": "*/*", "Range": "bytes=0-4095",
-            "Connection": "close", "X-Bramble-Check": Self.token(for: path, key: key),
+            "Connection": "close", "X-Bramble-Check": key.checkToken(for: path),
         ]
         return await Self.connect(to: address) { channel, report in
             let timer = channel.eventLoop.scheduleTask(in: TimeAmount(timeout)) {

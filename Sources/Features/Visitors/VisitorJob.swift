@@ -1,7 +1,6 @@
 internal import Alerting
 internal import ClusterState
 internal import ControlAPI
-internal import Deploying
 internal import FeatureKit
 internal import Homes
 internal import Membership
@@ -13,7 +12,7 @@ internal import Wire
 
 /// Checks what visitors get: every node in its own network, and the worker also from outside.
 final class VisitorJob: Job {
-    private let context: JobContext
+    private let context: any FeatureContext
     private let lan: LANChecker
     /// Why public names are down. Only the worker has entries.
     private let publicProblems = Mutex<[HostName: String]>([:])
@@ -25,7 +24,7 @@ final class VisitorJob: Job {
     /// The state has the public names that work.
     private static let stateKey = "working-names"
 
-    init(_ context: JobContext) { (self.context, lan) = (context, LANChecker(context)) }
+    init(_ context: any FeatureContext) { (self.context, lan) = (context, LANChecker(context)) }
 
     func stateKeys(in configuration: Configuration) -> [String] {
         [
@@ -61,17 +60,16 @@ final class VisitorJob: Job {
         async -> Bool
     {
         // The stored names stay as they are while a connector doesn't answer.
-        if context.daemonState.worker.value.runsJobs,
-            let names = await TunnelNames.fetch(context.daemonState.snapshot.configuration)
+        if context.changes.worker.runsJobs,
+            let names = await TunnelNames.fetch(context.node.view.configuration)
         {
-            await context.records.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: TunnelNames.stateKey)
+            await context.node.setNames(Array(names.prefix(VisitorNames.maxPublicCount)), for: TunnelNames.stateKey)
         }
-        let snapshot = context.daemonState.snapshot
-        guard let node = snapshot.node else { return true }
-        let names = VisitorNames(snapshot, node)
-        let reported = snapshot.peerConditions.filter { $0.code == .publicDown }.compactMap { HostName($0.subject) }
+        guard let node = context.node.view.node else { return true }
+        let names = context.sites.visitorNames(on: node)
+        let reported = context.peers.conditions.filter { $0.code == .publicDown }.compactMap { HostName($0.subject) }
         await checker.reviewHairpin(down: reported + publicProblems.withLock { Array($0.keys) }, names)
-        guard context.daemonState.worker.value.runsJobs else {
+        guard context.changes.worker.runsJobs else {
             previous = [:]
             publicProblems.withLock { $0 = [:] }
             return true
@@ -86,29 +84,28 @@ final class VisitorJob: Job {
         }
         let old = node.records.names(for: Self.stateKey)
         let working = verdicts.filter { pending.contains($0) ? old.contains($0) : $1 == .works }.keys.sorted()
-        await context.records.setNames(working, for: Self.stateKey)
+        await context.node.setNames(working, for: Self.stateKey)
         return pending.isEmpty
     }
 
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
-        let snapshot = context.daemonState.snapshot
-        let failures = lan.results(snapshot, at: now).compactMap(\.failure)
+        let failures = lan.results(view, at: now).compactMap(\.failure)
         let problems = publicProblems.withLock { $0 }
-        guard !problems.isEmpty, let node = snapshot.node else { return failures }
+        guard !problems.isEmpty, let node = view.node else { return failures }
         return failures
-            + VisitorNames(snapshot, node).publicNames.compactMap { name in
+            + context.sites.visitorNames(on: node).publicNames.compactMap { name in
                 problems[name].map { Condition(.publicDown, "\(name)", message: $0) }
             }
     }
 
     func addStatus(_ view: NodeView, at now: Instant, to report: inout StatusReport) {
-        let snapshot = context.daemonState.snapshot
-        guard let node = snapshot.node else { return }
-        let answering = lan.results(snapshot, at: now).filter { $0.failure == nil }.map(\.visit.request.address.ip)
+        guard let node = view.node else { return }
+        let answering = lan.results(view, at: now).filter { $0.failure == nil }.map(\.visit.request.address.ip)
         // The report leaves out conditions that a cause hides.
-        let conditions = conditions(view, at: now) + snapshot.peerConditions + (report.conditions ?? [])
-        let builder = VisitorAddressBuilder(snapshot: snapshot, node: node, conditions: conditions)
-        report.addresses =
+        let conditions = conditions(view, at: now) + context.peers.conditions + (report.conditions ?? [])
+        let builder = VisitorAddressBuilder(
+            context: context, names: context.sites.visitorNames(on: node), node: node, conditions: conditions)
+        report[.addresses] =
             builder.lan(answering: answering) + builder.publicNames(working: node.records.names(for: Self.stateKey))
             + builder.tunnels(report.tunnels ?? []) + builder.homes(context.homeLinks.linked)
     }

@@ -3,6 +3,7 @@ import Wire
 
 @testable import Alerting
 @testable import Apps
+@testable import Visitors
 
 @Suite("Causes over time")
 struct ConditionCauseTests {

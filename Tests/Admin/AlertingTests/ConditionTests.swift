@@ -3,6 +3,7 @@ import Wire
 
 @testable import Alerting
 @testable import DeploySources
+@testable import Visitors
 
 @Suite("The list of conditions")
 struct ConditionTests {

@@ -1,8 +1,9 @@
 import ControlAPI
 import Membership
-import Telemetry
 import Testing
 import Wire
+
+@testable import Drill
 
 @Suite("The decisions of a drill")
 struct DrillRulesTests {

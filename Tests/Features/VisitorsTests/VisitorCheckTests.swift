@@ -7,7 +7,7 @@ import Settings
 import Testing
 import Wire
 
-@testable import BrambleDaemon
+@testable import Visitors
 
 struct VisitorCheckTests {
     private let address = SocketAddress(ip: .v4(0xCB00_7107), port: 443)
@@ -120,6 +120,12 @@ struct VisitorCheckTests {
         #expect(!OfflineJob.isOffline(resolverAnswers: true, servers: [false], hasLostPeer: true))
         #expect(!OfflineJob.isOffline(resolverAnswers: false, servers: [false, true], hasLostPeer: true))
         #expect(!OfflineJob.isOffline(resolverAnswers: false, servers: [], hasLostPeer: false))
+    }
+
+    @Test("a router's refusal to forward ports is advice")
+    func forwarding() {
+        #expect(
+            ForwardingAdviceJob.advice((ports: [], problems: ["No."]), records: nil).map(\.code) == [.portForwarding])
     }
 
     @Test("only configured servers outside the LAN are asked")

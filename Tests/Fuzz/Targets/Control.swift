@@ -1,5 +1,6 @@
 @testable import BrambleDaemon
 @testable import ControlAPI
+@testable import Drill
 @testable import HomeLinking
 @testable import Settings
 @testable import SystemUpdates

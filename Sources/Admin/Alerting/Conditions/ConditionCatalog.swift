@@ -87,9 +87,6 @@ extension Condition.Code {
     package static let visitFailed = Self(
         "visit_failed", .outage, .sites, "Visitors don't get %", fix: .logs, traits: .local,
         causes: [.isolated, .noNodeServes, .addressDown, .addressConflict, .webPort])
-    package static let appVisitFailed = Self(
-        "app_visit_failed", .outage, .apps, "The app % fails for visitors", of: .app, traits: .local,
-        causes: [.isolated, .noNodeServes], ownCauses: [.appDown, .appMissing])
 
     // MARK: - Settings
 
@@ -137,12 +134,6 @@ extension Condition.Code {
     package static let nodeOffline = Self(
         "node_offline", .risk, .nodes, "% can't reach the Internet", of: .node, fix: .drain, traits: .local,
         causes: [.offline])
-    package static let publicDown = Self(
-        "public_down", .outage, .outside, "% is off the Internet", traits: .local,
-        causes: [
-            .offline, .nodeOffline, .isolated, .noNodeServes, .noLease, .addressDown, .tunnelDown, .dnsProvider,
-            .portForwarding,
-        ], ownCauses: [.dnsName, .visitFailed])
 
     // MARK: - Work that one node does for all
 
@@ -196,8 +187,6 @@ extension Condition.Code {
     package static let changeConflict = Self(
         "change_conflict", .advice, .history, "% was set in two places", traits: .notice)
     package static let settingsTrial = Self("settings_trial", .advice, .history, "A change will be undone")
-    package static let portForwarding = Self(
-        "port_forwarding", .advice, .outside, "The router refuses to open ports", traits: .local, causes: [.offline])
     package static let dnsRecord = Self("dns_record", .advice, .dns, "% also points elsewhere")
     package static let restoreWaiting = Self("restore_waiting", .advice, .restore, "A restore isn't finished")
 
@@ -213,14 +202,14 @@ extension Condition.Code {
         .interfaceDown, .duplicateCard, .oldVersion, .keyProblem, .systemNotice, .nodeFault, .hookFailed, .noLease,
         .addressConflict, .macConflict, .addressUnusable, .addressDown, .appDown,
         .appMissing, .serviceDown, .releaseBehind, .releasePort, .releaseDamaged, .siteFolder, .filesSkipped, .webPort,
-        .accessLog, .visitFailed, .appVisitFailed, .settingsFile, .editRefused, .settingsRemoved,
+        .accessLog, .visitFailed, .settingsFile, .editRefused, .settingsRemoved,
         .settingsConflict, .settingsBehind, .settingsDiffer, .settingsDamaged, .stateLost, .stateRepaired, .sharedFile,
-        .tunnelDown, .tunnelDegraded, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline, .publicDown,
+        .tunnelDown, .tunnelDegraded, .dnsProvider, .dnsName, .dnsFailover, .nodeOffline,
         .backup, .backupKey, .appStateLost, .restoreFailed,
         .undervoltage, .heat, .cardFull, .cardFailing, .cardReadOnly, .updating, .drained, .joinRequest,
         .awaitingAdmission, .foreignTraffic, .nameTaken, .nodeLimited, .appStateUnsaved,
         .backupInconsistent, .pagesClosed, .netlifyRules, .siteContent, .settingUnused, .releaseConflict,
-        .changeConflict, .settingsTrial, .portForwarding, .dnsRecord, .restoreWaiting,
+        .changeConflict, .settingsTrial, .dnsRecord, .restoreWaiting,
         .unknown,
     ]
 }

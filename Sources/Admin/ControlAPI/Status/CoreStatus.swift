@@ -14,8 +14,6 @@ public struct CoreStatus: Codable, Hashable, Sendable {
     @Boxed public var cluster: ClusterStatus
     /// The floating addresses, in the order of the configuration.
     public var floating: [FloatingStatus]
-    /// The addresses that people use, and whether they work; nil from an older version.
-    public var addresses: [VisitorAddress]?
     /// The load sharing state; nil if there is no node to share with, or from an older version.
     @Boxed public var sharing: SharingStatus?
     /// The cluster's DHCP lease; nil if it has only static addresses.
@@ -87,7 +85,7 @@ public struct CoreStatus: Codable, Hashable, Sendable {
         case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
         case drops, http, lights, hooks, lifelines, warnings
         case backup
-        case tunnels, addresses
+        case tunnels
         case problems = "troubles"
         case dashboard, restore, conditions
         case cardWarnings = "card_warnings"

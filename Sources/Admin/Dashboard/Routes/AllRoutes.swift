@@ -10,7 +10,7 @@ extension Route {
         SiteRoutes.all,
         StatusRoutes.all,
         NightlyRoutes.all,
-        NodeRoutes.all, LogRoutes.all, DrillRoutes.all,
+        NodeRoutes.all, LogRoutes.all,
         SettingsRoutes.all, TunnelRoutes.all,
         BackupRoutes.all,
         RestoreRoutes.all,

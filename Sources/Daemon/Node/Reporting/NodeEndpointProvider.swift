@@ -45,7 +45,7 @@ struct NodeEndpointProvider {
         }
         endpoints.isCheckToken = { token, path in
             let keys = daemonState.snapshot.node?.keyRing.entries ?? []
-            return keys.contains { VisitRequest.token(for: path, key: $0.key) == token }
+            return keys.contains { $0.key.checkToken(for: path) == token }
         }
         endpoints.recordPublicClient = { daemonState.arrivals.record(isSecure: $0) }
         return endpoints

@@ -1,26 +1,21 @@
-public import ControlAPI
-public import Membership
+internal import ControlAPI
+internal import Membership
 internal import NodeCore
 internal import Settings
-public import Wire
+internal import Wire
 
 /// The decisions of a drill: which nodes take part, and what the checks of a turn mean.
-public struct DrillRules: Sendable {
+struct DrillRules: Sendable {
     /// The result of a turn.
-    public typealias Verdict = (state: DrillReport.State, findings: [String])
+    typealias Verdict = (state: DrillReport.State, findings: [String])
 
     /// One node's response to a request of the drill.
-    public struct Response: Sendable {
+    struct Response: Sendable {
         /// The node.
-        public let member: Member
+        let member: Member
         /// Its message; nil if it has failed or can't tell.
-        public let message: String?
+        let message: String?
         let failure: NodeFailure?
-
-        /// Creates a response.
-        public init(member: Member, message: String?, failure: NodeFailure?) {
-            (self.member, self.message, self.failure) = (member, message, failure)
-        }
     }
 
     private let nodes: [Response]
@@ -30,19 +25,19 @@ public struct DrillRules: Sendable {
     private static let maxVisitors = 8
 
     /// Takes all members' responses to `describe`; nil if the first holder isn't among them.
-    public init?(nodes: [Response], leader id: NodeID?, isStandardMode: Bool) {
+    init?(nodes: [Response], leader id: NodeID?, isStandardMode: Bool) {
         guard let leader = nodes.first(where: { $0.member.id == id }) else { return nil }
         (self.nodes, self.leader, self.isStandardMode) = (nodes, leader, isStandardMode)
     }
 
     /// The nodes that follow the drill. It is interrupted if one of them goes away.
-    public var participants: [NodeID] { nodes.filter { $0.failure == nil }.map(\.member.id) }
+    var participants: [NodeID] { nodes.filter { $0.failure == nil }.map(\.member.id) }
 
     /// The nodes that check the site during a node's turn.
-    public func visitors(of id: NodeID) -> [NodeID] { participants.filter { $0 != id }.prefix(Self.maxVisitors) + [id] }
+    func visitors(of id: NodeID) -> [NodeID] { participants.filter { $0 != id }.prefix(Self.maxVisitors) + [id] }
 
     /// Why a node can't have its turn; nil if it can.
-    public func obstacle(for member: Member) -> Verdict? {
+    func obstacle(for member: Member) -> Verdict? {
         let failure = nodes.first { $0.member.id == member.id }?.failure
         if member.id == leader.member.id { return nil }
         if member.state == .left { return (.skipped, ["Bramble is stopped on it."]) }
@@ -58,7 +53,7 @@ public struct DrillRules: Sendable {
 
     /// Whether nothing has failed, but an address still lacks a peer's check. A former holder can't check an address
     /// while that lingers there.
-    public static func needsRetry(on id: NodeID, inside: [[Response]]) -> Bool {
+    static func needsRetry(on id: NodeID, inside: [[Response]]) -> Bool {
         inside.joined().allSatisfy { $0.failure?.reason != .failed }
             && inside.contains { responses in
                 let peers = responses.filter { $0.member.id != id }
@@ -75,7 +70,7 @@ public struct DrillRules: Sendable {
     ///   - inside: The visitors' responses, for each address.
     ///   - outside: The responses to the check of the public names; nil if there are no such names.
     ///   - lost: The addresses that the node no longer has.
-    public func verdict(on id: NodeID, inside: [[Response]], outside: [Response]?, lost: [String]) -> Verdict {
+    func verdict(on id: NodeID, inside: [[Response]], outside: [Response]?, lost: [String]) -> Verdict {
         var problems = (inside + [outside ?? []]).compactMap { responses -> String? in
             let failed = responses.filter { $0.failure?.reason == .failed }
             return failed.first?.failure.map { "Seen from \(Self.names(failed)): \($0.message)" }
@@ -100,7 +95,7 @@ public struct DrillRules: Sendable {
     }
 
     /// The phase after the last turn. The owner is only asked to pull a plug if the site should survive that.
-    public func phase(after report: DrillReport) -> DrillReport.Phase {
+    func phase(after report: DrillReport) -> DrillReport.Phase {
         let hasSuccessor = nodes.contains {
             $0.member.id != leader.member.id && $0.failure == nil && !$0.member.info.isDraining
         }

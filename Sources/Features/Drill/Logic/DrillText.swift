@@ -1,14 +1,14 @@
 internal import Settings
 
 /// The words for a drill, which the command and the dashboard share. Control characters are escaped.
-public struct DrillText: Codable, Hashable, Sendable {
+struct DrillText: Codable, Hashable, Sendable {
     /// The results so far. Those of a later revision start with the same lines.
-    public var lines: [String]
+    var lines: [String]
     /// What happens now, or the verdict.
-    public var summary: String
+    var summary: String
 
     /// Describes a report.
-    public init(_ report: DrillReport) {
+    init(_ report: DrillReport) {
         let date = report.started.map { ", started \(DateText.format(UInt64($0)))" } ?? ""
         var lines = ["Bramble drill with \(HumanFormat.count(report.steps.count, "Pi"))\(date)"]
         for step in report.steps.prefix(while: { [.passed, .failed, .skipped].contains($0.state) }) {

@@ -1,11 +1,10 @@
-public import ControlAPI
-public import Membership
-public import Wire
+internal import Membership
+internal import Wire
 
 /// Measures the longest gap between responses at the floating address, until a member has gone.
-public struct OutageMeter: Sendable {
+struct OutageMeter: Sendable {
     /// How long the owner has to pull a plug.
-    public static let plugSeconds: UInt16 = 120
+    static let plugSeconds: UInt16 = 120
     private static let recoveryTimeout = Duration.seconds(20)
 
     private let before: [Member]
@@ -15,22 +14,22 @@ public struct OutageMeter: Sendable {
     private var loss: (names: [String], at: Instant)?
 
     /// Starts to wait for the loss of a present member.
-    public init(members: [Member], at now: Instant) {
+    init(members: [Member], at now: Instant) {
         before = members.filter(\.state.isPresent)
         (lastResponseAt, deadline) = (now, now.advanced(by: .seconds(Self.plugSeconds)))
     }
 
     /// The time between requests. All nodes together send at most 200 a second.
-    public var requestInterval: Duration { .milliseconds(max(20, 5 * before.count)) }
+    var requestInterval: Duration { .milliseconds(max(20, 5 * before.count)) }
 
     /// Records an HTTP response. Server errors belong to the outage.
-    public mutating func recordResponse(status: Int, at now: Instant) {
+    mutating func recordResponse(status: Int, at now: Instant) {
         guard status < 500 else { return }
         (lastResponseAt, maxGap) = (now, max(maxGap, lastResponseAt.duration(to: now)))
     }
 
     /// Takes the current members. Returns how the drill ends, or nil while the measurement goes on.
-    public mutating func update(members: [Member], isLinkDown: Bool, at now: Instant)
+    mutating func update(members: [Member], isLinkDown: Bool, at now: Instant)
         -> (phase: DrillReport.Phase, outage: DrillReport.Outage?)?
     {
         guard !isLinkDown else { return (.interrupted, nil) }

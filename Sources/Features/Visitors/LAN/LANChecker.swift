@@ -20,7 +20,7 @@ final class LANChecker: Sendable {
         var isRunning = false
     }
 
-    private let context: JobContext
+    private let context: any FeatureContext
     private let entries = Mutex<[LANVisit.ID: Entry]>([:])
     /// The ports at which any request has succeeded.
     private let workingPorts = Mutex<Set<UInt16>>([])
@@ -29,17 +29,15 @@ final class LANChecker: Sendable {
     /// then admit only the floating address.
     static let firewallKey = "own-address-closed"
 
-    init(_ context: JobContext) { self.context = context }
-
-    private var daemonState: DaemonState { context.daemonState }
+    init(_ context: any FeatureContext) { self.context = context }
 
     /// The last results. A failure only counts while its request is in the plan, so it ends with a takeover or a drain.
-    func results(_ snapshot: DaemonState.Snapshot, at now: Instant) -> [Result] {
+    func results(_ view: NodeView, at now: Instant) -> [Result] {
         let results = entries.withLock { $0.compactMapValues(\.result) }
-        guard let node = snapshot.node, results.values.contains(where: { $0.failure != nil }) else {
+        guard let node = view.node, results.values.contains(where: { $0.failure != nil }) else {
             return Array(results.values)
         }
-        return LANVisitPlan(snapshot, node, at: now).visits.compactMap { results[$0.id] }
+        return LANVisitPlan(context, node, at: now).visits.compactMap { results[$0.id] }
     }
 
     /// Starts the planned requests once per interval. Each has its own task, so that a slow one delays no other.
@@ -95,13 +93,12 @@ final class LANChecker: Sendable {
     }
 
     private func plan() -> [LANVisit] {
-        let snapshot = daemonState.snapshot
-        return snapshot.node.map { LANVisitPlan(snapshot, $0, at: MonotonicClock.now()).visits } ?? []
+        context.node.view.node.map { LANVisitPlan(context, $0, at: MonotonicClock.now()).visits } ?? []
     }
 
     /// Returns nil if the outcome says nothing about visitors.
     private func check(_ visit: LANVisit, hasFailed: Bool) async -> Result? {
-        guard let key = daemonState.snapshot.node?.keyRing.newest.key else { return nil }
+        guard let key = context.node.view.node?.keyRing.newest.key else { return nil }
         var outcome = await send(visit, key: key)
         if visit.condition(for: outcome) == nil {
             workingPorts.withLock { _ = $0.insert(visit.request.address.port) }
@@ -122,35 +119,34 @@ final class LANChecker: Sendable {
     private func mayBeClosed(_ visit: LANVisit) -> Bool {
         let address = visit.request.address
         if visit.isOptional, !workingPorts.withLock({ $0.contains(address.port) }) { return true }
-        guard let node = daemonState.snapshot.node, !node.floatingAddresses.isEmpty else { return false }
-        return !node.isFloating(address.ip) && context.records.state(Self.firewallKey) == [1]
+        guard let node = context.node.view.node, !node.floatingAddresses.isEmpty else { return false }
+        return !node.isFloating(address.ip) && context.node.state(Self.firewallKey) == [1]
     }
 
     /// Updates the state under `firewallKey`. The holder can't test its own firewall.
     func testHolderAddress() async {
-        let snapshot = daemonState.snapshot
-        guard let node = snapshot.node,
-            let holder = LANVisitPlan(snapshot, node, at: MonotonicClock.now()).holderAddresses
+        guard let node = context.node.view.node,
+            let holder = LANVisitPlan(context, node, at: MonotonicClock.now()).holderAddresses
         else { return }
         let isFiltered = await VisitRequest.connect(to: holder.own).isClosed
-        guard isFiltered != (context.records.state(Self.firewallKey) == [1]),
+        guard isFiltered != (context.node.state(Self.firewallKey) == [1]),
             await !VisitRequest.connect(to: holder.floating).isClosed,
-            daemonState.snapshot.node?.floatingAddresses.map(\.holder) == node.floatingAddresses.map(\.holder)
+            context.node.view.node?.floatingAddresses.map(\.holder) == node.floatingAddresses.map(\.holder)
         else { return }
-        await context.records.setState([isFiltered ? 1 : 0], for: Self.firewallKey)
+        await context.node.setState([isFiltered ? 1 : 0], for: Self.firewallKey)
     }
 
     /// Whether a peer's own settings have the address and the port.
     private func isListening(_ visit: LANVisit) async -> Bool {
-        guard let node = daemonState.snapshot.node, visit.node != node.session.node else { return true }
+        guard let node = context.node.view.node, visit.node != node.session.node else { return true }
         let address = visit.request.address
         let isFloating = node.isFloating(address.ip)
-        let output = await daemonState.nodeRPC.output(of: GetWebAddresses(), on: visit.node, timeout: .seconds(1))
+        let output = await context.peers.output(of: GetWebAddresses(), on: visit.node, timeout: .seconds(1))
         guard let settings = output else {
             // A firewall may block this request, too.
-            return isFloating || daemonState.snapshot.configuration.http.addresses.isEmpty
+            return isFloating || context.node.view.configuration.http.addresses.isEmpty
         }
-        var http = daemonState.snapshot.configuration.http
+        var http = context.node.view.configuration.http
         http.addresses = settings.addresses.compactMap { IPAddress($0) }
         return (isFloating || http.listens(at: address.ip))
             && (!visit.request.isSecure || settings.httpsPort == address.port)

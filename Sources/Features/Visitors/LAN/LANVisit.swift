@@ -1,10 +1,10 @@
-internal import Alerting
+package import Alerting
 internal import FeatureKit
 internal import Outside
 internal import Wire
 
 /// One request for a site or an app in the cluster's own network, and the rules for its response.
-struct LANVisit: Hashable, Sendable {
+package struct LANVisit: Hashable, Sendable {
     /// What a request is for.
     enum Subject: Hashable, Sendable {
         /// The web server itself. Any status counts.
@@ -24,7 +24,7 @@ struct LANVisit: Hashable, Sendable {
     }
 
     var subject: Subject
-    var request: VisitRequest
+    package var request: VisitRequest
     /// The node that has the address.
     var node: NodeID
     var nodeName: String
@@ -33,12 +33,12 @@ struct LANVisit: Hashable, Sendable {
     /// Whether the certificate must be valid for the host.
     var checksCertificate = false
     /// Whether no setting sends visitors to this port, so that a firewall may never have opened it.
-    var isOptional = false
+    package var isOptional = false
 
     var id: ID { ID(subject: subject, request: request, node: node) }
 
     /// Returns the condition for an outcome; nil if a visitor would get what the owner has set up.
-    func condition(for outcome: VisitRequest.Outcome) -> Condition? {
+    package func condition(for outcome: VisitRequest.Outcome) -> Condition? {
         let place = "\(request.address) (\(nodeName))"
         let advice = "A firewall there may block the port, or another program may take its connections."
         // A failure of the port affects all sites and apps, and is reported once.

@@ -1,32 +1,32 @@
 internal import Alerting
 internal import Balancing
 internal import ControlAPI
-internal import FeatureKit
-internal import Membership
-internal import NodeCore
+package import FeatureKit
+package import Membership
+package import NodeCore
 internal import Outside
 internal import Publishing
 internal import Releases
-internal import Settings
-internal import Wire
+package import Settings
+package import Wire
 
 /// The requests that this node sends in its own network. It leaves out what is known to be out of service.
 ///
 /// The holder of an IPv4 address answers its peers itself (`IPFamilyRules.peerClientRules`). So one node asks for all
 /// pages there, and each node also asks the next one that gets visitors, at that node's own address.
-struct LANVisitPlan {
+package struct LANVisitPlan {
     private typealias Page = (subject: LANVisit.Subject, host: HostName?, path: String, isSecure: Bool)
 
-    private let snapshot: DaemonState.Snapshot
+    private let service: any ServiceAccess
     private let node: NodeSnapshot
     private let names: VisitorNames
     private let now: Instant
 
-    init(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, at now: Instant) {
-        (self.snapshot, self.node, self.now, names) = (snapshot, node, now, VisitorNames(snapshot, node))
+    package init(_ context: any FeatureContext, _ node: NodeSnapshot, at now: Instant) {
+        (service, self.node, self.now, names) = (context.service, node, now, context.sites.visitorNames(on: node))
     }
 
-    private var configuration: Configuration { snapshot.configuration }
+    private var configuration: Configuration { names.configuration }
     private var ownID: NodeID { node.session.node }
     private var serving: [Member] {
         node.members.filter { $0.state == .alive && $0.info.isServing && !$0.info.isDraining }
@@ -36,10 +36,10 @@ struct LANVisitPlan {
         let (pages, serving) = (pages, serving)
         var found: [LANVisit] = []
         var covered = Set<NodeID>()
-        for floating in Self.webAddresses(snapshot, node) {
+        for floating in node.webAddresses(configuration) {
             let ip = floating.address.ip
             // Otherwise the request would go to the router.
-            let isOnLink = snapshot.trustedClients.networks.contains { $0.contains(ip) }
+            let isOnLink = service.isOnLink(ip)
             // In standard mode, only the holder of an IPv6 address knows that it is a member.
             let isAnonymous = configuration.floating.mode == .standard && !ip.isIPv4
             if isAnonymous, isOnLink, floating.externalHolder != nil, let own = serving.first(where: { $0.id == ownID })
@@ -64,13 +64,13 @@ struct LANVisitPlan {
     }
 
     /// The requests for all sites at one address. Apps are left out, because they may be slow.
-    func siteVisits(at ip: IPAddress, of member: Member) -> [LANVisit] {
+    package func siteVisits(at ip: IPAddress, of member: Member) -> [LANVisit] {
         visits(pages.filter { if case .app = $0.subject { false } else { true } }, at: ip, of: member)
     }
 
     /// Both addresses of the first holder's web server, on the one node that compares them.
     var holderAddresses: (floating: SocketAddress, own: SocketAddress)? {
-        guard let floating = Self.webAddresses(snapshot, node).first,
+        guard let floating = node.webAddresses(configuration).first,
             let holder = serving.first(where: { $0.id == floating.holder }), let own = ownAddress(of: holder),
             serving.first(where: { $0.id != holder.id })?.id == ownID
         else { return nil }
@@ -81,13 +81,6 @@ struct LANVisitPlan {
     private func ownAddress(of member: Member) -> IPAddress? {
         let ip = node.sharing?.plan?.members.first { $0.node == member.id }?.address.ipv4 ?? member.address?.ip
         return ip?.isLinkLocal == false ? ip : nil
-    }
-
-    /// The floating addresses that are meant for the web server. `[http] addresses` can leave some to other programs.
-    static func webAddresses(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) -> [NodeSnapshot.AddressStatus] {
-        let all = node.floatingAddresses.filter { !$0.address.ip.isLinkLocal }
-        let served = all.filter { snapshot.configuration.http.listens(at: $0.address.ip) }
-        return served.isEmpty ? all : served
     }
 
     private func getsVisitors(_ member: Member) -> Bool {
@@ -112,9 +105,7 @@ struct LANVisitPlan {
 
     private var pages: [Page] {
         // A certificate or a port that is missing here has its own condition.
-        let hasHTTPS =
-            configuration.https.isEnabled && snapshot.certificateProvider?.hasCertificate == true
-            && snapshot.httpsProblem == nil
+        let hasHTTPS = service.servesHTTPS
         func page(_ host: HostName?, isSecure: Bool) -> Page {
             if configuration.pathsWithoutFiles(on: host).appPaths.contains("/") {
                 return (.server, host, "/.bramble/health", isSecure)
@@ -125,9 +116,8 @@ struct LANVisitPlan {
         }
         var pages = [page(nil, isSecure: false)] + (hasHTTPS ? [page(nil, isSecure: true)] : [])
         pages += names.all.map { page($0, isSecure: hasHTTPS && names.usesHTTPS($0)) }
-        let down = (snapshot.appSupervisor?.conditions(snapshot.view, at: now) ?? [])
-            .filter { $0.code == .appDown || $0.code == .appMissing }
-        for app in configuration.apps where !down.contains(where: { $0.subject == app.name }) {
+        let down = service.unavailableApps(at: now)
+        for app in configuration.apps where !down.contains(app.name) {
             let host = app.allRoutes.first?.host ?? hostForPath(of: app)
             let path = URLEncoding.encode(app.allRoutes.first?.path ?? app.path, keepingSlashes: true)
             let isSecure = hasHTTPS && names.usesHTTPS(host)
@@ -155,5 +145,12 @@ struct LANVisitPlan {
 
 extension NodeSnapshot {
     /// Whether an address belongs to the cluster rather than to one node.
-    func isFloating(_ ip: IPAddress) -> Bool { floatingAddresses.contains { $0.address.ip == ip } }
+    package func isFloating(_ ip: IPAddress) -> Bool { floatingAddresses.contains { $0.address.ip == ip } }
+
+    /// The floating addresses that are meant for the web server. `[http] addresses` can leave some to other programs.
+    package func webAddresses(_ configuration: Configuration) -> [AddressStatus] {
+        let all = floatingAddresses.filter { !$0.address.ip.isLinkLocal }
+        let served = all.filter { configuration.http.listens(at: $0.address.ip) }
+        return served.isEmpty ? all : served
+    }
 }

@@ -15,8 +15,7 @@ internal import Wire
 /// offline if the resolver and all those servers are silent, so one dead server isn't enough. A peer that does get
 /// answers takes over the worker's role.
 final class OfflineJob: Job {
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
+    private let context: any FeatureContext
     private let isOffline = Atomic(false)
     private let dns = DNSClient(timeout: .seconds(2))
     /// The last known address of each server, so that it can be asked while the resolver is down.
@@ -27,12 +26,11 @@ final class OfflineJob: Job {
     /// How long a peer must be online while the worker isn't. The worker needs less to notice that the line is back.
     private static let takeoverDelay = Duration.seconds(15)
 
-    init(_ context: JobContext) { (daemonState, mailbox) = (context.daemonState, context.mailbox) }
+    init(_ context: any FeatureContext) { self.context = context }
 
     func conditions(_ view: NodeView, at now: Instant) -> [Condition] {
-        let snapshot = daemonState.snapshot
-        guard isOffline.load(ordering: .relaxed), let node = snapshot.node else { return [] }
-        guard daemonState.worker.value.runsJobs else {
+        guard isOffline.load(ordering: .relaxed), let node = view.node else { return [] }
+        guard context.changes.worker.runsJobs else {
             return [
                 node.condition(
                     .nodeOffline, "Only this Pi is offline. Check its gateway, and your router's rules for it.")
@@ -40,8 +38,8 @@ final class OfflineJob: Job {
         }
         let message =
             "Nothing on the Internet answers. Your own network still gets the site. Check your router and its line."
-        let names = VisitorNames(snapshot, node)
-        let isPublic = names.publicNames.contains(where: names.mustBePublic) || !snapshot.configuration.tunnels.isEmpty
+        let names = context.sites.visitorNames(on: node)
+        let isPublic = names.publicNames.contains(where: names.mustBePublic) || !view.configuration.tunnels.isEmpty
         return [Condition(.offline, message: message).with(\.severity, isPublic ? .outage : .risk)]
     }
 
@@ -50,21 +48,21 @@ final class OfflineJob: Job {
         var last: (servers: [OutsideServer], symptoms: [Condition.Code], at: Instant)?
         var onlineSince: Instant?
         while await sleepUnlessCancelled(.seconds(2)) {
-            let (snapshot, now) = (daemonState.snapshot, MonotonicClock.now())
-            let homes = daemonState.homeLinks.linked?.others ?? []
-            let servers = OutsideServer.all(snapshot.configuration, homes: homes)
-            let hasWork = !servers.isEmpty || !homes.isEmpty || !snapshot.configuration.tunnels.isEmpty
+            let (view, now) = (context.node.view, MonotonicClock.now())
+            let homes = context.homes.linked?.others ?? []
+            let servers = OutsideServer.all(view.configuration, homes: homes)
+            let hasWork = !servers.isEmpty || !homes.isEmpty || !view.configuration.tunnels.isEmpty
             // The route ends with the DHCP lease.
             hasHadRouter = hasWork && (hasHadRouter || !DefaultGateway.all().isEmpty)
-            guard hasHadRouter, let node = snapshot.node else {
+            guard hasHadRouter, let node = view.node else {
                 isOffline.store(false, ordering: .relaxed)
                 continue
             }
-            guard daemonState.worker.value.runsJobs else {
+            guard context.changes.worker.runsJobs else {
                 await checkAsPeer(node, servers, onlineSince: &onlineSince)
                 continue
             }
-            let codes = ConditionCollector(snapshot, node, at: now).list.own.map(\.code)
+            let codes = context.reports.conditions(at: now)?.own.map(\.code) ?? []
             let (symptoms, wasOffline) = (codes.filter(Self.symptoms.contains), isOffline.load(ordering: .relaxed))
             if !wasOffline, let last, last.servers == servers, last.symptoms == symptoms,
                 last.at.duration(to: now) < VisitorJob.interval
@@ -85,7 +83,7 @@ final class OfflineJob: Job {
 
     /// Tests this node's connection while the worker is offline, or since this node was offline as the worker.
     private func checkAsPeer(_ node: NodeSnapshot, _ servers: [OutsideServer], onlineSince: inout Instant?) async {
-        let isWorkerOffline = daemonState.snapshot.peerConditions.contains { $0.code == .offline }
+        let isWorkerOffline = context.peers.conditions.contains { $0.code == .offline }
         guard isWorkerOffline || isOffline.load(ordering: .relaxed), await !areSilent(servers, hasLostPeer: true)
         else { return onlineSince = nil }
         isOffline.store(false, ordering: .relaxed)
@@ -96,7 +94,7 @@ final class OfflineJob: Job {
         }
         onlineSince = nil
         let claim = WorkerClaim(node.session.node)
-        mailbox.post(.updateRecords { $0.write(claim, to: WorkerClaim.key) })
+        context.changes.post { $0.write(claim, to: WorkerClaim.key) }
     }
 
     /// Whether the answers show a dead connection. `servers` tells for each server whether it has answered.

@@ -1,17 +1,16 @@
 internal import Alerting
 internal import ControlAPI
-internal import FeatureKit
-internal import HomeLink
+package import FeatureKit
 internal import Homes
 internal import LinuxPlatform
 internal import Membership
-internal import NodeCore
+package import NodeCore
 internal import Outside
 internal import Settings
-internal import Wire
+package import Wire
 
 /// Gathers the ``PublicEvidence`` for the public names, by the means of `bramble check --outside`.
-actor PublicChecker {
+package actor PublicChecker {
     /// What earlier rounds have shown about a name.
     private struct History {
         /// The port at which the last request has arrived.
@@ -20,8 +19,7 @@ actor PublicChecker {
         var written = (addresses: [String](), since: MonotonicClock.now())
     }
 
-    private let context: JobContext
-    private let daemonState: DaemonState
+    private let context: any FeatureContext
     private var histories: [HostName: History] = [:]
     /// The last lookup of this home's addresses, and the names' addresses at that time.
     private var lookup: (own: [IPAddress], targets: Set<IPAddress>, at: Instant)?
@@ -38,12 +36,10 @@ actor PublicChecker {
     /// It leaves some of `ProbePolicy.maxRequestsPerMinute` to commands.
     private static let remoteLifetime = Duration.seconds(9)
 
-    init(_ context: JobContext) {
-        (self.context, daemonState) = (context, context.daemonState)
-    }
+    package init(_ context: any FeatureContext) { self.context = context }
 
     /// Checks all names once.
-    func check(_ names: VisitorNames, on node: NodeSnapshot) async -> [HostName: PublicEvidence.Verdict] {
+    package func check(_ names: VisitorNames, on node: NodeSnapshot) async -> [HostName: PublicEvidence.Verdict] {
         let hosts = names.publicNames
         histories = histories.filter { hosts.contains($0.key) }
         // The other home probes meanwhile, because both may have to wait for a timeout.
@@ -51,7 +47,7 @@ actor PublicChecker {
         async let asked: Void = askOtherHome(about: previous)
         let found = await hosts.concurrentMap { await self.visit($0, names, node) }
         await asked
-        let isLinked = !daemonState.homeLinks.connected.value.isEmpty
+        let isLinked = !context.homes.connected.value.isEmpty
         let targets = found.compactMap { evidence -> IPAddress? in
             guard case .address(let address, _) = evidence.route else { return nil }
             return isLinked || !evidence.hasArrived || !address.ip.isIPv4 ? address.ip : nil
@@ -80,11 +76,11 @@ actor PublicChecker {
         let working = hosts.filter { verdicts[$0] == .works }
         let arrived = zip(hosts, found).filter { working.contains($0) && $1.hasArrived }.map(\.0)
         for (key, new) in [(Self.knownKey, working), (Self.hairpinKey, arrived)] {
-            await context.records.setNames(
-                hosts.filter((context.records.records.names(for: key) + new).contains), for: key)
+            await context.node.setNames(
+                hosts.filter((context.node.records.names(for: key) + new).contains), for: key)
         }
         let unresolved = zip(hosts, found).filter { $1.route == .nowhere }.map(\.0)
-        await context.records.setNames(unresolved, for: VisitorNames.unresolvedKey)
+        await context.node.setNames(unresolved, for: VisitorNames.unresolvedKey)
         return verdicts
     }
 
@@ -92,12 +88,12 @@ actor PublicChecker {
     func reviewHairpin(down: [HostName], _ names: VisitorNames) async {
         downSince = Dictionary(down.map { ($0, downSince[$0] ?? MonotonicClock.now()) }) { first, _ in first }
         let visited = downSince.filter { host, since in
-            daemonState.arrivals.hasArrived(isSecure: true, after: since)
-                || !names.usesHTTPS(host) && daemonState.arrivals.hasArrived(isSecure: false, after: since)
+            context.service.arrivals.hasArrived(isSecure: true, after: since)
+                || !names.usesHTTPS(host) && context.service.arrivals.hasArrived(isSecure: false, after: since)
         }
         guard !visited.isEmpty else { return }
-        await context.records.setNames(
-            context.records.records.names(for: Self.hairpinKey).filter { visited[$0] == nil }, for: Self.hairpinKey)
+        await context.node.setNames(
+            context.node.records.names(for: Self.hairpinKey).filter { visited[$0] == nil }, for: Self.hairpinKey)
     }
 
     private func judge(_ host: HostName, _ found: PublicEvidence, _ names: VisitorNames, _ node: NodeSnapshot)
@@ -105,18 +101,18 @@ actor PublicChecker {
     {
         var (evidence, history, now) = (found, histories[host] ?? History(), MonotonicClock.now())
         defer { histories[host] = history }
-        let hasWorked = context.records.records.names(for: Self.knownKey).contains(host)
+        let hasWorked = context.node.records.names(for: Self.knownKey).contains(host)
         var target: SocketAddress?
         if case .address(let address, let isOwn) = evidence.route {
             target = address
             // A name that only the tunnel has may now be meant for another program.
             evidence.hasArrivedBefore =
                 names.configured.contains(host)
-                && (isOwn == false ? hasWorked : context.records.records.names(for: Self.hairpinKey).contains(host))
+                && (isOwn == false ? hasWorked : context.node.records.names(for: Self.hairpinKey).contains(host))
         }
         history.port = evidence.hasArrived ? target?.port : nil
         // A home that is linked at another port has its visitors there, too.
-        let ports = daemonState.homeLinks.linked?.own.addresses.map(\.port) ?? []
+        let ports = context.homes.linked?.own.addresses.map(\.port) ?? []
         evidence.isExpected =
             found.isExpected || hasWorked || names.mustBePublic(host) && ports.allSatisfy(ProbeRequest.ports.contains)
         evidence.hasProxy = names.hasProxy
@@ -126,11 +122,11 @@ actor PublicChecker {
         let verdict = evidence.verdict
         // A tunnel says nothing about the router.
         if verdict == .works, !names.tunneled.contains(host) {
-            daemonState.arrivals.record(isSecure: target?.port == 443)
+            context.service.arrivals.record(isSecure: target?.port == 443)
         }
 
         let view = NodeView(configuration: names.configuration, node: node)
-        let managed = daemonState.snapshot.jobs.first((any DNSNameAccess).self)?.state(ofName: "\(host)", view)
+        let managed = context.jobs.first((any DNSNameAccess).self)?.state(ofName: "\(host)", view)
         guard let (written, isProviderFailing) = managed else { return verdict }
         if !written.isEmpty, written != history.written.addresses { history.written = (written, now) }
         // Resolvers may still have the previous record.
@@ -147,14 +143,14 @@ actor PublicChecker {
         guard let records = try? await dns.addresses(of: "\(host)") else {
             return PublicEvidence(route: await dns.reachesInternet(above: host) ? .nowhere : .unknown)
         }
-        let hasIPv6 = daemonState.snapshot.interfaceAddresses.contains { !$0.isIPv4 && $0.isPublic }
+        let hasIPv6 = context.service.interfaceAddresses.contains { !$0.isIPv4 && $0.isPublic }
         let usable = records.filter { $0.isPublic && ($0.isIPv4 || hasIPv6) }
-        let own = daemonState.publicAddress.watched.value
+        let own = context.publicAddress.watched.value
         guard let ip = usable.first(where: { $0.isIPv4 && own.contains($0) }) ?? usable.first else {
             let exists = records.isEmpty ? await dns.hasAuthoritativeAddress(host) : true
             return PublicEvidence(route: exists ? .unknown : .nowhere)
         }
-        let homes = daemonState.homeLinks.linked?.others.map(\.name) ?? []
+        let homes = context.homes.linked?.others.map(\.name) ?? []
         let ports: [UInt16] = names.usesHTTPS(host) ? [443] : histories[host]?.port.map { [$0] } ?? [80, 443]
         let results = await ports.concurrentMap { port -> (rank: Int, evidence: PublicEvidence) in
             let address = SocketAddress(ip: ip, port: port)
@@ -177,24 +173,24 @@ actor PublicChecker {
     }
 
     private func ownAddresses(for targets: Set<IPAddress>) async -> [IPAddress] {
-        let (watched, now) = (daemonState.publicAddress.watched.value, MonotonicClock.now())
+        let (watched, now) = (context.publicAddress.watched.value, MonotonicClock.now())
         guard watched.isEmpty else { return watched }
         if let lookup, targets.isSubset(of: lookup.targets), lookup.at.duration(to: now) < Self.lookupLifetime {
             return lookup.own
         }
-        let own = await daemonState.publicAddress.lookUp()
+        let own = await context.publicAddress.lookUp()
         // A name may rotate through several addresses.
         lookup = (own, targets.union((lookup?.targets ?? []).prefix(64)), now)
         return own
     }
 
     private func askOtherHome(about addresses: [IPAddress]) async {
-        let (links, now) = (daemonState.homeLinks, MonotonicClock.now())
+        let now = MonotonicClock.now()
         if let remote, remote.at.duration(to: now) < Self.remoteLifetime { return }
         let families = [addresses.first(where: \.isIPv4), addresses.first { !$0.isIPv4 }].compactMap { $0 }
-        guard let home = links.connected.value.min(), !families.isEmpty else { return remote = nil }
+        guard let home = context.homes.connected.value.min(), !families.isEmpty else { return remote = nil }
         let request = ProbeRequest(host: nil, addresses: families)
-        let reply = try? await links.request(.probe, request.encoded, to: home, timeout: .seconds(6))
+        let reply = try? await context.links.request(.probe, request.encoded, to: home, timeout: .seconds(6))
         remote = (Dictionary(zip(request.targets, request.results(in: reply ?? []))) { first, _ in first }, now)
     }
 }

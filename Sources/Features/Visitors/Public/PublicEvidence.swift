@@ -4,14 +4,14 @@ internal import Outside
 internal import Wire
 
 /// What one check has found out about a public name, and the verdict that follows.
-struct PublicEvidence: Sendable {
+package struct PublicEvidence: Sendable {
     /// Whether visitors from the Internet get through.
-    enum Verdict: Hashable, Sendable {
+    package enum Verdict: Hashable, Sendable {
         case works, unknown
         /// With the reason, in full sentences.
         case down(String)
 
-        var problem: String? { if case .down(let reason) = self { reason } else { nil } }
+        package var problem: String? { if case .down(let reason) = self { reason } else { nil } }
         var state: VisitorAddress.State { self == .works ? .works : self == .unknown ? .unknown : .down }
     }
 

@@ -37,6 +37,8 @@ struct Layer: Sendable {
         .feature("SystemUpdates", folder: "Updates", others: ["FoundationEssentials"]),
         .feature("Alerts", others: ["FoundationEssentials"]),
         .feature("Mirrors"),
+        .feature("Drill"),
+        .feature("Visitors", others: ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
         .feature("DNS"),
         .feature("SiteCertificates", folder: "Certificates", others: ["FoundationEssentials", "SwiftASN1", "X509"]),
         .feature("Internet"),

@@ -1,8 +1,10 @@
 import ControlAPI
 import Testing
 
+@testable import Drill
+
 @Suite("The report of a drill")
-struct DrillTests {
+struct DrillReportTests {
     private func report(_ change: (inout DrillReport) -> Void = { _ in }) -> DrillReport {
         var report = DrillReport(
             number: 1, runner: "a", address: "10.0.0.250", plug: true,
@@ -50,6 +52,17 @@ struct DrillTests {
         #expect(drill.targets.map(\.node) == ["b", "b"])
         drill.phase = .interrupted
         #expect(drill.targets.map(\.node) == ["b", "a"])
+    }
+
+    @Test("the output stands beside `ok`, where other versions have it")
+    func reply() throws {
+        let line = #"{"message":"The site works.","ok":true}"#
+        let output = DrillRequest.Output(message: "The site works.")
+        #expect(try DrillRequest.reply(output).line == line)
+        #expect(try DrillRequest.output(of: DrillRequest.decodeReply(line.utf8)) == output)
+        let shown = try DrillRequest.reply(.init(drill: report())).line
+        #expect(shown.hasPrefix(#"{"drill":{"#))
+        #expect(try DrillRequest.output(of: DrillRequest.decodeReply(shown.utf8))?.drill == report())
     }
 
     @Test("the report of fifty nodes fits into a request")

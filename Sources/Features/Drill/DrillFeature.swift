@@ -1,0 +1,14 @@
+package import ArgumentParser
+package import FeatureKit
+internal import Visitors
+
+/// Moves the floating addresses to each node in turn, and measures a takeover.
+///
+/// `DrillRules` decides who gets a turn and judges it. `OutageMeter` measures the wait after a pulled plug.
+package enum DrillFeature: Feature {
+    package static let name = "drill"
+    package static var dependencies: [any Feature.Type] { [VisitorsFeature.self] }
+    package static var commands: [any ParsableCommand.Type] { [DrillCommand.self] }
+
+    package static func makeJobs(_ context: any FeatureContext) -> [any Job] { [DrillJob(context)] }
+}
