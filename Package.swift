@@ -75,6 +75,7 @@ let features: [Target] = [
         "Mirrors", dependencies: ["DeploySources"],
         pages: ["index.js", "advice-rules.js", "cards.js", "settings.js", "style.css"]),
     feature("Cards", dependencies: ["CYAML", system, subprocess]),
+    feature("Maintenance", dependencies: ["Archives", "Registry", system]),
 ]
 
 /// A target imports only what stands below it here: arrows point down.
@@ -331,6 +332,9 @@ let tests: [Target] = [
         path: "Tests/Features/HomeLinkTests",
         swiftSettings: standard),
     .testTarget(
+        name: "MaintenanceTests", dependencies: ["Maintenance", "TestSupport", "ControlAPI"],
+        path: "Tests/Features/MaintenanceTests", swiftSettings: standard),
+    .testTarget(
         name: "TelemetryTests",
         dependencies: [
             "Telemetry", "ControlAPI", "LinuxPlatform", "NodeCore", "Publishing", "Membership", "VRRP", "Releases",
@@ -491,7 +495,7 @@ let simulator: [Target] = [
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "CTestStartup", "Alerts", "DeploySources", "Mirrors", "SystemUpdates",
-    "Telemetry", "Backups", "Deploying", "Updates", "Cards", "Internet", "SiteCertificates", "Drill",
+    "Telemetry", "Maintenance", "Backups", "Deploying", "Updates", "Cards", "Internet", "SiteCertificates", "Drill",
     "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore", "Outside", "HomeLink", "Homes",
     "HomeLinking",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",

@@ -41,8 +41,6 @@ public struct ControlReply: Codable, Hashable, Sendable {
     @Boxed public var preview: SettingsPreview?
     /// The cards' SSH keys, if requested.
     public var sshKeys: [SSHKeyStatus]?
-    /// The log lines, if requested.
-    @Boxed public var logs: LogReport?
     /// The result of a `nightly` request.
     @Boxed public var nightly: NightlyReply?
     /// The private pages that a join may make public.
@@ -53,8 +51,11 @@ public struct ControlReply: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case ok, error, message, node, key, release, missing, setup, restore, recoveryKey, pending, settings,
-            settingsTable, rejection, setting, history, change, preview, sshKeys, logs, nightly, exposure, warning
+            settingsTable, rejection, setting, history, change, preview, sshKeys, nightly, exposure, warning
     }
+
+    /// The reply of a node that takes no requests at the moment.
+    public static let unavailable = failure("this node is starting or stopping. Try again, or ask another one")
 
     /// Makes a success reply.
     public static func success(_ message: String? = nil) -> ControlReply { ControlReply(ok: true, message: message) }

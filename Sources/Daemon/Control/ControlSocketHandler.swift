@@ -118,7 +118,7 @@ private final class ControlSocketWorker {
         }
         setup.daemonState.control.setHandler(nil)
         for respond in callbacks.values + inbox.withLock({ $0.calls }).map(\.respond) {
-            respond(InProcessControl.unavailable)
+            respond(ControlReply.unavailable)
         }
         server = nil
         inbox.markStopped()

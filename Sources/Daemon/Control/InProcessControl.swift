@@ -16,9 +16,6 @@ final class InProcessControl: OperationClient {
         let submit: @Sendable (Call) -> Void
     }
 
-    /// The reply while `ControlSocketHandler` isn't running.
-    static let unavailable = ControlReply.failure("this node is starting or stopping. Try again, or ask another one")
-
     private let handler = Mutex<Handler?>(nil)
     private let jobOperations = Mutex<[any ControlOperation.Type]>([])
 
@@ -36,10 +33,10 @@ final class InProcessControl: OperationClient {
         let (replies, continuation) = AsyncStream.makeStream(of: ControlReply.self)
         let call = Call(request: request, caller: caller) { continuation.yield($0) }
         handler.withLock { handler in
-            if let handler { handler.submit(call) } else { call.respond(Self.unavailable) }
+            if let handler { handler.submit(call) } else { call.respond(.unavailable) }
         }
         for await reply in replies { return reply }
-        return Self.unavailable
+        return .unavailable
     }
 
     /// Executes the request line of a peer or a home. Returns nil if it is invalid, unknown or not allowed.

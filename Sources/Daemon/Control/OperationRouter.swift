@@ -27,7 +27,7 @@ struct OperationRoute: Sendable {
 struct OperationRouter {
     /// The operations that no job handles.
     static let routes: [OperationRoute] =
-        NodeCommands.routes + MaintenanceService.routes + [
+        NodeCommands.routes + [
             .init(SettingsRequest.self) { $2.settingsCommands.enqueue($0, from: $1, respond: $3) },
             .init(ReloadSettings.self) { _, _, setup, respond in
                 setup.reloader.requestReload()

@@ -164,9 +164,6 @@ final class DaemonState: Sendable {
         /// The part that features see.
         var view: NodeView { NodeView(configuration: configuration, node: node) }
 
-        /// The jobs' restarts of one node after the other.
-        var rollingRestarts: [RollingRestart] { jobs.compactMap { $0.rollingRestart(view) } }
-
         /// The port on which the web server listens for HTTP, or else the configured one.
         var httpPort: UInt16 { if case .open(let port, _) = httpListener { port } else { configuration.http.port } }
 

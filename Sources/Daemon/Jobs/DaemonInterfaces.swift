@@ -27,6 +27,7 @@ struct DaemonInterfaces: FeatureContext {
     var service: any ServiceAccess {
         NodeService(daemonState: parts.daemonState, mailbox: parts.mailbox, apps: parts.apps)
     }
+    var machine: any MachineAccess { parts }
     var data: any DataFolder { parts }
     var apps: any AppHosting { parts.apps }
     var appState: any AppStateAccess { parts.apps }

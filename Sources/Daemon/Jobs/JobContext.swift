@@ -24,6 +24,7 @@ struct JobContext: Sendable {
     let apps: AppRouting
     let files: NodeFiles
     let fileWriter: NodeFileWriter
+    let logHistory: LogHistory
     let logger: Logger
     var serveLinkedHome: @Sendable (Int32) -> Bool = { _ in false }
 
@@ -58,6 +59,18 @@ extension JobContext: LinkHosting {
     func reportRecoveredSettings(from origin: String, hasClosedReleases: Bool) {
         daemonState.recovery?.reportSettings(from: origin, hasClosedReleases: hasClosedReleases)
     }
+}
+
+extension JobContext: MachineAccess {
+    var maxShutdownDuration: Duration { daemonState.snapshot.configuration.maxShutdownDuration }
+
+    func logLines(bootMilliseconds: Int64) -> [LogLine] { logHistory.lines(bootMilliseconds: bootMilliseconds) }
+
+    func press(_ gesture: ButtonGestures.Gesture, isClusterUpdating: Bool, switchOff: @escaping @Sendable () -> Void) {
+        mailbox.post(.button(gesture, isClusterUpdating: isClusterUpdating, switchOff: switchOff))
+    }
+
+    func reportFailedPowerOff(_ reason: String) { mailbox.post(.powerOffFailed(reason)) }
 }
 
 extension JobContext: DataFolder {

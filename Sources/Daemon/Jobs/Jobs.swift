@@ -64,7 +64,7 @@ final class Jobs: SettingsSubscriber {
     /// Queues a request for its job. Doesn't block.
     func submit(_ call: InProcessControl.Call) {
         let calls = if case .user = call.caller { userCalls } else { remoteCalls }
-        if case .terminated = calls.continuation.yield(call) { call.respond(InProcessControl.unavailable) }
+        if case .terminated = calls.continuation.yield(call) { call.respond(ControlReply.unavailable) }
     }
 
     /// Returns the service that runs the jobs which stop at a stage.

@@ -169,7 +169,7 @@ struct Bootstrap {
             JobContext(
                 daemonState: daemonState, mailbox: mailbox, settings: settingsService, releaseManager: releaseManager,
                 publisher: folderPublisher, backups: backups, site: site, siteMonitor: siteSettingsMonitor,
-                apps: apps, files: files, fileWriter: fileWriter, logger: logger,
+                apps: apps, files: files, fileWriter: fileWriter, logHistory: logHistory, logger: logger,
                 serveLinkedHome: { [weak web] in web?.serveLinkedHome(on: $0) ?? false }))
         jobSettings.set(jobs)
         await sharedFiles.installCertificates()
@@ -180,7 +180,6 @@ struct Bootstrap {
             subscribers: [folderPublisher, fileWatcher], daemonState: daemonState, logger: logger)
         let settingsCommands = SettingsCommandService(
             settings: settingsService, daemonState: daemonState, shutdown: shutdown, logger: logger)
-        let maintenance = MaintenanceService(history: logHistory, daemonState: daemonState, logger: logger)
         let nodeThread = NodeThread(
             NodeSetup(
                 configuration: configuration, nodeConfiguration: startup.nodeConfiguration, session: session,
@@ -190,7 +189,7 @@ struct Bootstrap {
                 mdns: mdns, drain: drain, site: site,
                 activator: activator,
                 fetcher: fetcher, apps: apps, tunnels: tunnels,
-                maintenance: maintenance, jobs: jobs,
+                jobs: jobs,
                 shutdown: shutdown,
                 logger: logger))
         let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration] = [
@@ -218,13 +217,11 @@ struct Bootstrap {
             .named(selfCheckLoop),
             .named(KeptAliveService(fileWatcher)),
             .named(reload),
-            .named(maintenance),
             // Stops after `settingsService`, which ends the change that it may be waiting for.
             .named(settingsCommands),
             .named(settingsService),
             .named(jobs.remoteCallService),
             .named(nodeThread),
-            .named(KeptAliveService(ButtonService(daemonState, mailbox: mailbox, logger: logger))),
             .named(jobs.userCallService),
             .named(jobs.runner(stopping: .beforeNode)),
             // Stops first, while the node still answers the connectors' last requests.

@@ -1,6 +1,4 @@
 internal import ControlAPI
-internal import Glibc
-internal import LinuxPlatform
 internal import Logging
 internal import Synchronization
 internal import Wire
@@ -23,7 +21,7 @@ final class LogHistory: Sendable {
     private let ring = Mutex(Ring())
     private let capacity: Int
 
-    init(capacity: Int = LogRequest.maxLimit) { self.capacity = capacity }
+    init(capacity: Int = 1000) { self.capacity = capacity }
 
     /// Adds a line, and drops the oldest one if the buffer is full.
     func add(_ message: String, level: Logger.Level, at instant: Instant) {
@@ -46,17 +44,4 @@ final class LogHistory: Sendable {
                 message: entry.message)
         }
     }
-}
-
-/// The wall clock for log lines. It needn't be right.
-enum LogClock {
-    /// The Unix time in milliseconds.
-    static var nowMilliseconds: Int64 {
-        var time = timespec()
-        clock_gettime(CLOCK_REALTIME, &time)
-        return Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000
-    }
-
-    /// The Unix time in milliseconds at which the monotonic clock was zero.
-    static var bootMilliseconds: Int64 { nowMilliseconds - MonotonicClock.now().nanoseconds / 1_000_000 }
 }

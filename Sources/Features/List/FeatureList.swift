@@ -7,6 +7,7 @@ internal import Drill
 internal import FeatureKit
 internal import HomeLinking
 internal import Internet
+internal import Maintenance
 internal import Mirrors
 internal import SiteCertificates
 internal import SystemUpdates
@@ -29,5 +30,6 @@ package func registerFeatures() {
         SourcesFeature.self,
         MirrorsFeature.self,
         CardsFeature.self,
+        MaintenanceFeature.self,
     ])
 }

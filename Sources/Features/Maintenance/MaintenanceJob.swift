@@ -1,94 +1,59 @@
 internal import ControlAPI
+internal import Dashboard
 internal import FeatureKit
-internal import Logging
-internal import ServiceLifecycle
 internal import Synchronization
 
-/// Executes the requests for logs, visits and the support file, and to restart or switch off. Idle without a request.
-///
-/// Requests run concurrently, because one about all nodes sends another to this node.
-final class MaintenanceService: Service {
+/// Executes the requests for logs and the support file, and to restart or switch off. Idle without a request.
+final class MaintenanceJob: Job {
     /// The kinds of requests, each with its own concurrency limit so that none starves another.
     private enum Queue {
-        case localLogs, mergedLogs, power, support, visits
+        case localLogs, mergedLogs, power, support
 
         var maxConcurrent: Int {
             switch self {
             case .localLogs: 8
             case .mergedLogs, .power: 4
             case .support: 2
-            // The control socket and the dashboard limit them.
-            case .visits: .max
             }
         }
     }
 
-    private struct Job: Sendable {
-        let queue: Queue
-        let work: @Sendable (Respond) async -> Void
-        let respond: Respond
-    }
-
-    private let logs: LogCollector
+    private let context: any FeatureContext
     private let power: PowerCommand
-    private let support: SupportFileBuilder
-    private let jobs = AsyncStream.makeStream(of: Job.self)
     private let running = Mutex([Queue: Int]())
 
-    init(history: LogHistory, daemonState: DaemonState, logger: Logger) {
-        logs = LogCollector(history: history, daemonState: daemonState)
-        power = PowerCommand(daemonState: daemonState, logger: logger)
-        support = SupportFileBuilder(daemonState: daemonState)
+    init(context: any FeatureContext, power: PowerCommand) { (self.context, self.power) = (context, power) }
+
+    /// Peers may ask for a restart until the node has left.
+    var stopStage: StopStage { .afterNode }
+    var routes: [Route] { MaintenanceRoutes.all }
+
+    var handlers: [OperationHandler] {
+        [
+            .init(LogRequest.self) { [self] request in
+                try await admit(to: request.isLocal == true ? .localLogs : .mergedLogs) {
+                    try await LogCollector(context: context).report(request)
+                }
+            },
+            .init(PowerRequest.self) { [self] request in try await admit(to: .power) { await power.execute(request) } },
+            .init(GetSupportFile.self) { [self] _ in
+                try await admit(to: .support) { try await SupportFileBuilder(context: context).make() }
+            },
+        ]
     }
 
-    static let routes: [OperationRoute] = [
-        .init(LogRequest.self) { request, _, setup, respond in
-            setup.maintenance.enqueue(request.isLocal == true ? .localLogs : .mergedLogs, respond) { respond in
-                respond(await setup.maintenance.logs.reply(to: request))
-            }
-        },
-        .init(PowerRequest.self) { $2.maintenance.enqueue($0, respond: $3) },
-        .init(GetVisits.self) { _, _, setup, respond in
-            setup.maintenance.enqueue(.visits, respond) { respond in
-                respond(GetVisits.reply(await VisitCollector.report(setup.daemonState)))
-            }
-        },
-        .init(GetSupportFile.self) { _, _, setup, respond in
-            setup.maintenance.enqueue(.support, respond) { respond in respond(await setup.maintenance.support.reply()) }
-        },
-    ]
+    func run() async { await power.run() }
 
-    /// Queues a request. Doesn't block.
-    func enqueue(_ request: PowerRequest, respond: @escaping Respond) {
-        enqueue(.power, respond) { [power] in await power.execute(request, respond: $0) }
-    }
-
-    private func enqueue(
-        _ queue: Queue, _ respond: @escaping Respond, work: @escaping @Sendable (Respond) async -> Void
-    ) {
+    private func admit<Value>(to queue: Queue, _ work: () async throws -> Value) async throws -> Value {
         let isAdmitted = running.withLock { running in
             guard running[queue, default: 0] < queue.maxConcurrent else { return false }
             running[queue, default: 0] += 1
             return true
         }
         guard isAdmitted else {
-            return respond(.failure("the node is busy with other requests like this one. Try again in a moment"))
+            throw Refusal("the node is busy with other requests like this one. Try again in a moment")
         }
-        if case .terminated = jobs.continuation.yield(Job(queue: queue, work: work, respond: respond)) {
-            respond(InProcessControl.unavailable)
-        }
-    }
-
-    func run() async {
-        await cancelWhenGracefulShutdown {
-            await withDiscardingTaskGroup { group in
-                for await job in self.jobs.stream {
-                    group.addTask {
-                        await job.work(job.respond)
-                        self.running.withLock { $0[job.queue, default: 0] -= 1 }
-                    }
-                }
-            }
-        }
+        defer { running.withLock { $0[queue, default: 0] -= 1 } }
+        return try await work()
     }
 }

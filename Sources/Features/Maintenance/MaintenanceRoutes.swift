@@ -1,7 +1,8 @@
 internal import ControlAPI
+internal import Dashboard
 
-/// The logs and the support file.
-enum LogRoutes {
+/// The logs, the support file, and restarting or switching off.
+enum MaintenanceRoutes {
     static let all: [Route] = [
         Route(
             .get, "/api/logs", scope: .admin, summary: "Returns the latest log lines of all nodes, merged.",
@@ -16,7 +17,7 @@ enum LogRoutes {
             ],
             returns: LogReport.self
         ) { call in
-            try await call.send(try request(from: call), for: \.logs)
+            try await call.send(try request(from: call))
         },
         .download(
             "/api/support", scope: .admin,
@@ -26,7 +27,16 @@ enum LogRoutes {
             let file = try await call.send(GetSupportFile())
             return .stream("application/zip", fileName: "bramble-support.zip") { try await $0(file.bytes) }
         },
+        power(.reboot, "/api/nodes/{node}/restart", "Lets a node finish its requests, and restarts its machine."),
+        power(
+            .poweroff, "/api/nodes/{node}/poweroff", "Lets a node finish its requests, and switches its machine off."),
     ]
+
+    private static func power(_ action: PowerRequest.Action, _ path: String, _ summary: String) -> Route {
+        Route(.post, path, scope: .admin, summary: summary, returns: ActionResult.self) { call in
+            ActionResult(try await call.send(PowerRequest(action, node: try call.required("node"))))
+        }
+    }
 
     private static func request(from call: Call) throws(APIError) -> LogRequest {
         var request = LogRequest(

@@ -21,7 +21,6 @@ struct ControlMessageTests {
         (DrainApp(app: "book"), #"{"app":"book","command":"drain_app"}"#),
         (DismissAdvice(code: "heat"), #"{"command":"dismiss","name":"heat"}"#),
         (ChangePairing(.open), #"{"command":"pair","wish":"open"}"#),
-        (LogRequest(limit: 3), #"{"command":"logs","logs":{"limit":3}}"#),
         (SettingsRequest.history, #"{"command":"config","config":{"action":"history"}}"#),
         (Count(name: "a"), #"{"command":"tally","tally":{"action":"count","name":"a"}}"#),
     ]

@@ -12,7 +12,7 @@ struct InProcessControlTests {
             control.setHandler { call in
                 #expect(Thread.callStackReturnAddresses.count < 100)
                 wasCalled()
-                call.respond(InProcessControl.unavailable)
+                call.respond(ControlReply.unavailable)
             }
             for _ in 0..<100 { _ = await control.execute(GetStatus(), as: .root) }
         }

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import ControlAPI
+@testable import Maintenance
 
 @Suite("Logs of all nodes")
 struct LogTests {
@@ -57,6 +58,13 @@ struct LogTests {
         let lines = (0..<1000).map { line($0, String(repeating: "x", count: 1000)) }
         let selected = LogRequest(limit: 1000).select(from: lines, nowMilliseconds: 0)
         #expect(selected.count == LogRequest.maxBytesPerNode / 1000 && selected.last == lines.last)
+    }
+
+    @Test("a request has the line that other versions send and expect")
+    func requestLine() throws {
+        let (request, line) = (LogRequest(limit: 3), #"{"command":"logs","logs":{"limit":3}}"#)
+        #expect(try request.line == line)
+        #expect(try OperationParser([LogRequest.self]).parse(line) as? LogRequest == request)
     }
 
     @Test(

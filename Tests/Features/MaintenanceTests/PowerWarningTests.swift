@@ -1,7 +1,7 @@
 import Testing
 
 @testable import ControlAPI
-@testable import OperatorTools
+@testable import Maintenance
 @testable import TestSupport
 
 @Suite("The question before a restart or switching off")

@@ -5,6 +5,7 @@
 @testable import Settings
 @testable import SystemUpdates
 @testable import LinuxPlatform
+@testable import Maintenance
 @testable import Telemetry
 
 extension FuzzTarget {
@@ -40,7 +41,7 @@ extension FuzzTarget {
 
     private static let parser = OperationParser(
         OperationRouter.routes.map(\.type) + [
-            TelemetryRequest.self,
+            TelemetryRequest.self, LogRequest.self, PowerRequest.self, GetSupportFile.self,
             DrillRequest.self, RestoreRequest.self, NightlyRequest.self, GetUpdateStatus.self, StartUpdate.self,
             ContinueUpdate.self, CancelUpdate.self, RollBackUpdate.self, HomeRequest.self,
         ])

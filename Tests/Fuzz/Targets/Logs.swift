@@ -1,4 +1,5 @@
 @testable import ControlAPI
+@testable import Maintenance
 
 extension FuzzTarget {
     /// An entry of an app's journal, as the helper prints it.
@@ -17,11 +18,10 @@ extension FuzzTarget {
             LogLine(id: "1", timeMilliseconds: .min, level: .info, message: "a\u{1b}"),
             LogLine(id: "2", timeMilliseconds: .max, node: "n\n", level: .error, message: "b"),
         ]
-        var reply = ControlReply.success()
-        reply.logs = LogReport(lines: lines, nowMilliseconds: -1)
-        return [(try? JSONCoding.encode(reply)) ?? []]
+        let reply = LogRequest.reply(LogReport(lines: lines, nowMilliseconds: -1))
+        return [(try? JSONCoding.encode(reply.encodable)) ?? []]
     } check: { bytes throws(Violation) in
-        guard let report = (try? JSONCoding.decode(ControlReply.self, from: bytes))?.logs else { return }
+        guard let report = (try? LogRequest.decodeReply(bytes)).flatMap(LogRequest.output) else { return }
         var merge = LogMerge(limit: 3)
         merge.add(report, node: "peer", nodeID: "1", asked: 1000, answered: 2000)
         let lines = merge.report(missing: [], nowMilliseconds: 2000).lines

@@ -1,26 +1,5 @@
-/// The latest log lines of one or all nodes.
-public struct LogReport: Codable, Hashable, Sendable {
-    /// The lines, oldest first.
-    public var lines: [LogLine]
-    /// The nodes whose lines are missing.
-    public var missing: [NodeFailure]
-    /// The number of nodes that have answered.
-    public var answeredCount: Int
-    /// The reporting node's Unix time in milliseconds. The times of all lines are by this clock.
-    public var nowMilliseconds: Int64
-
-    /// Creates a report.
-    public init(lines: [LogLine], missing: [NodeFailure] = [], answeredCount: Int = 1, nowMilliseconds: Int64) {
-        (self.lines, self.missing) = (lines, missing)
-        (self.answeredCount, self.nowMilliseconds) = (answeredCount, nowMilliseconds)
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case lines, missing
-        case answeredCount = "answered"
-        case nowMilliseconds = "now_ms"
-    }
-}
+internal import LinuxPlatform
+internal import Settings
 
 /// One line of a log.
 public struct LogLine: Codable, Hashable, Sendable {
@@ -57,6 +36,10 @@ public struct LogLine: Codable, Hashable, Sendable {
         (self.id, self.timeMilliseconds, self.node, self.nodeID) = (id, timeMilliseconds, node, nodeID)
         (self.level, self.message) = (level, message)
     }
+
+    /// Escapes control characters, expands tabs, and cuts the text off after `maxMessageLength` bytes. Applying it
+    /// twice changes nothing more.
+    package static func sanitize(_ text: String) -> String { PrintableText.line(text, maxLength: maxMessageLength) }
 
     enum CodingKeys: String, CodingKey {
         case id, node, level, message

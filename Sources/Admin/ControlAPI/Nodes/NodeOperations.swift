@@ -114,13 +114,3 @@ package struct ReloadSettings: ControlOperation {
 
     package var permissions: [Permission] { [.group] }
 }
-
-/// Returns the support file.
-package struct GetSupportFile: ControlOperation {
-    package typealias Output = SupportFile
-    package static let signature = Signature.flat("support", output: ["support"])
-
-    package init() {}
-
-    package var permissions: [Permission] { [.group] }
-}

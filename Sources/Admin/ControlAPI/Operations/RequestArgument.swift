@@ -4,9 +4,9 @@ public import Wire
 /// Validates the arguments that several operations have.
 package enum RequestArgument {
     /// The maximum length in bytes of a node, app, release or address argument.
-    static let maxLength = 64
+    package static let maxLength = 64
 
-    static func check(node: String?) throws(Refusal) {
+    package static func check(node: String?) throws(Refusal) {
         try check(node, "write the node's name, its ID, or the first digits of its ID; `bramble status` lists them")
     }
 

@@ -10,7 +10,7 @@ extension Route {
         SiteRoutes.all,
         StatusRoutes.all,
         NightlyRoutes.all,
-        NodeRoutes.all, LogRoutes.all,
+        NodeRoutes.all,
         SettingsRoutes.all, TunnelRoutes.all,
         BackupRoutes.all,
         RestoreRoutes.all,

@@ -17,12 +17,6 @@ enum NodeRoutes {
             .post, "/api/nodes/{node}/identify", scope: .admin, summary: "Blinks a node's lights.",
             query: [.init("seconds", .integer, "How long, up to 3600. 0 stops the blinking. Default: 30.")],
             returns: ActionResult.self, handler: identify),
-        action(.post, "/api/nodes/{node}/restart", "Lets a node finish its requests, and restarts its machine.") {
-            PowerRequest(.reboot, node: try $0.required("node"))
-        },
-        action(.post, "/api/nodes/{node}/poweroff", "Lets a node finish its requests, and switches its machine off.") {
-            PowerRequest(.poweroff, node: try $0.required("node"))
-        },
         action(.put, "/api/dismissed/{code}", "Dismisses the current advice with this code.") {
             DismissAdvice(code: try $0.required("code"))
         },

@@ -80,7 +80,7 @@ final class Mailbox: Sendable {
         /// Whether an update of the system needs this node out of service.
         case setDrainedForUpdate(Bool)
         /// A person has used the button.
-        case button(ButtonGestures.Gesture, isClusterUpdating: Bool)
+        case button(ButtonGestures.Gesture, isClusterUpdating: Bool, switchOff: @Sendable () -> Void)
         /// The machine can't be switched off after a hold of the button, for this reason.
         case powerOffFailed(String)
         /// Whether the lights should say that this node is being updated.

@@ -68,24 +68,16 @@ extension NodeLoop {
         case .setDrainedForUpdate(let isDrained):
             drain.setDrainedForUpdate(isDrained, at: now)
             publishState(at: now)
-        case .button(let gesture, let isClusterUpdating):
-            handleButton(gesture, isClusterUpdating: isClusterUpdating, at: now)
+        case .button(let gesture, let isUpdating, let switchOff):
+            let (actions, switchesOff) = driver.node.handleButton(gesture, isClusterUpdating: isUpdating, at: now)
+            driver.perform(actions)
+            if switchesOff { switchOff() }
         case .powerOffFailed(let reason): driver.perform(driver.node.powerOffFailed(reason, at: now))
         case .resign(let ip, let target): driver.perform(driver.node.resign(ip, to: target, at: now))
         case .setUpdating(let isUpdating): driver.perform(driver.node.setUpdating(isUpdating, at: now))
         case .command(let handler):
             handler(NodeCommands(driver: driver, daemonState: setup.daemonState) { [self] in lights.isAvailable })
         case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)
-        }
-    }
-
-    /// Passes a gesture to the node, and has `PowerCommand` switch the machine off if the node agrees.
-    private func handleButton(_ gesture: ButtonGestures.Gesture, isClusterUpdating: Bool, at now: Instant) {
-        let (actions, switchesOff) = driver.node.handleButton(gesture, isClusterUpdating: isClusterUpdating, at: now)
-        driver.perform(actions)
-        guard switchesOff else { return }
-        setup.maintenance.enqueue(PowerRequest(.poweroff)) { [mailbox = setup.mailbox] reply in
-            if !reply.ok { mailbox.post(.powerOffFailed(reply.error ?? "")) }
         }
     }
 

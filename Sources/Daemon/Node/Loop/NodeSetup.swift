@@ -30,7 +30,6 @@ struct NodeSetup: Sendable {
     var fetcher: ReleaseFetcher
     var apps: AppRouting
     var tunnels: TunnelService
-    var maintenance: MaintenanceService
     var jobs: Jobs
     var shutdown: Shutdown
     var logger: Logger

@@ -1,7 +1,7 @@
-import ArgumentParser
-import ControlAPI
-import OperatorTools
-import Settings
+internal import ArgumentParser
+internal import ControlAPI
+internal import OperatorTools
+internal import Settings
 
 struct Logs: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -61,9 +61,7 @@ struct Logs: ParsableCommand {
     }
 
     func run() throws {
-        guard let report = try options.send(request, timeout: LogRequest.timeout).logs else {
-            throw ControlClient.Failure.malformedResponse(path: options.controlPath).report()
-        }
+        let report = try options.send(request, timeout: LogRequest.timeout)
         let failure = report.answeredCount == 0 ? "no node has sent its log" : nil
         if json {
             try Output.writeJSON(report, failure: failure)

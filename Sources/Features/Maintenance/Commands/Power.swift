@@ -1,6 +1,6 @@
-import ArgumentParser
-import ControlAPI
-import OperatorTools
+internal import ArgumentParser
+internal import ControlAPI
+internal import OperatorTools
 
 struct Reboot: ParsableCommand {
     static let configuration = CommandConfiguration(

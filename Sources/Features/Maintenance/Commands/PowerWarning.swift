@@ -1,15 +1,16 @@
-public import ControlAPI
+internal import ControlAPI
+internal import OperatorTools
 internal import Settings
 
 /// The warning shown before a machine is switched off, or before the last node that serves the site restarts.
-public struct PowerWarning: Hashable, Sendable {
+struct PowerWarning: Hashable, Sendable {
     /// The user-facing warning, in whole sentences.
-    public let text: String
+    let text: String
 
     /// Creates the warning for the node `name`, or the reporting node if `name` is nil.
     ///
     /// Returns nil for a restart that visitors won't notice, and if the node is unknown.
-    public init?(_ action: PowerRequest.Action, of name: String?, in report: StatusReport) {
+    init?(_ action: PowerRequest.Action, of name: String?, in report: StatusReport) {
         let members = report.cluster.members
         let candidates = members.map(NodeLookup.Candidate.init)
         guard let id = try? NodeLookup.find(name ?? report.node.id, among: candidates),

@@ -1,8 +1,8 @@
-import ArgumentParser
-import ControlAPI
-import OperatorTools
-import Settings
-import SystemPackage
+internal import ArgumentParser
+internal import ControlAPI
+internal import OperatorTools
+internal import Settings
+internal import SystemPackage
 
 struct Support: ParsableCommand {
     static let configuration = CommandConfiguration(

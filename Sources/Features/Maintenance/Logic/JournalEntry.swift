@@ -1,8 +1,10 @@
+internal import ControlAPI
+
 /// A line of `journalctl --output=json`: https://systemd.io/JOURNAL_EXPORT_FORMATS/
 ///
 /// An app chooses its own `MESSAGE` and `PRIORITY`. A field is a string, an array of bytes if it isn't printable, null
 /// if it is longer than 4 KB, or an array of these if it occurs twice.
-package struct JournalEntry: Decodable {
+struct JournalEntry: Decodable {
     private let cursor: String
     private let monotonicMicroseconds: String
     private let priority: JSONValue?
@@ -17,7 +19,7 @@ package struct JournalEntry: Decodable {
 
     /// Converts an entry of the current boot; nil if it is malformed. `bootMilliseconds` is the Unix time at which the
     /// monotonic clock was zero.
-    package static func logLine(_ json: String, bootMilliseconds: Int64) -> LogLine? {
+    static func logLine(_ json: String, bootMilliseconds: Int64) -> LogLine? {
         guard let entry = try? JSONCoding.decode(Self.self, from: json.utf8),
             let microseconds = Int64(entry.monotonicMicroseconds)
         else { return nil }

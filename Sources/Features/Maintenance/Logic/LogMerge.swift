@@ -1,5 +1,7 @@
+internal import ControlAPI
+
 /// Merges the logs of several nodes by time, although their clocks may differ by years.
-package struct LogMerge: Sendable {
+struct LogMerge: Sendable {
     /// How far clocks that count as equal may be apart, in milliseconds.
     private static let clockTolerance: Int64 = 100
 
@@ -9,13 +11,13 @@ package struct LogMerge: Sendable {
     private var lines: [LogLine] = []
 
     /// Creates an empty merge that keeps at most `limit` lines.
-    package init(limit: Int) { self.limit = limit }
+    init(limit: Int) { self.limit = limit }
 
     /// Adds the report of one node, whose contents aren't trusted.
     ///
     /// `asked` and `answered` are the local Unix times in milliseconds around the request. If the node's own time
     /// isn't between them, its lines are shifted to the local clock.
-    package mutating func add(_ report: LogReport, node: String, nodeID: String, asked: Int64, answered: Int64) {
+    mutating func add(_ report: LogReport, node: String, nodeID: String, asked: Int64, answered: Int64) {
         answeredCount += 1
         let theirs = report.nowMilliseconds
         let isInSync = theirs >= asked - Self.clockTolerance && theirs <= answered + Self.clockTolerance
@@ -34,7 +36,7 @@ package struct LogMerge: Sendable {
     }
 
     /// Returns the merged report, with every message escaped.
-    package func report(missing: [NodeFailure], nowMilliseconds: Int64) -> LogReport {
+    func report(missing: [NodeFailure], nowMilliseconds: Int64) -> LogReport {
         var lines = lines
         for index in lines.indices { lines[index].message = LogLine.sanitize(lines[index].message) }
         return LogReport(lines: lines, missing: missing, answeredCount: answeredCount, nowMilliseconds: nowMilliseconds)
@@ -43,10 +45,10 @@ package struct LogMerge: Sendable {
 
 extension LogRequest {
     /// The maximum size of the messages in one node's reply, in bytes.
-    package static let maxBytesPerNode = 256 << 10
+    static let maxBytesPerNode = 256 << 10
 
     /// Returns the latest lines that pass the filters, within the limits. `lines` are oldest first.
-    package func select(from lines: [LogLine], nowMilliseconds: Int64) -> [LogLine] {
+    func select(from lines: [LogLine], nowMilliseconds: Int64) -> [LogLine] {
         let wanted = text.flatMap { $0.isEmpty ? nil : $0.lowercased() }
         let earliest = maxAgeSeconds.map { nowMilliseconds - Int64($0) * 1000 } ?? .min
         var (selected, bytes) = ([LogLine](), 0)

@@ -1,5 +1,7 @@
 internal import ControlAPI
 internal import FeatureKit
+internal import Glibc
+internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Settings
@@ -8,23 +10,16 @@ internal import Wire
 
 /// Answers a `LogRequest`: for this node, or by asking the nodes and merging their lines.
 struct LogCollector: Sendable {
-    let history: LogHistory
-    let daemonState: DaemonState
+    let context: any FeatureContext
 
-    func reply(to request: LogRequest) async -> ControlReply {
-        if let problem = unknownProgram(in: request) { return .failure(problem) }
-        var reply = ControlReply.success()
-        do {
-            reply.logs = try await request.isLocal == true ? localReport(request) : mergedReport(request)
-        } catch {
-            return .failure("\(error)")
-        }
-        return reply
+    func report(_ request: LogRequest) async throws -> LogReport {
+        if let problem = unknownProgram(in: request) { throw Refusal(problem) }
+        return try await request.isLocal == true ? localReport(request) : mergedReport(request)
     }
 
     /// Only names from the settings reach the helper.
     private func unknownProgram(in request: LogRequest) -> String? {
-        let configuration = daemonState.snapshot.configuration
+        let configuration = context.node.view.configuration
         let (kind, names) =
             request.app == nil ? ("tunnel", configuration.tunnels.map(\.name)) : ("app", configuration.apps.map(\.name))
         guard let name = request.app ?? request.tunnel, !names.contains(name) else { return nil }
@@ -44,14 +39,14 @@ struct LogCollector: Sendable {
                 JournalEntry.logLine($0, bootMilliseconds: boot)
             }
         } else {
-            lines = history.lines(bootMilliseconds: boot)
+            lines = context.machine.logLines(bootMilliseconds: boot)
         }
         let now = LogClock.nowMilliseconds
         return LogReport(lines: request.select(from: lines, nowMilliseconds: now), nowMilliseconds: now)
     }
 
     private func mergedReport(_ request: LogRequest) async throws -> LogReport {
-        var members = daemonState.snapshot.node?.knownMembers ?? []
+        var members = context.node.view.node?.knownMembers ?? []
         if let name = request.node {
             let id = try NodeLookup.find(name, among: members.map(NodeLookup.Candidate.init))
             members = members.filter { "\($0.id)" == id }
@@ -59,14 +54,15 @@ struct LogCollector: Sendable {
         var local = request
         (local.node, local.isLocal) = (nil, true)
         let needsHelper = request.app != nil || request.tunnel != nil
-        let timeout = NodeRPC.defaultTimeout + (needsHelper ? SystemHelper.timeout : .zero)
+        let timeout = PeerLimits.defaultTimeout + (needsHelper ? SystemHelper.timeout : .zero)
         // Merging each reply at once keeps the memory independent of the number of nodes.
         let merge = SharedMerge(limit: request.limit ?? LogRequest.defaultLimit)
-        let failures = await NodeRPC.map(members) { [local] member -> NodeFailure? in
+        let failures = await members.concurrentMap(limit: PeerLimits.maxConcurrentRequests) {
+            [local] member -> NodeFailure? in
             let asked = LogClock.nowMilliseconds
-            let result = await daemonState.nodeRPC.send(local, to: member.id, timeout: timeout)
+            let result = await context.peers.send(local, to: member.id, timeout: timeout)
             let (response, answered) = (PeerResponse(member: member, result: result), LogClock.nowMilliseconds)
-            guard let report = response.reply?.logs else { return response.failure }
+            guard let report = response.reply.flatMap(LogRequest.output) else { return response.failure }
             merge.value.withLock {
                 $0.add(report, node: member.info.name, nodeID: "\(member.id)", asked: asked, answered: answered)
             }
@@ -81,4 +77,17 @@ struct LogCollector: Sendable {
 
         init(limit: Int) { value = Mutex(LogMerge(limit: limit)) }
     }
+}
+
+/// The wall clock for log lines. It needn't be right.
+private enum LogClock {
+    /// The Unix time in milliseconds.
+    static var nowMilliseconds: Int64 {
+        var time = timespec()
+        clock_gettime(CLOCK_REALTIME, &time)
+        return Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000
+    }
+
+    /// The Unix time in milliseconds at which the monotonic clock was zero.
+    static var bootMilliseconds: Int64 { nowMilliseconds - MonotonicClock.now().nanoseconds / 1_000_000 }
 }

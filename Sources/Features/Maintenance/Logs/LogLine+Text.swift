@@ -1,15 +1,11 @@
+internal import ControlAPI
 internal import Glibc
-internal import LinuxPlatform
 internal import Settings
 
 extension LogLine {
-    /// Escapes control characters, expands tabs, and cuts the text off after `maxMessageLength` bytes. Applying it
-    /// twice changes nothing more.
-    package static func sanitize(_ text: String) -> String { PrintableText.line(text, maxLength: maxMessageLength) }
-
     /// The line for a terminal or a text file: local time, node, level and message. The node's name is padded to
     /// `nodeWidth`.
-    public func text(nodeWidth: Int = 0) -> String {
+    func text(nodeWidth: Int = 0) -> String {
         var (time, parts) = (time_t(clamping: timeMilliseconds / 1000), tm())
         var buffer = [CChar](repeating: 0, count: 40)
         let count = localtime_r(&time, &parts) == nil ? 0 : strftime(&buffer, buffer.count, "%F %T", &parts)

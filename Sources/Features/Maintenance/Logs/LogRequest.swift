@@ -1,44 +1,37 @@
+internal import ControlAPI
+
 /// A request for the latest log lines of the daemon, an app or a tunnel's connector.
-public struct LogRequest: Codable, Hashable, Sendable {
+struct LogRequest: Codable, Hashable, Sendable {
     /// The number of lines by default.
-    public static let defaultLimit = 200
+    static let defaultLimit = 200
     /// The maximum number of lines.
-    public static let maxLimit = 1000
+    static let maxLimit = 1000
     /// The maximum length of `text` in bytes.
-    public static let maxTextLength = 200
+    static let maxTextLength = 200
     /// The maximum of `maxAgeSeconds`: a year.
-    public static let maxAgeLimit = 365 * 86400
+    static let maxAgeLimit = 365 * 86400
     /// How long a client should wait. Of 50 nodes, all may be slow.
-    public static let timeout = Duration.seconds(60)
+    static let timeout = Duration.seconds(60)
 
     /// Only this node (given by ID, ID prefix or name); nil for all.
-    public var node: String?
+    var node: String?
     /// The log of this app instead of the daemon's.
-    public var app: String?
+    var app: String?
     /// The log of this tunnel's connector instead of the daemon's.
-    public var tunnel: String?
+    var tunnel: String?
     /// Only lines of at least this level.
-    public var level: LogLine.Level?
+    var level: LogLine.Level?
     /// Only lines that contain this text, in any case.
-    public var text: String?
+    var text: String?
     /// At most this many lines, the latest; nil for `defaultLimit`.
-    public var limit: Int?
+    var limit: Int?
     /// Only lines of the last so many seconds, for a client that follows the log.
-    public var maxAgeSeconds: Int?
+    var maxAgeSeconds: Int?
     /// True if the node must answer only for itself. Nodes set this when they ask each other.
-    public var isLocal: Bool?
-
-    /// Creates a request.
-    public init(
-        node: String? = nil, app: String? = nil, tunnel: String? = nil, level: LogLine.Level? = nil,
-        text: String? = nil, limit: Int? = nil
-    ) {
-        (self.node, self.app, self.tunnel) = (node, app, tunnel)
-        (self.level, self.text, self.limit) = (level, text, limit)
-    }
+    var isLocal: Bool?
 
     /// What is wrong with the request; nil if it is valid.
-    public var problem: String? {
+    var problem: String? {
         if app != nil, tunnel != nil { return "ask for the log of an app or of a tunnel, not both" }
         if let limit, !(1...Self.maxLimit).contains(limit) { return "ask for 1 to \(Self.maxLimit) lines" }
         if let maxAgeSeconds, !(1...Self.maxAgeLimit).contains(maxAgeSeconds) {
@@ -59,12 +52,12 @@ public struct LogRequest: Codable, Hashable, Sendable {
     }
 }
 
-// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
 extension LogRequest: ControlOperation {
-    public static let signature = Signature.nested("logs")
-    public static var defaultInput: Self? { Self() }
+    typealias Output = LogReport
+    static let signature = Signature.nested("logs", output: ["logs"])
+    static var defaultInput: Self? { Self() }
 
-    public var permissions: [Permission] { isLocal == true ? [.group, .peers] : [.group] }
+    var permissions: [Permission] { isLocal == true ? [.group, .peers] : [.group] }
 
-    public func validate() throws(Refusal) { if let problem { throw Refusal(problem) } }
+    func validate() throws(Refusal) { if let problem { throw Refusal(problem) } }
 }

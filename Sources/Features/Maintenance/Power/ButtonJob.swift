@@ -1,45 +1,48 @@
+internal import ControlAPI
 internal import FeatureKit
 internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
-internal import ServiceLifecycle
 internal import Wire
 
 /// Passes the gestures of the Pi's button to the node thread.
 ///
 /// The driver may be loaded after the daemon has started, so a missing device is retried with exponential backoff. There
 /// is a thread only while the device is open, and it sleeps until the next edge.
-struct ButtonService: Service {
-    private let daemonState: DaemonState
-    private let mailbox: Mailbox
-    private let logger: Logger
+struct ButtonJob: Job {
+    let context: any FeatureContext
+    let power: PowerCommand
     /// The input device. Only `bramble.service` sets the variable, so that a daemon that was started by hand leaves the
     /// button to the installed one.
     private let path = getenv("BRAMBLE_BUTTON").map { String(cString: $0) }
+    private let switchOffs = AsyncStream.makeStream(of: Void.self)
 
-    init(_ daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
-        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
+    func run() async {
+        guard let path else { return }
+        async let switching: Void = switchOffWhenAgreed()
+        var backoff = Backoff(from: .seconds(2), to: .seconds(3600))
+        var lastProblem: SystemError?
+        repeat {
+            if let problem = await read(path), problem.code != ENOENT, problem != lastProblem {
+                context.logger.warning("the button doesn't work, but everything else does: \(problem)")
+                lastProblem = problem
+            }
+        } while await sleepUnlessCancelled(backoff.next())
+        await switching
     }
 
-    func run() async throws {
-        guard let path else { return }
-        await cancelWhenGracefulShutdown {
-            var backoff = Backoff(from: .seconds(2), to: .seconds(3600))
-            var lastProblem: SystemError?
-            repeat {
-                if let problem = await read(path), problem.code != ENOENT, problem != lastProblem {
-                    logger.warning("the button doesn't work, but everything else does: \(problem)")
-                    lastProblem = problem
-                }
-            } while await sleepUnlessCancelled(backoff.next())
+    private func switchOffWhenAgreed() async {
+        for await _ in switchOffs.stream {
+            let reply = await power.execute(PowerRequest(.poweroff))
+            if !reply.ok { context.machine.reportFailedPowerOff(reply.error ?? "") }
         }
     }
 
     /// Passes a gesture on. While one node is out of service for an update, no other may switch off either.
     private func post(_ gesture: ButtonGestures.Gesture) {
-        let isUpdating = daemonState.snapshot.rollingRestarts.contains(where: \.isRunning)
-        mailbox.post(.button(gesture, isClusterUpdating: isUpdating))
+        let isUpdating = context.rollingRestarts.contains(where: \.isRunning)
+        context.machine.press(gesture, isClusterUpdating: isUpdating) { switchOffs.continuation.yield() }
     }
 
     /// Reads the device until the task is cancelled, or returns why it can't.
@@ -53,7 +56,7 @@ struct ButtonService: Service {
         } catch {
             return error
         }
-        logger.info("the button is ready")
+        context.logger.info("the button is ready")
         return await withTaskCancellationHandler {
             await thread.value()
         } onCancel: {

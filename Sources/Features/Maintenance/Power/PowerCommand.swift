@@ -16,74 +16,87 @@ final class PowerCommand: Sendable {
     /// The time for the reply to reach the client, before the daemon is stopped.
     private static let replyDelay = Duration.milliseconds(500)
 
-    private let daemonState: DaemonState
-    private let logger: Logger
+    private let context: any FeatureContext
     /// Whether a request has been accepted and not yet passed to the helper.
     private let isPending = Atomic(false)
+    private let accepted = AsyncStream.makeStream(of: (PowerRequest.Action, PowerMessages).self)
 
-    init(daemonState: DaemonState, logger: Logger) { (self.daemonState, self.logger) = (daemonState, logger) }
+    init(_ context: any FeatureContext) { self.context = context }
 
-    /// Executes the request, or passes it to its node. Responds before the machine goes down.
-    func execute(_ request: PowerRequest, respond: (ControlReply) -> Void) async {
-        guard let node = daemonState.snapshot.node else { return respond(InProcessControl.unavailable) }
+    /// Executes the request, or passes it to its node. Returns before the machine goes down.
+    func execute(_ request: PowerRequest) async -> ControlReply {
+        guard let node = context.node.view.node else { return .unavailable }
         let id: String
         do {
             let candidates = node.members.map(NodeLookup.Candidate.init)
             id = try NodeLookup.find(request.node ?? "\(node.session.node)", among: candidates)
         } catch {
-            return respond(.failure("\(error)"))
+            return .failure("\(error)")
         }
         guard let member = node.members.first(where: { "\($0.id)" == id }) else {
-            return respond(InProcessControl.unavailable)
+            return .unavailable
         }
-        if member.id == node.session.node { return await executeLocally(request.action, as: member, respond: respond) }
+        if member.id == node.session.node { return await executeLocally(request.action, as: member) }
         // Another node may have got the address of the one that was meant.
         guard request.isLocal != true else {
-            return respond(.failure(messages(request.action, member).refusal("another node has its address")))
+            return .failure(messages(request.action, member).refusal("another node has its address"))
         }
-        respond(await forward(request.action, to: member))
+        return await forward(request.action, to: member)
     }
 
     private func messages(_ action: PowerRequest.Action, _ member: Member) -> PowerMessages {
-        let isUpdating = daemonState.snapshot.rollingRestarts.contains { $0.busyNodes.contains(member.id) }
+        let isUpdating = context.rollingRestarts.contains { $0.busyNodes.contains(member.id) }
         return PowerMessages(
             isReboot: action == .reboot, member: member, isUpdating: isUpdating,
-            jobs: daemonState.snapshot.jobs, node: daemonState.snapshot.node)
+            jobs: context.jobs, node: context.node.view.node)
     }
 
     private func forward(_ action: PowerRequest.Action, to member: Member) async -> ControlReply {
         let messages = messages(action, member)
         let request = PowerRequest(action, node: "\(member.id)", isLocal: true)
-        let timeout = NodeRPC.defaultTimeout + SystemHelper.timeout
-        switch await daemonState.nodeRPC.send(request, to: member.id, timeout: timeout) {
+        let timeout = PeerLimits.defaultTimeout + SystemHelper.timeout
+        switch await context.peers.send(request, to: member.id, timeout: timeout) {
         case .success(let reply): return reply.ok ? messages.accepted : .failure(LogLine.sanitize(reply.error ?? ""))
         case .failure(.unreachable): return .failure(messages.unanswered)
         case .failure(let error): return .failure(messages.refusal(error.message(node: "it")))
         }
     }
 
-    private func executeLocally(_ action: PowerRequest.Action, as member: Member, respond: (ControlReply) -> Void) async
-    {
+    private func executeLocally(_ action: PowerRequest.Action, as member: Member) async -> ControlReply {
         let messages = messages(action, member)
         guard !isPending.exchange(true, ordering: .sequentiallyConsistent) else {
-            return respond(.failure(messages.refusal("it is already about to restart or switch off")))
+            return .failure(messages.refusal("it is already about to restart or switch off"))
         }
+        do { try await SystemHelper.call("ping") } catch {
+            isPending.store(false, ordering: .sequentiallyConsistent)
+            return .failure(messages.refusal("\(error)"))
+        }
+        context.logger.notice("\(messages.event)")
+        context.events.record(.action, messages.event, level: .info)
+        accepted.continuation.yield((action, messages))
+        return messages.accepted
+    }
+
+    /// Passes the accepted requests to the helper, until the task is cancelled.
+    func run() async { for await (action, messages) in accepted.stream { await perform(action, messages) } }
+
+    private func perform(_ action: PowerRequest.Action, _ messages: PowerMessages) async {
         defer { isPending.store(false, ordering: .sequentiallyConsistent) }
-        do { try await SystemHelper.call("ping") } catch { return respond(.failure(messages.refusal("\(error)"))) }
-        logger.notice("\(messages.event)")
-        daemonState.events.record(.action, messages.event, level: .info)
-        respond(messages.accepted)
         // An accepted request is executed even if the daemon is stopping meanwhile.
         _ = await sleepUnlessCancelled(Self.replyDelay)
         do { try await SystemHelper.call(action.rawValue) } catch {
             // The shutdown may end the helper before it has responded. Then the daemon is being stopped, too.
-            let shutdownDuration = daemonState.snapshot.configuration.maxShutdownDuration
-            if !error.isReported, !(await sleepUnlessCancelled(shutdownDuration)) { return }
+            if !error.isReported, !(await sleepUnlessCancelled(context.machine.maxShutdownDuration)) { return }
             let text = messages.refusal("\(error)")
-            logger.error("\(text)")
-            daemonState.events.record(.action, text, level: .warning)
+            context.logger.error("\(text)")
+            context.events.record(.action, text, level: .warning)
         }
     }
+}
+
+extension FeatureContext {
+    /// The jobs' restarts of one node after the other.
+    var rollingRestarts: [RollingRestart] { jobs.compactMap { $0.rollingRestart(node.view) } }
 }
 
 /// The user messages of `PowerCommand`.

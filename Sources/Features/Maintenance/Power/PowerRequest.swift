@@ -1,7 +1,9 @@
+internal import ControlAPI
+
 /// A request to restart a node's machine, or to switch it off.
-public struct PowerRequest: Codable, Hashable, Sendable {
+struct PowerRequest: Codable, Hashable, Sendable {
     /// What to do. The raw value is also the command for the helper.
-    public enum Action: String, Codable, Hashable, Sendable {
+    enum Action: String, Codable, Hashable, Sendable {
         /// Restarts the machine.
         case reboot
         /// Switches the machine off.
@@ -9,17 +11,17 @@ public struct PowerRequest: Codable, Hashable, Sendable {
     }
 
     /// How long a client should wait.
-    public static let timeout = Duration.seconds(30)
+    static let timeout = Duration.seconds(30)
 
     /// What to do.
-    public var action: Action
+    var action: Action
     /// The node (given by ID, ID prefix or name); nil for the local one.
-    public var node: String?
+    var node: String?
     /// True if the request must not be passed on. Nodes set this when they ask each other.
-    public var isLocal: Bool?
+    var isLocal: Bool?
 
     /// Creates a request.
-    public init(_ action: Action, node: String? = nil, isLocal: Bool? = nil) {
+    init(_ action: Action, node: String? = nil, isLocal: Bool? = nil) {
         (self.action, self.node, self.isLocal) = (action, node, isLocal)
     }
 
@@ -29,14 +31,13 @@ public struct PowerRequest: Codable, Hashable, Sendable {
     }
 }
 
-// swift-format-ignore: AllPublicDeclarationsHaveDocumentation
 extension PowerRequest: ControlOperation {
-    public static let signature = Signature.nested("power")
+    static let signature = Signature.nested("power")
 
-    public var permissions: [Permission] {
+    var permissions: [Permission] {
         let refusal = "Nothing was changed. Only root may restart a machine or switch it off. Use sudo."
         return [.daemonUser(otherwise: refusal)] + (isLocal == true ? [.peers] : [])
     }
 
-    public func validate() throws(Refusal) { try RequestArgument.check(node: node) }
+    func validate() throws(Refusal) { try RequestArgument.check(node: node) }
 }

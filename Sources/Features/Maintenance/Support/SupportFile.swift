@@ -1,19 +1,28 @@
+internal import ControlAPI
 internal import FoundationEssentials
 
 /// A zip archive with the status, the settings, the events and the logs of all nodes, and no secrets.
-public struct SupportFile: Codable, Hashable, Sendable {
+struct SupportFile: Codable, Hashable, Sendable {
     /// The maximum size of the archive. In Base64, it still fits into one line on the control socket.
-    public static let maxSize = 2_800_000
+    static let maxSize = 2_800_000
     /// How long a client should wait.
-    public static let timeout = Duration.seconds(120)
+    static let timeout = Duration.seconds(120)
 
     private var zip: Data
     /// The nodes whose part is missing or incomplete.
-    public var missing: [NodeFailure]
+    var missing: [NodeFailure]
 
     /// Creates a support file from the bytes of the archive.
-    public init(bytes: [UInt8], missing: [NodeFailure]) { (zip, self.missing) = (Data(bytes), missing) }
+    init(bytes: [UInt8], missing: [NodeFailure]) { (zip, self.missing) = (Data(bytes), missing) }
 
     /// The archive.
-    public var bytes: [UInt8] { Array(zip) }
+    var bytes: [UInt8] { Array(zip) }
+}
+
+/// Returns the support file.
+struct GetSupportFile: ControlOperation {
+    typealias Output = SupportFile
+    static let signature = Signature.flat("support", output: ["support"])
+
+    var permissions: [Permission] { [.group] }
 }

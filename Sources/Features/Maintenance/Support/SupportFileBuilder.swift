@@ -22,32 +22,35 @@ struct SupportFileBuilder: Sendable {
     private static let logBudget = 4 << 20
     private static let order: ListOrder = ["events.json", "vitals.json"]
 
-    let daemonState: DaemonState
+    let context: any FeatureContext
 
-    func reply() async -> ControlReply {
-        let members = daemonState.snapshot.node?.knownMembers ?? []
-        let parts = await NodeRPC.map(members) { await nodeFiles(of: $0, maxLogSize: Self.logBudget / members.count) }
+    func make() async throws(Refusal) -> SupportFile {
+        let members = context.node.view.node?.knownMembers ?? []
+        let parts = await members.concurrentMap(limit: PeerLimits.maxConcurrentRequests) {
+            await nodeFiles(of: $0, maxLogSize: Self.logBudget / members.count)
+        }
         let missing = parts.compactMap(\.failure)
         let files = await [File(path: "README.txt", text: readme(missing))] + clusterFiles() + parts.flatMap(\.files)
+        let bytes: [UInt8]
         do {
-            let bytes = try await BlockingThread.run(name: "bramble-support", keepsCapabilities: true) {
+            bytes = try await BlockingThread.run(name: "bramble-support", keepsCapabilities: true) {
                 try Self.zip(files)
             }
-            guard bytes.count <= SupportFile.maxSize else {
-                return .failure(
-                    "the support file would be larger than \(SupportFile.maxSize) bytes. Save the output of "
-                        + "`bramble status --json` and `bramble logs` instead")
-            }
-            return GetSupportFile.reply(SupportFile(bytes: bytes, missing: missing))
         } catch {
-            return .failure("can't make the support file: \(error)")
+            throw Refusal("can't make the support file: \(error)")
         }
+        guard bytes.count <= SupportFile.maxSize else {
+            throw Refusal(
+                "the support file would be larger than \(SupportFile.maxSize) bytes. Save the output of "
+                    + "`bramble status --json` and `bramble logs` instead")
+        }
+        return SupportFile(bytes: bytes, missing: missing)
     }
 
     private func readme(_ missing: [NodeFailure]) -> String {
         """
         The support file of a Bramble cluster, made by version \(Version.current) on \
-        \(daemonState.snapshot.configuration.node.name).
+        \(context.node.view.configuration.node.name).
 
         Each node that answered has a folder with its status, its settings and its latest log lines. Times in a log are
         by that node's own clock. Keys, passwords and tokens are left out, and so are the logs of apps and tunnels.
@@ -61,15 +64,14 @@ struct SupportFileBuilder: Sendable {
             ("settings-history.json", SettingsRequest.history)
         ]
         let requests = Self.order.sorted(own + Features.all.flatMap { $0.supportReports }) { $0.name }
-        return await NodeRPC.map(requests) {
+        return await requests.concurrentMap(limit: PeerLimits.maxConcurrentRequests) {
             File(
-                path: $0.name, text: Self.json(await daemonState.control.execute($0.request, as: .user(nil)).encodable))
+                path: $0.name, text: Self.json(await context.operations.execute($0.request, as: .user(nil)).encodable))
         }
     }
 
     private func nodeFiles(of member: Member, maxLogSize: Int) async -> (files: [File], failure: NodeFailure?) {
-        var logRequest = LogRequest(limit: LogRequest.maxLimit)
-        logRequest.isLocal = true
+        let logRequest = LogRequest(limit: LogRequest.maxLimit, isLocal: true)
         let requests: [any ControlOperation] = [
             GetStatus(), SettingsRequest.show(includingDefaults: false, includingNodeSettings: true), logRequest,
         ]
@@ -78,14 +80,14 @@ struct SupportFileBuilder: Sendable {
         let folder = "nodes/\(String(name))-\(member.id.short)"
         var files: [File] = []
         for request in requests {
-            let result = await daemonState.nodeRPC.send(request, to: member.id)
+            let result = await context.peers.send(request, to: member.id, timeout: PeerLimits.defaultTimeout)
             let response = PeerResponse(member: member, result: result)
             guard let reply = response.reply else { return (files, response.failure) }
             if let status = GetStatus.output(of: reply) {
                 files.append(File(path: folder + "/status.json", text: Self.json(status)))
             }
             if let toml = reply.settings?.toml { files.append(File(path: folder + "/settings.toml", text: toml)) }
-            if let lines = reply.logs?.lines {
+            if let lines = LogRequest.output(of: reply)?.lines {
                 var size = 0
                 let latest = lines.map { $0.text() + "\n" }.reversed().prefix { line in
                     size += line.utf8.count

@@ -44,6 +44,7 @@ struct Layer: Sendable {
         .feature("Internet"),
         .feature("Apps"),
         .feature("DeploySources", folder: "Sources", others: ["FoundationEssentials", "SystemPackage"]),
+        .feature("Maintenance", others: ["FoundationEssentials", "SystemPackage"]),
         .feature("Telemetry"),
         .feature("HomeLinking", folder: "Homes"),
         Layer(

@@ -54,6 +54,6 @@ enum OperationFixture {
             daemonState: state, mailbox: mailbox, settings: settings, releaseManager: releases, publisher: publisher,
             backups: BackupCreator(store: store, apps: apps, daemonState: state) { _ in }, site: site,
             siteMonitor: .init(PrivatePages(), site: site, store: store, daemonState: state, logger: logger),
-            apps: apps, files: files, fileWriter: fileWriter, logger: logger)
+            apps: apps, files: files, fileWriter: fileWriter, logHistory: LogHistory(), logger: logger)
     }
 }
