@@ -93,7 +93,7 @@ let layers: [Target] = [
         name: "BrambleDaemon",
         dependencies: [
             "Dashboard", "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
-            "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership", "Telemetry",
+            "Outside", "HomeLink", "LinuxPlatform", "Homes", "NodeCore", "Publishing", "Membership",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Alerting", "Wire", logging, lifecycle,
             signals, "Backups", "Deploying", "SiteRules", "FeatureKit",
         ], path: "Sources/Daemon",

@@ -19,6 +19,7 @@ final class Jobs: SettingsSubscriber {
             RecoveryJob(context),
             NightlyJob(context),
             ConditionJob(context),
+            VisitCollector(daemonState: context.daemonState),
         ]
     }
 

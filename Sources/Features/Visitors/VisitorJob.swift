@@ -26,10 +26,6 @@ final class VisitorJob: Job {
 
     init(_ context: any FeatureContext) { (self.context, lan) = (context, LANChecker(context)) }
 
-    var handlers: [OperationHandler] {
-        [.init(GetVisits.self) { [context] _ in await VisitCollector.report(context.daemonState) }]
-    }
-
     func stateKeys(in configuration: Configuration) -> [String] {
         [
             Self.stateKey, LANChecker.firewallKey, TunnelNames.stateKey, PublicChecker.knownKey,

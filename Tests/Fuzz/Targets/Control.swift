@@ -41,7 +41,7 @@ extension FuzzTarget {
 
     private static let parser = OperationParser(
         OperationRouter.routes.map(\.type) + [
-            TelemetryRequest.self, LogRequest.self, PowerRequest.self, GetSupportFile.self,
+            TelemetryRequest.self, LogRequest.self, PowerRequest.self, GetSupportFile.self, GetVisits.self,
             DrillRequest.self, RestoreRequest.self, NightlyRequest.self, GetUpdateStatus.self, StartUpdate.self,
             ContinueUpdate.self, CancelUpdate.self, RollBackUpdate.self, HomeRequest.self,
         ])

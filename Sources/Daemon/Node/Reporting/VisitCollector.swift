@@ -1,5 +1,6 @@
 internal import ControlAPI
 internal import Exchange
+internal import FeatureKit
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -7,13 +8,17 @@ internal import WebServer
 internal import Wire
 
 /// Aggregates the last day's visit statistics from all nodes.
-enum VisitCollector {
+struct VisitCollector: Job {
     /// The character that encodes 0 in a sketch: the registers from which the number of unique visitors is estimated.
     private static let sketchZero = UInt8(ascii: "0")
     /// How long to wait for each peer.
     private static let timeout = Duration.seconds(4)
 
-    static func report(_ daemonState: DaemonState) async -> VisitReport {
+    let daemonState: DaemonState
+
+    var handlers: [OperationHandler] { [.init(GetVisits.self) { _ in await Self.report(daemonState) }] }
+
+    private static func report(_ daemonState: DaemonState) async -> VisitReport {
         guard let node = daemonState.snapshot.node, let exchange = daemonState.exchange.value else {
             return VisitReport([])
         }
